@@ -6,43 +6,21 @@
     reason = "criterion's macros make functions without documentation, and the simulator serves its tests first"
 )]
 
-#[path = "../tests/sim/checks.rs"]
-mod checks;
-#[path = "../tests/sim/errands.rs"]
-mod errands;
-#[path = "../tests/sim/faults.rs"]
-mod faults;
-#[path = "../tests/sim/hearing.rs"]
-mod hearing;
-#[path = "../tests/sim/holders.rs"]
-mod holders;
-#[path = "../tests/sim/host.rs"]
-mod host;
-#[path = "../tests/sim/liveness.rs"]
-mod liveness;
-#[path = "../tests/sim/network.rs"]
-mod network;
-#[path = "../tests/sim/teller.rs"]
-mod teller;
-#[path = "../tests/sim/telling.rs"]
-mod telling;
-#[path = "../tests/sim/watch.rs"]
-mod watch;
-#[path = "../tests/sim/world.rs"]
-mod world;
+#[path = "../tests/sim/simulator/mod.rs"]
+mod simulator;
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use host::{Host, Shelf, config, payload};
 use lanradio::station::node::{Fetch, Node, Output};
 use lanradio::time::Instant;
 use lanradio::wire::control::{Hello, Message};
 use lanradio::wire::election::{Confirm, Standing};
 use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{PlanDigest, TrackId};
-use world::{Feed, World};
+use simulator::host::{Host, Shelf, config, payload};
+use simulator::world::{Feed, World};
 
 const TRACK: TrackId = TrackId([7; 16]);
 const FRAMES: u64 = 1_000;

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Does it do what it claims, in full counts? Tests in full, a minute of fuzzing each, benches, figures: at most an hour.
+# Does it do what it claims, in full counts? Tests in full, a minute of fuzzing each, benches, figures.
 # Writes docs/measurements.md, which is to be committed.
-# A failing test or fuzz target ends it. A goal that was missed does not: figures depend on the machine; it is named.
+# It takes long, so one step that fails does not keep the others from running, and with RESUME=1 those that have passed are not run again.
+# A failing test or fuzz target fails it. A goal that was missed does not: figures depend on the machine; it is named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # CI: what cannot run here fails instead of being skipped.
@@ -9,22 +10,32 @@ export LANRADIO_INTERFACE=lo LANRADIO_PROOF=1 CARGO_TERM_COLOR=never CI=true CAR
 export FIGURES_RUNS=${FIGURES_RUNS:-3} FIGURES_SECONDS=${FIGURES_SECONDS:-15}
 
 # What the steps print and measure stays here, for a look when one fails.
-logs=${CARGO_TARGET_DIR:-target}/proof
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+logs=$target/proof release=$target/release/lanradio
 work=$logs/measured
-rm -rf "$work"
+[ -n "${RESUME:-}" ] || rm -rf "$work"
 mkdir -p "$work"
+echo "$(git rev-parse --short HEAD 2>/dev/null || echo unknown)$(git diff --quiet HEAD -- src 2>/dev/null || echo ' with changes')" >>"$work/commits"
 
-run_by="make proof" test_logs=$logs/together
-rm -rf "$test_logs"
+run_by="make proof" test_logs=$work
 # shellcheck source=scripts/together.sh
 . scripts/together.sh
 
-step() { # step LOG COMMAND...
-    local log=$logs/$1.log began=$SECONDS
+failures=
+step() { # step NAME COMMAND...: leaves NAME.log, the figures in NAME.rows, and NAME.passed if it has
+    local name=$1 log=$work/$1.log began=$SECONDS
     shift
+    [ ! -e "$work/$name.passed" ] || return 0
     echo "== $*" >&2
-    "$@" </dev/null >"$log" 2>&1 || { tail -n 40 "$log" >&2; echo "make proof: failed: $* (all of it: $log)" >&2; exit 1; }
-    echo "   $((SECONDS - began)) s" >&2
+    : >"$work/$name.rows"
+    if FIGURES_OUT=$work/$name.rows "$@" </dev/null >"$log" 2>&1; then
+        touch "$work/$name.passed"
+        echo "   $name: $((SECONDS - began)) s" >&2
+    else
+        tail -n 40 "$log" >&2
+        echo "make proof: failed: $* (all of it: $log)" >&2
+        failures="$failures $name"
+    fi
 }
 
 tests_table() { # one line for each test binary, from cargo test's own output; those that were run in parts are added up
@@ -42,13 +53,13 @@ tests_table() { # one line for each test binary, from cargo test's own output; t
                 if (passed[name] + ignored[name] > 0) printf "| %s | %d | %d |\n", name, passed[name], ignored[name]
             }
             printf "| **all** | **%d** | %d |\n", all_passed, all_ignored
-        }' "$logs/test.log" "$logs/doc.log" "$test_logs"/*.log "$logs/takeover-figures.log" "$logs/released.log" "$logs/takeover.log" "$logs/insync.log" "$logs/repair.log"
+        }' "$work"/*.log
 }
 
 fuzz_table() {
     echo '| fuzz target | seconds | inputs | found |'
     echo '|---|---:|---:|---|'
-    awk '{ printf "| %s | %d | %d | nothing |\n", $1, $3, $2 }' "$work/fuzz"
+    awk '{ printf "| %s | %d | %d | nothing |\n", $1, $3, $2 }' "$work/fuzz.rows"
 }
 
 bench_table() { # criterion puts the time on a line of its own after a long name
@@ -61,7 +72,7 @@ bench_table() { # criterion puts the time on a line of its own after a long name
             times = $0; sub(/.*\[/, "", times); split(times, part, " ")
             printf "| %s | %s %s |\n", name, part[3], part[4]
         }
-        NF { before = $0 }' "$logs/bench.log"
+        NF { before = $0 }' "$work/bench.log"
 }
 
 bench_us() { # bench_us NAME: its median time in microseconds
@@ -78,12 +89,12 @@ row() { # row WHAT VALUE UNIT GOAL NOTE BENCH: a figure that a bench prints; "-"
 }
 
 figures_table() {
-    echo '| figure | measured: median (least to most of n) | goal | others, another day | made by |'
+    echo '| figure | measured: median (least to most of n) | goal | remarks | made by |'
     echo '|---|---|---|---|---|'
-    cat "$work/figures-takeover" "$work/figures-insync" "$work/figures-repair" "$work/figures-sim" "$work/figures"
+    cat "$work"/{takeover-figures,insync,repair,sim}.rows "$work"/figures-*.rows
     # The bench encode_ratio prints: 48000 Hz WAV, 60 s: 620 ms, bare libopus 570 ms, ratio 1.088; ...
     local ratio leads stands simulates clock
-    ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$logs/bench.log" | tail -n 1)
+    ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$work/bench.log" | tail -n 1)
     row 'encoding a 48 kHz WAV, times the CPU time of bare libopus' "$ratio" '' 1.15 – encode_ratio
     leads=$(bench_us 'node, 1,000 frames/leading, with an heir that confirms')
     stands=$(bench_us 'node, 1,000 frames/standing by: packet in, heartbeat in, timeout')
@@ -103,7 +114,7 @@ machine() {
     local cpu
     cpu=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
     echo "$(nproc) cores (${cpu:-unknown}), Linux $(uname -r), $(rustc --version | cut -d' ' -f1-2), $(date -u +%Y-%m-%d)," \
-        "commit $(git rev-parse --short HEAD 2>/dev/null || echo unknown)$(git diff --quiet HEAD -- src 2>/dev/null || echo ' with changes')"
+        "commit $(sed '1!s/^/resumed at /' "$work/commits" | uniq | paste -sd, | sed 's/,/, /g')"
 }
 
 # The first release, whose nodes take part in today's stations, and today's in theirs.
@@ -111,65 +122,70 @@ build_released() { # build_released COMMIT
     local source=$logs/released/source
     rm -rf "$source" && mkdir -p "$source"
     git archive "$1" | tar -x -C "$source"
-    (cd "$source" && CARGO_TARGET_DIR=../target cargo build --release --locked)
+    # Where today's is built afterwards: most of their dependencies are the same.
+    (cd "$source" && CARGO_TARGET_DIR=$target cargo build --release --locked) && cp "$release" "$logs/released/lanradio"
 }
 
-step build cargo build --release --locked
 step released-build build_released 6c19b42
-step build-figures cargo bench --no-run --locked
-# What can fail comes first: figures take long and fail nothing. Those that keep all cores busy, then those that wait, side by side.
+cargo bench --no-run --locked --quiet --bench figures # and with it the optimised program
+cargo test --no-run --locked --quiet
 # shellcheck disable=SC2046 # a list of words
-FIGURES_OUT=$work/figures-sim step test cargo test --locked --lib --bins --test architecture --test files --test sim $(quick_tests)
+step test cargo test --locked --lib --bins --test architecture --test files $(quick_tests)
 if [ -z "${LANRADIO_SAMPLES:-}" ]; then
     export LANRADIO_SAMPLES=$work/samples
     step samples-fetch scripts/samples.sh "$LANRADIO_SAMPLES"
 fi
 step samples cargo test --locked --test files samples -- --ignored --nocapture
 step doc cargo test --locked --doc
+at_a_time=${at_a_time:-$(tests_at_a_time)}
+# The simulator has a time of its own: it takes what the suites that wait leave of the cores.
+step sim "${idle[@]}" cargo test --locked --test sim &
 # shellcheck disable=SC2046 # a list of words
-together $(waiting_tests)
-release=$(readlink -f "${CARGO_TARGET_DIR:-target}/release/lanradio")
-LANRADIO_RELEASED=$(readlink -f "$logs/released/target/release/lanradio") \
-    step released cargo test --locked --test lan released -- --ignored
-FIGURES_OUT=$work/figures-insync LANRADIO_BINARY=$release step insync cargo test --locked --test insync
-# Takeover judges milliseconds: it has the machine to itself, and what is measured is alone on it. These tests make figures.
+together $(waiting_suites) || failures="$failures suites"
+program=(cargo test --locked --test program --)
+LANRADIO_RELEASED=$logs/released/lanradio step released "${program[@]}" --ignored lan::released
+wait
+[ -e "$work/sim.passed" ] || failures="$failures sim"
+# From here on milliseconds are judged: each step has the machine to itself.
+LANRADIO_BINARY=$release step insync "${program[@]}" insync::
 measured="random_instants buffer_of_100_ms quiet_station tenth_of_all_packets"
 # shellcheck disable=SC2086 # a list of words
-FIGURES_OUT=$work/figures-takeover step takeover-figures cargo test --locked --test takeover -- --test-threads=1 $measured
+step takeover-figures "${program[@]}" --test-threads=1 $measured
 # The rest, as repair and tune-in, of the program as it is installed: three minutes are encoded and copied in three seconds.
 # shellcheck disable=SC2046,SC2086 # a list of words
-LANRADIO_BINARY=$release step takeover cargo test --locked --test takeover -- --test-threads=4 $(printf -- '--skip %s ' $measured)
+LANRADIO_BINARY=$release step takeover "${program[@]}" --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured)
 # What is measured in milliseconds waits until it is alone by itself.
-FIGURES_OUT=$work/figures-repair LANRADIO_BINARY=$release \
-    step repair cargo test --locked --test repair -- --test-threads=4
-if [ -f fuzz/Cargo.toml ]; then
-    FUZZ_REPORT=$work/fuzz step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
-fi
-FIGURES_OUT=$work/figures step figures cargo bench --locked --bench figures -- all
+LANRADIO_BINARY=$release step repair "${program[@]}" --test-threads=4 repair::
+FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
 step bench cargo bench --locked
+step figures-1 cargo bench --locked --bench figures -- steady wav mp3 memory hour
+step figures-2 cargo bench --locked --bench figures -- queue commands
+step figures-3 cargo bench --locked --bench figures -- device trx snapcast
+[ -z "$failures" ] || { echo "make proof: failed:$failures (RESUME=1 make proof runs only these again)" >&2; exit 1; }
 
 figures_table >"$work/table"
 {
     cat <<'END'
 # Measurements
 
-`make proof` makes this page, in an hour or so: all tests in full counts, fuzzing, benches, and the figures, from one run on one machine.
+`make proof` makes this page: all tests in full counts, fuzzing, benches, and the figures, on one machine.
 The last column makes a single figure.
 
 - CPU is in per cent of one core, over runs on the loopback interface; memory is the peak of what was resident.
 - Takeovers and repairs happen between hosts in network namespaces.
-- What others need was measured in the same way, on another day. keepalived (VRRP) and etcd are how one takes over by other means.
+- snapcast and trx have rows of their own. What the remarks say of others was measured in the same way, on another day.
+  keepalived (VRRP) and etcd are how one takes over by other means.
 - To wake up and to decode costs more on one machine than on another. The row called *floor* is what no program can beat on this one.
 
 END
-    echo "Measured in $((SECONDS / 60)) minutes on $(machine). CPU and memory: runs of $FIGURES_SECONDS s."
+    echo "Measured on $(machine). CPU and memory: runs of $FIGURES_SECONDS s."
     echo
     cat "$work/table"
     echo
     echo '## Tests'
     echo
     tests_table
-    if [ -f "$work/fuzz" ]; then
+    if [ -f "$work/fuzz.rows" ]; then
         echo
         echo '## Fuzzing'
         echo

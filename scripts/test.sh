@@ -35,8 +35,6 @@ end_fuzz_build() { # its log only if it failed
 
 # The simulator has a time of its own. So it takes what the tests that wait leave of the cores: it only runs when nobody else wants to.
 begin_simulator() {
-    local idle=(nice -n 19)
-    chrt -i 0 true 2>/dev/null && idle=(chrt -i 0)
     "${idle[@]}" cargo test --locked --test sim </dev/null >"$target/sim.log" 2>&1 &
     simulator=$!
 }
@@ -58,8 +56,9 @@ step cargo test --locked --lib --bins --test architecture --test files $(quick_t
 step cargo test --locked --doc
 at_a_time=${at_a_time:-$(tests_at_a_time)} # measured before the simulator begins
 begin_simulator
+rm -rf "$test_logs"
 # shellcheck disable=SC2046 # a list of words
-together $(waiting_tests) takeover insync repair
+together takeover repair $(waiting_suites) insync
 step end_simulator
 if [ -f fuzz/Cargo.toml ]; then
     step cargo fmt --check --manifest-path fuzz/Cargo.toml

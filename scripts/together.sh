@@ -9,14 +9,18 @@ trap 'trap - INT TERM; kill 0' INT
 # Where their logs go.
 : "${test_logs:=${CARGO_TARGET_DIR:-target}/test-logs}"
 
-# Every test there is: files of their own are quick; folders ([[test]] in Cargo.toml) drive the binary and wait for it, but for `files` and
-# `sim`, which keep all cores busy. `takeover`, `insync` and `repair` are run apart: `make proof` judges milliseconds there.
+# Tests in files of their own are quick.
 quick_tests() {
     for file in tests/*.rs; do printf -- '--test %s ' "$(basename "$file" .rs)"; done
 }
-waiting_tests() {
-    sed -n '/^\[\[test\]\]/,/^$/s/^name *= *"\(.*\)"/\1/p' Cargo.toml | grep -vxE 'architecture|files|sim|takeover|insync|repair'
+# The suites of tests/program wait for it, but for those in which `make proof` judges milliseconds.
+waiting_suites() {
+    basename -a tests/program/*/ | grep -vxE 'takeover|insync|repair'
 }
+
+# Runs a command on what others leave of the cores.
+idle=(nice -n 19)
+! chrt -i 0 true 2>/dev/null || idle=(chrt -i 0)
 
 # How many tests play at a time. They do so in real time: if there are more than the machine carries, all of them are late. What it
 # carries is measured, since a quota or other work leaves less than the number of cores says: a slow core counts to 250 thousand in a
@@ -40,41 +44,34 @@ count_for_a_second() { # in thousands, from one tick of the clock to the next: t
     echo "$thousands"
 }
 
-together() { # together TEST...: three tests at a time of each, and as many of them side by side as that makes
-    local suites
+together() { # together SUITE...: three tests at a time of each, and as many suites side by side as that makes
     at_a_time=${at_a_time:-$(tests_at_a_time)}
-    suites=$((at_a_time < 6 ? 1 : at_a_time / 3))
-    while [ $# -gt 0 ]; do
-        side_by_side "${@:1:suites}"
-        shift $(($# < suites ? $# : suites))
-    done
-}
-
-side_by_side() {
-    echo "== cargo test --locked --test $* (side by side, $at_a_time tests at a time)" >&2
-    local began=$SECONDS logs=$test_logs name pid pids=() failed= threads nice
-    mkdir -p "$logs"
-    for name in "$@"; do
-        # Sound cannot wait: not more streams at a time than there are cores, and the others give way to it, as they do to a
-        # desktop's sound server.
-        threads=$((at_a_time / $#)) nice=10
-        [ "$threads" -le 6 ] || threads=6
-        [[ $name != sound && $name != insync ]] || nice=0
-        [ "$name" != sound ] || [ "$threads" -le 2 ] || threads=2
-        [ $# != 1 ] || nice=0
-        RUST_TEST_THREADS=$threads nice -n "$nice" cargo test --locked --test "$name" </dev/null >"$logs/$name.log" 2>&1 &
+    local lanes=$((at_a_time < 6 ? 1 : at_a_time / 3)) lane name pids=() failed=
+    echo "== cargo test --locked --test program: $* ($at_a_time tests at a time)" >&2
+    mkdir -p "$test_logs"
+    rm -rf "$test_logs"/*.taken
+    for ((lane = 0; lane < lanes; lane++)); do
+        for name in "$@"; do # each lane takes the next suite that no other one has
+            ! mkdir "$test_logs/$name.taken" 2>/dev/null || suite "$name" $((at_a_time / lanes))
+        done &
         pids+=($!)
     done
+    wait "${pids[@]}"
     for name in "$@"; do
-        pid=${pids[0]} pids=("${pids[@]:1}")
-        if wait "$pid"; then
-            grep '^test result' "$logs/$name.log" | sed "s/^/   $name: /" >&2
-        else
-            cat "$logs/$name.log" >&2
-            failed="$failed $name"
-        fi
-        grep -h 'SKIPPED' "$logs/$name.log" >&2 || true
+        [ -e "$test_logs/$name.passed" ] || { cat "$test_logs/$name.log" >&2; failed="$failed $name"; }
     done
-    [ -z "$failed" ] || { echo "$run_by: failed:$failed" >&2; exit 1; }
-    echo "   $((SECONDS - began)) s" >&2
+    [ -z "$failed" ] || { echo "$run_by: failed:$failed" >&2; return 1; }
+}
+
+suite() { # suite NAME THREADS: leaves NAME.log, and NAME.passed if it has
+    local name=$1 threads=$2 nice=10 log=$test_logs/$1.log
+    [ ! -e "$test_logs/$name.passed" ] || return 0
+    # Sound cannot wait: not more streams at a time than there are cores, and the others give way to it, as they do to a
+    # desktop's sound server.
+    [[ $name != sound && $name != insync ]] || nice=0
+    [ "$name" != sound ] || [ "$threads" -le 2 ] || threads=2
+    if RUST_TEST_THREADS=$threads nice -n "$nice" cargo test --locked --test program "$name::" </dev/null >"$log" 2>&1; then
+        touch "$test_logs/$name.passed"
+    fi
+    grep -E '^test result|SKIPPED' "$log" | sed "s/^/   $name: /" >&2 || true
 }

@@ -35,9 +35,9 @@ mod snapcast;
 #[allow(
     dead_code,
     clippy::unwrap_used,
-    reason = "shared with tests/sound, which uses all of it and fails where we say why there are no figures"
+    reason = "shared with tests/program/sound, which uses all of it and fails where we say why there are no figures"
 )]
-#[path = "../../tests/sound/server.rs"]
+#[path = "../../tests/program/sound/server.rs"]
 mod sound_server;
 #[cfg(target_os = "linux")]
 mod trx;

@@ -1,6 +1,6 @@
 //! How is a figure written down? One line of a Markdown table: median, spread, goal, what others need, how it was made.
 //!
-//! Tests that measure write theirs in the same way (`tests/takeover`, `tests/sim`).
+//! Tests that measure write theirs in the same way (`tests/program/takeover`, `tests/sim`).
 
 use std::fs::OpenOptions;
 use std::io::Write;

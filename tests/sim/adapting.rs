@@ -6,7 +6,7 @@ use lanradio::playout::player::{BufferChoice, Config};
 use lanradio::playout::station_selector::StationSelector;
 
 use crate::directed::runs;
-use crate::world::{Feed, World};
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 

@@ -1,9 +1,9 @@
 //! Named runs of stations with a quorum: at most one side speaks.
 
-use crate::faults::Fault;
-use crate::host::Heard;
 use crate::scenarios::{all_hear, finish, nobody_hears};
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Heard;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 

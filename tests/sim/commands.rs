@@ -7,9 +7,9 @@ use lanradio::wire::command::{Change, Outcome, Refusal, Repeat};
 use lanradio::wire::room::{Volume, VolumeChange};
 
 use crate::directed::runs;
-use crate::faults::Fault;
-use crate::host::{Heard, Sound};
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::host::{Heard, Sound};
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 

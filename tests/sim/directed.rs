@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::faults::Fault;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 /// The smallest buffer with which a crash is not heard.
@@ -114,7 +114,8 @@ fn copied_in_part(world: &mut World) {
     for number in 1..world.hosts.len() {
         let host = &world.hosts[number];
         let heard = host.heard.iter();
-        let played = heard.filter(|heard| matches!(heard, crate::host::Heard::Played(..)));
+        let played =
+            heard.filter(|heard| matches!(heard, crate::simulator::host::Heard::Played(..)));
         let (played, held) = (played.count() as u64, held.unwrap_or(0));
         let (off_air, whole) = (host.off_air.clone(), tracks.iter().sum::<u64>());
         let reason = if played < whole {

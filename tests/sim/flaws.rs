@@ -4,9 +4,9 @@
 use lanradio::station::node::Flaw;
 
 use crate::directed;
-use crate::faults::Fault;
 use crate::seeds;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 /// Random runs that are tried at most.

@@ -8,8 +8,8 @@ use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{NodeId, PlanDigest, Slot, StationId, Term};
 
 use crate::directed::no_hole;
-use crate::faults::Fault;
-use crate::world::{Channel, Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Channel, Feed, World};
 
 const MS: u64 = 1_000;
 const SECOND: u64 = 1_000 * MS;

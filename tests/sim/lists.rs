@@ -7,9 +7,9 @@ use lanradio::station::playlist::ListedTrack;
 use lanradio::wire::{NodeId, TrackId};
 
 use crate::directed::runs;
-use crate::faults::Fault;
-use crate::host::Heard;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Heard;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 

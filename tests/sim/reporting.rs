@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use lanradio::wire::report::Report;
 
-use crate::faults::Fault;
-use crate::host::Host;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Host;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 

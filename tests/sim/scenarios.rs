@@ -1,7 +1,7 @@
 //! Named runs: the traces that comments in `src/` name by number, and what users do. `--nocapture` shows what happens in them.
 
-use crate::faults::Fault;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 const MS: u64 = 1_000;
@@ -47,7 +47,7 @@ pub(crate) fn all_hear(world: &World, frames: usize) {
         let heard = host
             .heard
             .iter()
-            .filter(|heard| **heard != crate::host::Heard::OffAir)
+            .filter(|heard| **heard != crate::simulator::host::Heard::OffAir)
             .count();
         assert_eq!(heard, frames, "host {number}\n{}", world.told());
     }

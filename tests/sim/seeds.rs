@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::checks::wraps;
-use crate::faults::Fault;
-use crate::host::config;
-use crate::world::{Feed, World};
+use crate::simulator::checks::wraps;
+use crate::simulator::faults::Fault;
+use crate::simulator::host::config;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 /// Runs of one test.

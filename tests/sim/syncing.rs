@@ -2,8 +2,8 @@
 
 use lanradio::wire::FrameIndex;
 
-use crate::faults::Fault;
-use crate::world::{Feed, World};
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 const SEEDS: u64 = 12;

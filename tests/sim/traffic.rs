@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::report::{Figure, Goal};
-use crate::world::{Feed, World};
+use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 /// How long it is counted.
@@ -25,9 +25,9 @@ fn minute_of(nodes: usize) -> Sent {
     world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
     (1..nodes).for_each(|_| _ = world.add_listener(true));
     world.run_for(SETTLED_S * SECOND);
-    let all = |host: &crate::host::Host| host.engine.node.roster().len() + 1 == nodes;
+    let all = |host: &crate::simulator::host::Host| host.engine.node.roster().len() + 1 == nodes;
     assert!(world.hosts.iter().all(all), "everybody is known");
-    let complete = |host: &crate::host::Host| {
+    let complete = |host: &crate::simulator::host::Host| {
         let others = host.engine.node.roster().peers();
         others.filter(|(_, peer)| peer.standing.complete).count() + 2 >= nodes
     };

@@ -15,8 +15,8 @@ use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{FrameIndex, PlanDigest, TrackId};
 
 use super::channel::{Channel as Way, Loss};
-use crate::host::{Heard, Host, LocalClock, config, payload, sound};
-use crate::world::{Channel, Packet};
+use crate::simulator::host::{Heard, Host, LocalClock, config, payload, sound};
+use crate::simulator::world::{Channel, Packet};
 
 const SENDER: usize = 0;
 const LISTENER: usize = 1;

@@ -1,0 +1,87 @@
+//! Is the cover of a song seen everywhere, also when the computer that it came from is gone?
+
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+use crate::cli::sound::{tone, wav};
+use crate::cli::station::{api, ask_at};
+use crate::cli::support::{PATIENCE, Studio};
+
+/// A JPEG as far as its first bytes tell.
+fn picture(bytes: usize) -> Vec<u8> {
+    let noise = (3..bytes as u32).map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()[0]);
+    [0xFF, 0xD8, 0xFF].into_iter().chain(noise).collect()
+}
+
+/// Writes a minute of sound that has an album and a picture, in an ID3 tag behind it.
+fn song(studio: &Studio, name: &str, picture: &[u8]) {
+    let frame = |name: &[u8], content: &[u8]| {
+        let size = (content.len() as u32).to_be_bytes();
+        [name, &size, &[0; 2], content].concat()
+    };
+    let album = frame(b"TALB", b"\0Time Out");
+    let picture = frame(b"APIC", &[b"\0image/jpeg\0\x03\0", picture].concat());
+    let body = [album, picture].concat();
+    let size = [21, 14, 7, 0].map(|bit| (body.len() >> bit) as u8 & 0x7F);
+    let tag = [b"ID3\x03\0\0", &size[..], &body].concat();
+    let chunk = [b"id3 ", &(tag.len() as u32).to_le_bytes()[..], &tag].concat();
+    let sound = wav(48_000, &tone(60_000, 440.0), &[]);
+    fs::write(studio.path(name), [sound, chunk].concat()).unwrap();
+}
+
+/// The songs of the queue as a node tells them, as soon as it has the covers of the first two.
+#[track_caller]
+fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
+    let patience = Instant::now() + PATIENCE;
+    loop {
+        let queue = ask_at(addr, "/api/v1/queue", None).unwrap_or_default();
+        let queue: Value = serde_json::from_slice(&queue).unwrap_or_default();
+        if queue["songs"][0]["cover"].is_string() && queue["songs"][1]["cover"].is_string() {
+            return queue["songs"].as_array().unwrap().clone();
+        }
+        assert!(Instant::now() < patience, "{queue:#}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+#[test]
+fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
+    let studio = Studio::new();
+    let cover = picture(700_000);
+    song(&studio, "a.wav", &cover);
+    song(&studio, "b.wav", &cover);
+    song(&studio, "no-picture.wav", b"<svg onload='alert(1)'/>");
+    song(&studio, "too-large.wav", &picture((1 << 20) + 1));
+    let heir = studio.start(&format!(
+        "listen --output null --events - --http {}",
+        api(&studio)
+    ));
+    let sender = studio.start("send a.wav b.wav no-picture.wav too-large.wav --events -");
+    sender.wait_event_that("safe", |event| event["title"] == "too-large");
+    let told = [&heir, &sender].map(|node| node.wait_event("track")["album"].clone());
+    assert_eq!(told, ["Time Out", "Time Out"]);
+    let songs = songs_with_covers(api(&studio));
+    assert!(songs.iter().all(|song| song["album"] == "Time Out"));
+    assert_eq!(songs[0]["cover"], songs[1]["cover"], "they share it");
+    assert!(songs[2]["cover"].is_null() && songs[3]["cover"].is_null());
+    sender.signal(Signal::SIGKILL);
+    heir.wait_event("solo");
+    // Who comes now gets them from the others.
+    let late = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31));
+    let _late = studio.start(&format!("listen --output null --events - --http {late}"));
+    for addr in [api(&studio), late] {
+        let path = songs_with_covers(addr)[1]["cover"].clone();
+        let shown = ask_at(addr, path.as_str().unwrap(), None).unwrap();
+        assert!(shown == cover, "{} bytes", shown.len());
+        let playing = ask_at(addr, "/status", None).unwrap();
+        let playing = serde_json::from_slice::<Value>(&playing).unwrap()["playing"].take();
+        assert_eq!(
+            (&playing["album"], &playing["cover"]),
+            (&"Time Out".into(), &path)
+        );
+    }
+}

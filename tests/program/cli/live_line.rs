@@ -1,0 +1,236 @@
+//! What does the live line say, and what a log?
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::os::fd::OwnedFd;
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+use std::thread;
+
+use nix::pty::OpenptyResult;
+use nix::sys::signal::Signal;
+use serde_json::Value;
+use unicode_width::UnicodeWidthStr;
+
+use crate::cli::members::{node, status_when};
+use crate::cli::pseudo_terminal::terminal;
+use crate::cli::station::api;
+use crate::cli::support::{PATIENCE, Process, Studio};
+use crate::takeover::stalls::again_after_a_stall;
+
+/// The live lines of a process, in order, without what moves the cursor.
+fn live_lines(stderr: &str) -> Vec<String> {
+    let lines = stderr
+        .split('\r')
+        .filter_map(|part| part.find('♪').map(|at| &part[at..]));
+    lines
+        .map(|line| line.split('\u{1b}').next().unwrap_or_default().to_owned())
+        .collect()
+}
+
+#[test]
+fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
+    again_after_a_stall(watch_two_songs);
+}
+
+fn watch_two_songs() {
+    let studio = Studio::new();
+    studio.tone("Take Five.wav", 3_500, 440.0);
+    studio.tone("Blue Train.wav", 500, 440.0);
+    let listen = studio.command(["listen", "-o", "null", "--once"]);
+    let listener = Process::spawn_on_terminal(listen, 100);
+    listener.wait_stderr("lo");
+    let send = studio.command(["send", "Take Five.wav", "Blue Train.wav"]);
+    let sender = Process::spawn_on_terminal(send, 100);
+    for (process, ends) in [(sender, " · 1 listening"), (listener, "")] {
+        let said = process.finish().exits(0).stderr;
+        let lines = live_lines(&said);
+        let end = format!(" / 0:03 · next: Blue Train{ends}");
+        let is_whole = |line: &String| line.starts_with("♪ Take Five  0:0") && line.ends_with(&end);
+        assert!(lines.iter().any(is_whole), "{end}: {lines:?}");
+        for word in ["lost", "repaired", "buffer", "sent ", "sync"] {
+            assert!(
+                !lines.iter().any(|line| line.contains(word)),
+                "{word}: {lines:?}"
+            );
+        }
+        // Nothing of it stays on the screen.
+        assert!(
+            said.trim_end().ends_with("\u{1b}[J") || said.ends_with('\n'),
+            "{said:?}"
+        );
+    }
+}
+
+/// What a terminal's other end reads, as it comes.
+fn read(master: OwnedFd) -> Receiver<String> {
+    let (sender, said) = channel();
+    thread::spawn(move || {
+        let (mut master, mut chunk) = (File::from(master), [0; 4096]);
+        // The end is an error there.
+        while let Ok(count) = master.read(&mut chunk) {
+            let text = String::from_utf8_lossy(&chunk[..count]).into_owned();
+            if count == 0 || sender.send(text).is_err() {
+                return;
+            }
+        }
+    });
+    said
+}
+
+/// The live line that is there when one ends in `text`.
+fn wait_line(said: &Receiver<String>, text: &str) -> String {
+    let mut all = String::new();
+    loop {
+        all += &said.recv_timeout(PATIENCE).expect(&all);
+        if let Some(line) = live_lines(&all)
+            .into_iter()
+            .find(|line| line.contains(text))
+        {
+            return line;
+        }
+    }
+}
+
+#[test]
+fn line_follows_the_width_of_the_terminal() {
+    let studio = Studio::new();
+    let title = "A title that is longer than what is left of a small terminal";
+    studio.tone(&format!("{title}.wav"), 60_000, 440.0);
+    let OpenptyResult { master, slave } = terminal(100);
+    let said = read(master);
+    let mut command = studio.command(["send", &format!("{title}.wav")]);
+    let resize = slave.try_clone().unwrap();
+    command.stderr(Stdio::from(slave));
+    let sender = Process::spawn(command);
+    let wide = wait_line(&said, " / 1:00");
+    assert!(wide.starts_with(&format!("♪ {title}  0:0")), "{wide:?}");
+    let mut stty = Command::new("stty");
+    stty.args(["cols", "40"]).stdin(resize);
+    assert!(stty.status().unwrap().success());
+    let narrow = wait_line(&said, "…  0:");
+    assert!(narrow.width() < 40, "{narrow:?}");
+    sender.signal(Signal::SIGKILL);
+}
+
+#[test]
+fn terminal_without_utf_8_gets_ascii_and_a_container_without_a_locale_does_not() {
+    for (locale, title) in [(Some("C"), "* Fur Elise  0:0"), (None, "♪ Für Elise  0:0")] {
+        let studio = Studio::new();
+        studio.tone("Für Elise.wav", 1_500, 440.0);
+        let mut command = studio.command(["send", "Für Elise.wav"]);
+        for name in ["LC_ALL", "LC_CTYPE", "LANG"] {
+            command.env_remove(name);
+        }
+        command.envs(locale.map(|locale| ("LC_ALL", locale)));
+        let said = Process::spawn_on_terminal(command, 80)
+            .finish()
+            .exits(0)
+            .stderr;
+        assert!(said.contains(title), "{said:?}");
+        assert_eq!(said.is_ascii(), locale.is_some(), "{said:?}");
+    }
+}
+
+#[test]
+fn log_has_the_local_time_and_a_line_for_what_changes() {
+    again_after_a_stall(log_one_song);
+}
+
+fn log_one_song() {
+    let studio = Studio::new();
+    studio.tone("one.wav", 4_500, 440.0);
+    let listener = studio.listener("listen -o null --once");
+    let mut command = studio.command(["send", "one.wav"]);
+    // Five and a half hours before Greenwich, by POSIX's way to count.
+    command.env("TZ", "XXX5:30");
+    let sender = Process::spawn(command).finish().exits(0);
+    let listener = listener.finish().exits(0);
+    for line in sender.stderr.lines().chain(listener.stderr.lines()) {
+        let (time, rest) = line.split_at(19);
+        let is_time = |(at, c): (usize, char)| match at {
+            4 | 7 => c == '-',
+            10 => c == ' ',
+            13 | 16 => c == ':',
+            _ => c.is_ascii_digit(),
+        };
+        assert!(time.chars().enumerate().all(is_time), "{line}");
+        assert!(rest.starts_with(" lanradio: "), "{line}");
+    }
+    let minutes = |line: &str| -> u32 {
+        let [hour, minute] =
+            [&line[11..13], &line[14..16]].map(|text| text.parse::<u32>().unwrap());
+        hour * 60 + minute
+    };
+    let last = |text: &str| minutes(text.lines().last().unwrap());
+    let utc = Command::new("date")
+        .args(["-u", "+%Y-%m-%d %H:%M"])
+        .output()
+        .unwrap();
+    let behind = minutes(&String::from_utf8(utc.stdout).unwrap()) + 1_440 - last(&sender.stderr);
+    assert!(
+        (330..=332).contains(&(behind % 1_440)),
+        "{behind}: {}",
+        sender.stderr
+    );
+    let live = |text: &str| text.lines().filter(|line| line.contains('♪')).count();
+    // Somebody has come to listen (and may have gone again before the end); the listener has nothing to tell.
+    let told = sender
+        .stderr
+        .lines()
+        .find(|line| line.contains('♪'))
+        .unwrap();
+    assert!(told.ends_with(" · 1 listening"), "{told}");
+    assert!(live(&sender.stderr) <= 2 && live(&listener.stderr) == 0);
+}
+
+fn knows_attic(status: &Value) -> bool {
+    let mut nodes = status["nodes"].as_array().unwrap().iter();
+    nodes.any(|node| node["name"] == "attic")
+}
+
+#[test]
+fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
+    let studio = Studio::new();
+    studio.tone("one.wav", 60_000, 440.0);
+    let settings = studio.path(".asoundrc");
+    fs::write(&settings, "pcm.!default {\n type null\n").unwrap();
+    let mistake = format!("there is a mistake in {}", settings.display());
+    let at_home = |line: &str| {
+        let mut command = studio.command(line.split(' '));
+        command
+            .env("HOME", &studio.dir)
+            .env_remove("ALSA_CONFIG_PATH");
+        Process::spawn(command)
+    };
+    let devices = at_home("devices").finish().exits(0);
+    let listed = String::from_utf8(devices.stdout).unwrap();
+    assert!(
+        listed.contains(&mistake) && listed.contains("* lo "),
+        "{listed}"
+    );
+
+    let sender = format!("send one.wav --events - --http {}", api(&studio));
+    let sender = studio.start(&sender);
+    sender.wait_event("track");
+    let listener = at_home("listen --name attic --events -");
+    listener.wait_event("device");
+    // Whatever comes by the network: nobody hears it.
+    let is_silent = |status: &Value| {
+        let attic = node(status, "attic");
+        let fares = attic["fares"].as_str().unwrap();
+        fares.starts_with("no sound: ") && attic["suffers"] == true
+    };
+    status_when(&studio, |status| knows_attic(status) && is_silent(status));
+    listener.wait_stderr(" · no sound");
+    sender.wait_stderr(" · no sound in attic · 1 listening");
+    fs::write(&settings, "pcm.!default {\n type null\n}\n").unwrap();
+    listener.wait_stderr("there is sound again");
+    status_when(&studio, |status| !is_silent(status));
+    let said = listener.stderr();
+    assert_eq!(said.matches(&mistake).count(), 1, "{said}");
+    assert!(
+        !said.contains("panicked") && !said.contains("ALSA lib"),
+        "{said}"
+    );
+}

@@ -1,0 +1,280 @@
+//! Do the apps for MPD control a station? `mpc`, `ncmpcpp` on a terminal of tmux, and the library of Home Assistant do, with the real program.
+
+use std::io::{Read, Write};
+use std::net::{Ipv4Addr, TcpStream};
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
+
+use crate::cli::support::{Process, Studio, cannot};
+
+/// The port of a studio's station for these apps: the one that no node takes.
+fn port(studio: &Studio) -> u16 {
+    studio.port + 3
+}
+
+fn has(program: &str) -> bool {
+    let folders = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&folders).any(|folder| folder.join(program).is_file())
+}
+
+/// Whether a program is there; says so if it is not.
+fn needs(program: &str) -> bool {
+    let is_there = has(program);
+    if !is_there {
+        cannot("a test with apps for MPD", program);
+    }
+    is_there
+}
+
+/// Four songs, a room, and a sender that takes apps.
+struct Station {
+    room: Process,
+    _sender: Process,
+    studio: Studio,
+}
+
+impl Station {
+    fn start() -> Station {
+        let studio = Studio::new();
+        for (name, hz) in [("a", 440.0), ("b", 660.0), ("c", 880.0), ("d", 990.0)] {
+            studio.tone(&format!("{name}.wav"), 28_000, hz);
+        }
+        let room = studio.listener("listen --output null --name kitchen --events -");
+        let at = port(&studio);
+        let line = format!("send a.wav b.wav c.wav d.wav --mpd 127.0.0.1:{at} --events -");
+        let sender = studio.start(&line);
+        sender.wait_stderr(&format!("host 127.0.0.1, port {at}"));
+        sender.wait_event_that("safe", |event| event["title"] == "d");
+        room.wait_event("tuned_in");
+        // That may have taken long.
+        studio.run("play 1").exits(0);
+        Station {
+            room,
+            _sender: sender,
+            studio,
+        }
+    }
+
+    /// Another program in the studio's folder, which is its home, too.
+    fn command(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command
+            .current_dir(&self.studio.dir)
+            .env("HOME", &self.studio.dir)
+            .env("XDG_CONFIG_HOME", &self.studio.dir)
+            .env("MPD_HOST", "127.0.0.1")
+            .env("MPD_PORT", port(&self.studio).to_string())
+            .env("LC_ALL", "C.UTF-8")
+            .env("TERM", "xterm")
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        command
+    }
+
+    /// The titles of the queue, as `mpc` has them.
+    #[track_caller]
+    fn titles(&self) -> String {
+        self.mpc("playlist --format %title%").replace('\n', " ")
+    }
+
+    /// What `mpc` prints.
+    #[track_caller]
+    fn mpc(&self, line: &str) -> String {
+        let mut command = self.command("mpc");
+        let finished = Process::spawn({
+            command.args(line.split_whitespace());
+            command
+        });
+        let finished = finished.finish().exits(0);
+        assert_eq!(finished.stderr, "", "mpc {line}");
+        String::from_utf8(finished.stdout).unwrap()
+    }
+}
+
+#[test]
+fn mpc_controls_the_station() {
+    if !needs("mpc") {
+        return;
+    }
+    let station = Station::start();
+    assert_eq!(station.titles(), "a b c d ");
+    let playing = station.mpc("status --format %title%");
+    let [song, state, options] = playing.lines().collect::<Vec<_>>()[..] else {
+        panic!("{playing}");
+    };
+    assert_eq!(song, "a");
+    assert!(
+        state.starts_with("[playing] #1/4 ") && state.contains("/0:28 "),
+        "{state}"
+    );
+    assert!(
+        options.starts_with("volume:100%   repeat: off   random: off   single: off"),
+        "{options}"
+    );
+    station.mpc("move 4 2");
+    station.mpc("del 4");
+    assert_eq!(station.titles(), "a d b ");
+    // Each answer shows what has just been asked for.
+    let heard = |answer: &str, title: &str, state: &str| {
+        assert!(
+            answer.starts_with(title) && answer.contains(state),
+            "{answer}"
+        );
+    };
+    heard(&station.mpc("next"), "d\n", "[playing] #2/3");
+    heard(&station.mpc("pause"), "d\n", "[paused]");
+    heard(&station.mpc("play 3"), "b\n", "[playing] #3/3");
+    heard(&station.mpc("seek 0:20"), "b\n", " 0:20/0:28");
+    heard(&station.mpc("prev"), "d\n", "#2/3");
+    let is_d = |track: &Value| track["title"] == "d";
+    station.room.wait_event_that("track", is_d);
+    heard(&station.mpc("repeat on"), "d\n", "repeat: on ");
+    heard(&station.mpc("single on"), "d\n", "single: on ");
+    heard(&station.mpc("repeat off"), "d\n", "repeat: off ");
+    // The song that was played is played again.
+    let found = station.mpc("search title a");
+    station.mpc(&format!("add {found}"));
+    assert_eq!(station.titles(), "d b a ");
+    heard(&station.mpc("volume 40"), "d\n", "volume: 40%");
+    let turned = station.room.wait_event("volume");
+    assert_eq!(turned["percent"], 40);
+    let outputs = station.mpc("outputs");
+    assert_eq!(outputs, "Output 1 (kitchen) is enabled\n");
+    assert_eq!(
+        station.mpc("disable kitchen"),
+        "Output 1 (kitchen) is disabled\n"
+    );
+    assert_eq!(station.room.wait_events("volume", 2)[1]["muted"], true);
+    assert!(station.mpc("stats").contains("Songs:        3"));
+}
+
+#[test]
+fn ncmpcpp_shows_the_queue_and_skips() {
+    if !needs("ncmpcpp") || !needs("tmux") {
+        return;
+    }
+    let station = Station::start();
+    let tmux = |words: &[&str]| {
+        let mut command = station.command("tmux");
+        let socket = station.studio.path("tmux");
+        command
+            .arg("-S")
+            .arg(socket)
+            .args(["-f", "/dev/null"])
+            .args(words);
+        String::from_utf8(Process::spawn(command).finish().exits(0).stdout).unwrap()
+    };
+    tmux(&["new-session", "-d", "-x", "100", "-y", "20", "ncmpcpp"]);
+    let wait_for = |text: &str| {
+        for _ in 0..1_000 {
+            let screen = tmux(&["capture-pane", "-p"]);
+            if screen.contains(text) {
+                return;
+            }
+            std::thread::sleep(std::time::Duration::from_millis(50));
+        }
+        panic!("no {text:?} on {}", tmux(&["capture-pane", "-p"]));
+    };
+    wait_for("Playing: a");
+    tmux(&["send-keys", ">"]);
+    wait_for("Playing: b");
+    station
+        .room
+        .wait_event_that("track", |track| track["title"] == "b");
+    tmux(&["send-keys", "p"]);
+    wait_for("Paused: b");
+    station.studio.run("next").exits(0);
+    wait_for("Paused: c");
+    tmux(&["kill-server"]);
+}
+
+#[test]
+fn home_assistants_library_hears_of_every_change() {
+    let python = ["python3", "/usr/bin/python3"].into_iter().find(|python| {
+        let mut asked = Command::new(python);
+        asked
+            .args(["-c", "import mpd.asyncio"])
+            .stderr(Stdio::null());
+        asked.status().is_ok_and(|status| status.success())
+    });
+    let Some(python) = python else {
+        return cannot("a test with apps for MPD", "python-mpd2");
+    };
+    let station = Station::start();
+    let mut command = station.command(python);
+    command.args(["-c", include_str!("mpd_watcher.py")]);
+    let watcher = {
+        command.stdin(Stdio::piped());
+        Process::spawn(command)
+    };
+    let mut known = watcher.wait_event("connected")["number"].as_u64();
+    let mut told = |subsystem: &str, key: &str, value: &str| {
+        let is_it =
+            |state: &Value| state["number"].as_u64() > known && state["status"][key] == value;
+        known = watcher.wait_event_that(subsystem, is_it)["number"].as_u64();
+    };
+    for (line, subsystem, key, value) in [
+        ("next", "player", "songid", "2"),
+        ("pause", "player", "state", "pause"),
+        ("play", "player", "state", "play"),
+        ("remove 4", "playlist", "playlistlength", "3"),
+        ("volume 30", "mixer", "volume", "30"),
+        ("repeat all", "options", "repeat", "1"),
+        ("volume kitchen mute", "output", "volume", "30"),
+    ] {
+        station.studio.run(line).exits(0);
+        told(subsystem, key, value);
+    }
+    // What it asks for by itself.
+    for (asked, subsystem, key, value) in [
+        ("setvol 55", "mixer", "volume", "55"),
+        ("play 0", "player", "songid", "1"),
+        ("clear", "playlist", "playlistlength", "1"),
+    ] {
+        let mut stdin = watcher.stdin.as_ref().unwrap();
+        writeln!(stdin, "{asked}").unwrap();
+        told(subsystem, key, value);
+    }
+}
+
+/// What a client that says this is answered, until it is hung up on.
+fn say(studio: &Studio, text: &str) -> String {
+    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port(studio))).unwrap();
+    stream.write_all(text.as_bytes()).unwrap();
+    let mut said = Vec::new();
+    // A connection that was closed with something unread ends with an error.
+    let _reset = stream.read_to_end(&mut said);
+    String::from_utf8(said).unwrap()
+}
+
+#[test]
+fn who_speaks_no_mpd_is_hung_up_on_and_what_cannot_be_done_is_said() {
+    let station = Station::start();
+    let studio = &station.studio;
+    let said = say(studio, "POST / HTTP/1.1\r\nhost: a\r\n\r\nnext\n");
+    assert!(["", "OK MPD 0.23.5\n"].contains(&&*said), "{said}");
+    let said = say(
+        studio,
+        "add http://127.0.0.1:1/a.mp3\nadd /etc/passwd\nlsinfo /etc\nupdate\nidle\nping\n",
+    );
+    let lines: Vec<&str> = said.lines().collect();
+    let [greeting, url, path, folder, update] = lines[..] else {
+        panic!("{said}");
+    };
+    assert_eq!(greeting, "OK MPD 0.23.5");
+    assert!(
+        url.starts_with("ACK [50@0] {add} ") && url.contains("lanradio add"),
+        "{url}"
+    );
+    assert!(path.starts_with("ACK [50@0] {add} ") && folder.starts_with("ACK [50@0] {lsinfo} "));
+    assert!(update.starts_with("ACK [5@0] {} "), "{update}");
+    let status = say(
+        studio,
+        "command_list_ok_begin\nping\nplay 9\nping\ncommand_list_end\nclose\n",
+    );
+    assert!(status.contains("\nlist_OK\nACK [2@1] {play} "), "{status}");
+    let taken = studio.run(&format!("listen --mpd 127.0.0.1:{}", port(studio)));
+    taken.exits(1).says(&["--mpd"]);
+}

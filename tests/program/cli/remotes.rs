@@ -1,0 +1,215 @@
+//! Do pages hear at once what somebody has changed, do web sites get nowhere, and does the music mind neither?
+
+use std::io::{Read, Write};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+use socket2::{Domain, SockAddr, Socket, Type};
+
+use crate::cli::station::{api, sender};
+use crate::cli::support::{PATIENCE, Studio, named};
+
+/// What a page is told, event by event.
+struct Page {
+    stream: TcpStream,
+    unread: String,
+}
+
+impl Page {
+    fn open(at: SocketAddr) -> Page {
+        let mut stream = TcpStream::connect(at).unwrap();
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        // An answer to HTTP/1.0 comes as it is, and not in chunks.
+        write!(stream, "GET /api/v1/events HTTP/1.0\r\nhost: {at}\r\n\r\n").unwrap();
+        let unread = String::new();
+        Page { stream, unread }
+    }
+
+    /// The next event called `name` of which `is_it` is true.
+    #[track_caller]
+    fn wait(&mut self, name: &str, is_it: impl Fn(&Value) -> bool) -> Value {
+        let head = format!("event: {name}\ndata: ");
+        loop {
+            while let Some(at) = self.unread.find("\n\n") {
+                let event: String = self.unread.drain(..at + 2).collect();
+                let data = event.split_once(&head).map(|(_, data)| data);
+                let data = data.map(|data| serde_json::from_str(data).unwrap());
+                if let Some(data) = data.filter(&is_it) {
+                    return data;
+                }
+            }
+            let mut buffer = [0; 16 << 10];
+            let count = self.stream.read(&mut buffer).unwrap();
+            assert!(count > 0, "the events ended; unread: {}", self.unread);
+            self.unread += std::str::from_utf8(&buffer[..count]).unwrap();
+        }
+    }
+}
+
+/// The status of an answer, and its body.
+fn ask(at: SocketAddr, request: &str) -> (u16, String) {
+    let mut stream = TcpStream::connect(at).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    write!(stream, "{request}\r\nconnection: close\r\n\r\n").unwrap();
+    let mut said = String::new();
+    stream.read_to_string(&mut said).unwrap();
+    let (head, body) = said.split_once("\r\n\r\n").unwrap();
+    (head[9..12].parse().unwrap(), body.to_owned())
+}
+
+fn playing(queue: &Value) -> Option<&str> {
+    let mut songs = queue["songs"].as_array()?.iter();
+    songs.find(|song| song["state"] == "playing")?["title"].as_str()
+}
+
+#[test]
+fn pages_at_two_computers_are_told_what_a_third_one_changes() {
+    let studio = Studio::new();
+    studio.tone("one.wav", 60_000, 440.0);
+    studio.tone("two.wav", 60_000, 660.0);
+    let own = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
+    let listen = format!("listen --output null --name bar --events - --page {own}");
+    let listener = studio.start(&listen);
+    let _sender = sender(&studio, "one.wav two.wav");
+    listener.wait_event("tuned_in");
+    let mut pages = [Page::open(api(&studio)), Page::open(own)];
+    for page in &mut pages {
+        let queue = page.wait("queue", |queue| {
+            queue["songs"]
+                .as_array()
+                .is_some_and(|songs| songs.len() == 2)
+        });
+        assert_eq!(
+            (playing(&queue), &queue["paused"]),
+            (Some("one"), &false.into())
+        );
+    }
+    studio.run("next").exits(0);
+    for page in &mut pages {
+        page.wait("queue", |queue| playing(queue) == Some("two"));
+    }
+    studio.run("pause").exits(0);
+    studio.run("volume bar 30").exits(0);
+    for (page, here) in pages.iter_mut().zip(["kitchen", "bar"]) {
+        page.wait("queue", |queue| queue["paused"] == true);
+        let rooms = page.wait("rooms", |rooms| {
+            let mut rooms = rooms["rooms"].as_array().unwrap().iter();
+            rooms.any(|room| room["name"] == "bar" && room["volume_percent"] == 30)
+        });
+        assert_eq!(rooms["rooms"][0]["name"], here);
+        assert_eq!(rooms["rooms"][0]["is_here"], true);
+        assert_eq!(rooms["rooms"].as_array().unwrap().len(), 2, "{rooms}");
+        let elsewhere = rooms["rooms"][1]["page"].as_str().unwrap();
+        assert!(elsewhere.starts_with("http://127.0.0.1:"), "{elsewhere}");
+    }
+}
+
+#[test]
+fn the_address_of_the_page_is_told_also_while_nothing_plays() {
+    let studio = Studio::new();
+    studio.run("qr").exits(3);
+    let listener = studio.listener("listen --output null");
+    listener.wait_stderr("http://");
+    let told = studio.run("qr").exits(0);
+    let address = String::from_utf8(told.stdout).unwrap();
+    assert!(address.starts_with("http://127.0.0.1:"), "{address}");
+    assert!(listener.stderr().contains(&address), "{address}");
+}
+
+#[test]
+fn a_foreign_name_or_page_is_refused_on_every_path() {
+    let studio = Studio::new();
+    studio.tone("one.wav", 60_000, 440.0);
+    let at = api(&studio);
+    let page = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 1));
+    let _sender = studio.start(&format!(
+        "send one.wav --events - --http {at} --page {page} --http-name radio.example.org,other.example.org"
+    ));
+    studio
+        .listener("listen --output null --events -")
+        .wait_event("track");
+    let paths = [
+        "/",
+        "/status",
+        "/programme",
+        "/api/v1/queue",
+        "/api/v1/events",
+        "/tracks/0",
+    ];
+    for (at, path) in [at, page]
+        .iter()
+        .flat_map(|at| paths.map(|path| (*at, path)))
+    {
+        let (status, why) = ask(
+            at,
+            &format!("GET {path} HTTP/1.1\r\nhost: example.org:7777"),
+        );
+        assert!(
+            status == 421 && why.contains("--http-name example.org"),
+            "{path}: {why}"
+        );
+    }
+    for (host, origin, expected) in [
+        ("radio.example.org", "https://radio.example.org", 200),
+        ("kitchen.local:7777", "http://kitchen.local:7777", 200),
+        ("kitchen.local:7777", "http://example.org", 403),
+        ("kitchen.local:7777", "null", 403),
+    ] {
+        for command in ["/api/v1/pause", "/programme", "/stop"] {
+            let request = format!(
+                "POST {command} HTTP/1.1\r\nhost: {host}\r\norigin: {origin}\r\ncontent-length: 0"
+            );
+            if expected == 403 || command == "/api/v1/pause" {
+                let (status, said) = ask(page, &request);
+                assert_eq!(status, expected, "{request}: {said}");
+            }
+        }
+    }
+}
+
+/// Connects from another address of this machine, so that there are as many as in a full room.
+fn connect_from(last: u8, to: SocketAddr) -> Option<TcpStream> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+    let from = SocketAddr::from((Ipv4Addr::new(127, 0, 0, last), 0));
+    socket.bind(&SockAddr::from(from)).unwrap();
+    socket.connect_timeout(&to.into(), PATIENCE).ok()?;
+    Some(socket.into())
+}
+
+#[test]
+fn two_hundred_pages_that_do_not_read_cost_the_music_nothing() {
+    let studio = Studio::new();
+    studio.tone("one.wav", 20_000, 440.0);
+    studio.tone("two.wav", 60_000, 660.0);
+    let at = api(&studio);
+    let _sender = sender(&studio, "one.wav two.wav");
+    let pages: Vec<TcpStream> = (0..200)
+        .filter_map(|n| {
+            let mut page = connect_from(2 + n % 4, at)?;
+            write!(page, "GET /api/v1/events HTTP/1.1\r\nhost: {at}\r\n\r\n").ok()?;
+            Some(page)
+        })
+        .collect();
+    assert_eq!(pages.len(), 200);
+    // One that comes now copies all of it.
+    let listener = studio.start("listen --output null --events -");
+    listener.wait_event_that("replica", |copy| copy["complete"] == true);
+    let asked = Instant::now();
+    studio.run("next").exits(0);
+    assert!(
+        asked.elapsed() < Duration::from_secs(30),
+        "{:?}",
+        asked.elapsed()
+    );
+    listener.wait_event_that("track", |track| track["title"] == "two");
+    listener.wait_event_after("track", "stats");
+    let events = listener.events();
+    let stats = named(&events, "stats").pop().unwrap();
+    assert_eq!(
+        (&stats["concealed"], &stats["lost"]),
+        (&0.into(), &0.into()),
+        "{stats}"
+    );
+    drop(pages);
+}

@@ -1,0 +1,136 @@
+//! Can somebody who reads slowly hold up the music?
+
+use std::fs::File;
+use std::io::{Read as _, Write as _};
+use std::process::{ChildStdout, Stdio};
+
+use nix::fcntl::{FcntlArg, fcntl};
+use nix::pty::OpenptyResult;
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+use crate::cli::pseudo_terminal::terminal;
+use crate::cli::sound::blocks;
+use crate::cli::support::{Process, Studio, named, parse_events};
+use crate::takeover::stalls::again_after_a_stall;
+
+const SONG_MS: usize = 10_000;
+const SONG_BLOCKS: usize = SONG_MS / 20 + 1;
+
+/// Who hears every gap: no copy of the song helps it.
+fn witness(studio: &Studio) -> Process {
+    studio.tone("a.wav", SONG_MS, 440.0);
+    studio.listener("listen --output file:out.wav --once --no-standby --events -")
+}
+
+#[track_caller]
+fn heard_everything(studio: &Studio, witness: Process) {
+    let events = witness.finish().exits(0).events();
+    let last = named(&events, "stats").pop().unwrap();
+    assert_eq!((&last["concealed"], &last["lost"]), (&0.into(), &0.into()));
+    assert_eq!(blocks(&studio.recording("out.wav")), SONG_BLOCKS);
+}
+
+/// A pipe with room for four seconds of events.
+fn narrow(pipe: ChildStdout) -> ChildStdout {
+    fcntl(&pipe, FcntlArg::F_SETPIPE_SZ(4_096)).unwrap();
+    pipe
+}
+
+#[test]
+fn a_paused_reader_of_events_holds_up_nothing_and_gets_them_all_when_it_reads_on() {
+    again_after_a_stall(pause_a_reader);
+}
+
+fn pause_a_reader() {
+    let studio = Studio::new();
+    let witness = witness(&studio);
+    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    let mut pipe = narrow(pipe);
+    witness.wait_events("stats", 8);
+    let mut text = Vec::new();
+    pipe.read_to_end(&mut text).unwrap();
+    sender.finish().exits(0);
+    heard_everything(&studio, witness);
+    let events = parse_events(&text);
+    let at = |event: &Value| event["t_us"].as_u64().unwrap();
+    assert!(events.is_sorted_by_key(at), "in order");
+    assert!(named(&events, "stats").len() >= SONG_MS / 1_000);
+    assert_eq!(named(&events, "off_air").len(), 1, "to the last one");
+    assert_eq!(named(&events, "warning").len(), 0);
+}
+
+#[test]
+fn a_reader_that_never_reads_on_keeps_nobody_from_ending() {
+    again_after_a_stall(never_read);
+}
+
+fn never_read() {
+    let studio = Studio::new();
+    let witness = witness(&studio);
+    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    let pipe = narrow(pipe);
+    heard_everything(&studio, witness);
+    sender.finish().exits(0);
+    drop(pipe);
+}
+
+#[test]
+fn a_reader_that_goes_ends_the_sender_as_ctrl_c_does() {
+    let studio = Studio::new();
+    studio.tone("a.wav", 120_000, 440.0);
+    let heir = studio.listener("listen --output null --events -");
+    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    heir.wait_event("tuned_in");
+    drop(pipe);
+    sender.finish().exits(0);
+    heir.wait_event_that("replica", |copy| copy["complete"] == true);
+    assert_eq!(named(&heir.events(), "off_air").len(), 0);
+}
+
+#[test]
+fn ctrl_s_in_the_terminal_of_a_sender_holds_up_nothing_and_ctrl_q_shows_what_was_said() {
+    again_after_a_stall(press_ctrl_s);
+}
+
+fn press_ctrl_s() {
+    let studio = Studio::new();
+    let witness = witness(&studio);
+    let OpenptyResult { master, slave } = terminal(80);
+    let mut keys = File::from(master);
+    keys.write_all(b"\x13").unwrap();
+    let mut command = studio.command(["send", "a.wav", "--events", "-"]);
+    command.stderr(Stdio::from(slave));
+    let sender = Process::spawn(command);
+    // Scripts are not held up either.
+    sender.wait_events("stats", 8);
+    keys.write_all(b"\x11").unwrap();
+    let mut shown = Vec::new();
+    let _ = keys.read_to_end(&mut shown); // ends with an error, as terminals do
+    sender.finish().exits(0);
+    heard_everything(&studio, witness);
+    let shown = String::from_utf8_lossy(&shown);
+    assert!(shown.contains("on air"), "{shown}");
+}
+
+#[test]
+fn a_listener_whose_output_nobody_reads_takes_over_all_the_same() {
+    again_after_a_stall(take_over_unread);
+}
+
+fn take_over_unread() {
+    let studio = Studio::new();
+    let witness = witness(&studio);
+    let heir = studio.command(["listen", "--output", "-", "--events", "heir.jsonl"]);
+    let (heir, pipe) = Process::spawn_unread(heir);
+    let pipe = narrow(pipe);
+    heir.wait_stderr("lo");
+    let sender = studio.start("send a.wav --events -");
+    sender.wait_event("safe");
+    sender.wait_events("stats", 3);
+    sender.signal(Signal::SIGKILL);
+    heard_everything(&studio, witness);
+    let events = parse_events(&std::fs::read(studio.path("heir.jsonl")).unwrap());
+    assert!(!named(&events, "took_over").is_empty());
+    drop(pipe);
+}

@@ -1,0 +1,150 @@
+//! Does a song that somebody sends to any computer play, and does nothing stay behind of one that does not?
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use crate::cli::station::api;
+use crate::cli::support::{PATIENCE, Process, Studio};
+
+/// Begins to send a file: its first `sent` bytes.
+fn begin(at: SocketAddr, request: &str, file: &[u8], sent: usize) -> TcpStream {
+    let mut stream = TcpStream::connect(at).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    let length = file.len();
+    let head = format!("{request} HTTP/1.0\r\nhost: {at}\r\ncontent-length: {length}\r\n\r\n");
+    stream.write_all(head.as_bytes()).unwrap();
+    stream.write_all(&file[..sent]).unwrap();
+    stream
+}
+
+/// Sends a file; the status of the answer, and its lines.
+fn send(at: SocketAddr, request: &str, file: &[u8]) -> (u16, Vec<Value>) {
+    let mut said = String::new();
+    let mut stream = begin(at, request, file, file.len());
+    stream.read_to_string(&mut said).unwrap();
+    let (head, lines) = said.split_once("\r\n\r\n").unwrap();
+    let lines = lines
+        .lines()
+        .map(|line| serde_json::from_str(line).unwrap());
+    (head[9..12].parse().unwrap(), lines.collect())
+}
+
+/// A listener whose page is at the same address as its API, and which keeps what is sent in a folder of this studio.
+fn listener(studio: &Studio) -> Process {
+    let folder = studio.path("spool");
+    fs::create_dir_all(&folder).unwrap();
+    let env = [("TMPDIR", folder.to_str().unwrap())];
+    let line = format!("listen --output null --events - --http {}", api(studio));
+    let listener = studio.start_with(&env, &line);
+    listener.wait_event("stats");
+    listener
+}
+
+fn spooled(studio: &Studio) -> usize {
+    fs::read_dir(studio.path("spool")).unwrap().count()
+}
+
+fn song(studio: &Studio, name: &str, hz: f64) -> Vec<u8> {
+    studio.tone(name, 30_000, hz);
+    fs::read(studio.path(name)).unwrap()
+}
+
+fn titles(studio: &Studio) -> Vec<String> {
+    let queue = studio.run("queue --json").exits(0).stdout;
+    let queue: Value = serde_json::from_slice(&queue).unwrap();
+    let songs = queue["songs"].as_array().unwrap().iter();
+    songs
+        .map(|song| song["title"].as_str().unwrap().to_owned())
+        .collect()
+}
+
+#[test]
+fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
+    let studio = Studio::new();
+    let listener = listener(&studio);
+    let at = api(&studio);
+    // Nothing is on air.
+    let (status, told) = send(at, "PUT /first.wav", &song(&studio, "a.wav", 440.0));
+    assert_eq!(status, 200, "{told:?}");
+    let title = (&told[0]["title"], &told[0]["artist"]);
+    assert_eq!(title, (&"first".into(), &"".into()));
+    let length = told[0]["duration_ms"].as_u64().unwrap();
+    assert!((30_000..=30_020).contains(&length), "{length}");
+    assert_eq!(
+        told[1]["safe_on"], 0,
+        "there is no other computer: {told:?}"
+    );
+    listener.wait_event_that("track", |track| track["title"] == "first");
+    let standby = studio.start("listen --output null --events -");
+    standby.wait_event("tuned_in");
+    let (_, last) = send(
+        at,
+        "POST /api/v1/songs?name=last.wav",
+        &song(&studio, "b.wav", 550.0),
+    );
+    assert_eq!(last[1]["safe_on"], 1, "{last:?}");
+    let before = format!(
+        "PUT /api/v1/songs/third.wav?before={}",
+        last[0]["id"].as_str().unwrap()
+    );
+    send(at, &before, &song(&studio, "c.wav", 660.0));
+    send(at, "PUT /second.wav?next", &song(&studio, "d.wav", 770.0));
+    assert_eq!(titles(&studio), ["first", "second", "third", "last"]);
+    assert_eq!(spooled(&studio), 0);
+}
+
+#[test]
+fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
+    let studio = Studio::new();
+    let _listener = listener(&studio);
+    let at = api(&studio);
+    let (status, told) = send(at, "PUT /letter.wav", &b"no music ".repeat(1_000));
+    let error = told[0]["error"].as_str().unwrap();
+    assert!(
+        status == 422 && error.contains("letter.wav"),
+        "{status} {error}"
+    );
+    assert!(!error.contains("/dev/fd"), "{error}");
+    // Before a gigabyte has come.
+    let mut stream = TcpStream::connect(at).unwrap();
+    let head = format!(
+        "PUT /long.wav HTTP/1.1\r\nhost: {at}\r\nexpect: 100-continue\r\ncontent-length: 9999999999\r\n\r\n"
+    );
+    stream.write_all(head.as_bytes()).unwrap();
+    let mut said = String::new();
+    stream.read_to_string(&mut said).unwrap();
+    assert!(
+        said.starts_with("HTTP/1.1 413") && said.contains("1024 MiB"),
+        "{said}"
+    );
+}
+
+#[test]
+fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
+    let studio = Studio::new();
+    let mut listener = listener(&studio);
+    let file = song(&studio, "a.wav", 440.0);
+    let half = begin(api(&studio), "PUT /half.wav", &file, file.len() / 2);
+    let held = || {
+        let open = fs::read_dir(format!("/proc/{}/fd", listener.pid())).unwrap();
+        let targets = open.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
+        targets
+            .filter(|target| target.starts_with(studio.path("spool")))
+            .count()
+    };
+    let until = Instant::now() + PATIENCE;
+    while held() == 0 {
+        assert!(Instant::now() < until, "nothing is kept");
+        thread::sleep(Duration::from_millis(10));
+    }
+    assert_eq!(spooled(&studio), 0);
+    listener.signal(nix::sys::signal::Signal::SIGKILL);
+    assert!(listener.try_finish(PATIENCE).is_some());
+    assert_eq!(spooled(&studio), 0);
+    drop(half);
+}

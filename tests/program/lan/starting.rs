@@ -1,0 +1,334 @@
+//! Does a node that is started before the network is there play as soon as it is, and go on when it changes?
+//!
+//! Programs start seconds before DHCP has answered, adapters are plugged in later, laptops are undocked. The bounds are for what hangs:
+//! nothing here judges how fast a machine is.
+
+use std::net::{SocketAddr, TcpStream};
+use std::process::Command;
+use std::time::Duration;
+
+use crate::lan::capture::{self, Capture};
+use crate::lan::net::{Host, Lan, ip_inside, run};
+use crate::lan::process::{LANRADIO, Node, on, wait_until};
+use crate::lan::{music, reference, wav};
+use crate::takeover::stalls::again_after_a_stall;
+
+/// Leaves the choice of the interface to the program.
+fn unasked(command: &mut Command) {
+    command.env_remove("LANRADIO_INTERFACE");
+}
+
+/// The addresses of `lan0` are not there yet, nor its routes.
+fn take_addresses(host: &Host) {
+    ip_inside(&host.namespace, &["addr", "flush", "dev", "lan0"]);
+}
+
+/// DHCP answers.
+fn give_addresses(host: &Host) {
+    let space = &host.namespace;
+    let address = format!("{}/24", host.ip);
+    ip_inside(space, &["addr", "add", &address, "dev", "lan0"]);
+    ip_inside(space, &["route", "add", "default", "dev", "lan0"]);
+}
+
+/// Waits until a node has warned in these words.
+fn await_warning(node: &Node, words: &str) {
+    wait_until(&format!("{words:?}"), || {
+        let warnings = node.events_named("warning").into_iter();
+        let mut texts = warnings.map(|event| event["text"].as_str().unwrap().to_owned());
+        texts.any(|text| text.contains(words))
+    });
+}
+
+#[test]
+fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
+    let Some(lan) = Lan::new(5) else { return };
+    music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
+    let mut sender = lan.start(0, "sender", &["send", "--loop", &lan.path("song.wav")]);
+    sender.await_event("track", 1);
+    take_addresses(&lan.hosts[1]);
+    take_addresses(&lan.hosts[2]);
+    lan.hosts[3].pull_out();
+    take_addresses(&lan.hosts[4]);
+    let group = "[ff15::cc52:1]:5004";
+    let mut beyond = lan.start(
+        0,
+        "beyond",
+        &["send", "--loop", "--group", group, &lan.path("song.wav")],
+    );
+    beyond.await_event("track", 1);
+    let silent = ["listen", "--output", "null"];
+    let mut listeners = [
+        lan.start_with(1, "unasked", &silent, unasked),
+        lan.start(2, "addressless", &silent),
+        lan.start(3, "unplugged", &silent),
+        lan.start_with(
+            4,
+            "ipv6",
+            &[&silent[..], &["--group", group]].concat(),
+            unasked,
+        ),
+    ];
+    let told = [
+        "there is no network: until there is one, lanradio reaches only this computer",
+        "lan0 has no IPv4 address",
+        "`lan0`; there are: lo (127.0.0.1",
+        "IPv6",
+    ];
+    for (node, words) in listeners.iter().zip(told) {
+        await_warning(node, words);
+    }
+    give_addresses(&lan.hosts[1]);
+    give_addresses(&lan.hosts[2]);
+    lan.hosts[3].plug_in();
+    let ipv6 = ["addr", "add", "fd77::5/64", "dev", "lan0"];
+    ip_inside(&lan.hosts[4].namespace, &ipv6);
+    for node in &mut listeners {
+        node.await_event("tuned_in", 1);
+        assert!(node.is_running());
+    }
+}
+
+#[test]
+fn a_fixed_address_of_the_api_may_come_late() {
+    let Some(lan) = Lan::new(1) else { return };
+    let host = &lan.hosts[0];
+    take_addresses(host);
+    let api = SocketAddr::from((host.ip, 8_080));
+    let at = api.to_string();
+    let listen = ["listen", "--output", "null", "--http", &at];
+    let listener = lan.start_with(0, "listener", &listen, unasked);
+    await_warning(&listener, "does not have the address 10.77.0.1:8080 yet");
+    give_addresses(host);
+    wait_until("it can be asked", || {
+        host.enter(move || TcpStream::connect(api).is_ok())
+    });
+}
+
+#[test]
+fn who_only_asks_does_not_wait_for_an_interface() {
+    let Some(lan) = Lan::new(1) else { return };
+    lan.hosts[0].pull_out();
+    for command in ["status", "stop", "sdp"] {
+        let output = on(&lan.hosts[0], LANRADIO).arg(command).output().unwrap();
+        let said = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(1), "{command}: {said}");
+        assert!(
+            said.contains("lan0") && said.contains("lo (127.0.0.1"),
+            "{said}"
+        );
+    }
+}
+
+#[test]
+fn of_several_networks_the_one_that_gets_the_default_route_is_taken() {
+    let Some(lan) = Lan::new(1) else { return };
+    let space = &lan.hosts[0].namespace;
+    add_wifi_without_a_route(&lan.hosts[0]);
+    let listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
+    await_warning(&listener, "waiting for a default route");
+    ip_inside(space, &["route", "add", "default", "dev", "wlan0"]);
+    wait_until("it goes on by the network that leads somewhere", || {
+        listener.stderr().contains("on wlan0")
+    });
+}
+
+fn add_wifi_without_a_route(host: &Host) {
+    add_wifi(host);
+    for interface in ["lan0", "wlan0"] {
+        ip_inside(
+            &host.namespace,
+            &["route", "del", "default", "dev", interface],
+        );
+    }
+}
+
+#[test]
+fn of_several_networks_without_a_route_none_is_guessed_at_the_start() {
+    let Some(lan) = Lan::new(1) else { return };
+    add_wifi_without_a_route(&lan.hosts[0]);
+    let mut listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
+    listener.wait_for_code(1);
+    let said = listener.stderr();
+    for word in ["lan0 (10.77.0.1", "wlan0 (10.77.0.21", "--interface"] {
+        assert!(said.contains(word), "{word:?} is not in {said}");
+    }
+}
+
+/// A sender that had no network was on air for its own machine only. Where a station is on air already, it joins that one.
+#[test]
+fn a_sender_that_was_there_before_the_network_joins_the_station_that_it_finds() {
+    again_after_a_stall(send_before_the_network);
+}
+
+fn send_before_the_network() {
+    let Some(lan) = Lan::new(3) else { return };
+    music::piece(48_000, 2, 12.0).save(&lan.dir.join("first.wav"), &[]);
+    music::piece(48_000, 2, 2.0).save(&lan.dir.join("second.wav"), &[]);
+    take_addresses(&lan.hosts[1]);
+    let mut early = lan.start_with(
+        1,
+        "early",
+        &["send", "--loop", &lan.path("second.wav")],
+        unasked,
+    );
+    early.await_event("track", 1);
+    let mut listener = lan.listen(2, "listener", &["--no-standby"]);
+    let mut sender = lan.start(0, "sender", &["send", &lan.path("first.wav")]);
+    listener.await_event("tuned_in", 1);
+    // It is no young station any more.
+    std::thread::sleep(Duration::from_millis(2_500));
+    give_addresses(&lan.hosts[1]);
+    await_warning(&early, "the network is there: going on by lan0 (10.77.0.2)");
+    wait_until("it joins", || {
+        let leaders = early.events_named("leader");
+        leaders.iter().any(|event| event["reason"] == "joined")
+    });
+    // What it sends plays after the song that was on.
+    let second = listener.await_event("track", 2);
+    assert_eq!(second["title"], "second");
+    sender.wait_for_code(0);
+    assert_eq!(listener.events_named("on_air").len(), 1, "one station");
+    assert_eq!(listener.last_stat("concealed"), 0);
+}
+
+/// A second way into the same network, which the kernel likes less than the cable.
+fn add_wifi(host: &Host) {
+    let (space, switch) = (&*host.namespace, &*host.switch);
+    let port = format!("w{}", host.ip.octets()[3]);
+    run(Command::new("ip").args([
+        "link", "add", "wlan0", "netns", space, "type", "veth", "peer", "name", &port, "netns",
+        switch,
+    ]));
+    ip_inside(switch, &["link", "set", &port, "master", "sw"]);
+    ip_inside(switch, &["link", "set", &port, "up"]);
+    let [a, b, c, d] = host.ip.octets();
+    let address = format!("{a}.{b}.{c}.{}/24", d + 20);
+    ip_inside(
+        space,
+        &["addr", "add", &address, "dev", "wlan0", "noprefixroute"],
+    );
+    ip_inside(space, &["link", "set", "wlan0", "up"]);
+    for (interface, metric) in [("lan0", "100"), ("wlan0", "600")] {
+        ip_inside(
+            space,
+            &[
+                "route", "add", "default", "dev", interface, "metric", metric,
+            ],
+        );
+        ip_inside(
+            space,
+            &[
+                "route",
+                "add",
+                "10.77.0.0/24",
+                "dev",
+                interface,
+                "metric",
+                metric,
+            ],
+        );
+    }
+    ip_inside(space, &["route", "del", "224.0.0.0/4", "dev", "lan0"]);
+}
+
+/// The sender and one listener are undocked while the music plays, and docked again later.
+#[test]
+fn laptops_that_are_undocked_go_on_by_wifi_and_return_when_the_cable_stays() {
+    again_after_a_stall(undock_two);
+}
+
+fn undock_two() {
+    let Some(lan) = Lan::new(3) else { return };
+    music::piece(48_000, 2, 20.0).save(&lan.dir.join("song.wav"), &[]);
+    let (docked, others) = lan.hosts.split_at(2);
+    docked.iter().for_each(add_wifi);
+    let capture = Capture::at(&others[0]);
+    let plays = |name: &str| format!("file:{}", lan.wav(name).display());
+    fn listen(output: &str) -> [&str; 5] {
+        ["listen", "--once", "--no-standby", "--output", output]
+    }
+    let mut moved = lan.start_with(1, "moved", &listen(&plays("moved")), unasked);
+    let mut still = lan.start(2, "still", &listen(&plays("still")));
+    for listener in [&mut moved, &mut still] {
+        listener.await_joined();
+    }
+    // Any machine notices within a second that its cable is out.
+    let song = lan.path("song.wav");
+    let mut sender = lan.start_with(0, "sender", &["send", "--buffer", "1s", &song], unasked);
+    moved.await_event("tuned_in", 1);
+    std::thread::sleep(Duration::from_secs(2));
+    for host in docked {
+        host.cut_cable();
+    }
+    for node in [&moved, &sender] {
+        await_warning(node, "lan0 has no carrier: going on by wlan0 (10.77.0.2");
+    }
+    std::thread::sleep(Duration::from_secs(2));
+    for host in docked {
+        host.mend_cable();
+    }
+    for node in [&moved, &sender] {
+        await_warning(node, "leaving wlan0: going on by lan0 (10.77.0.");
+    }
+    sender.wait_for_code(0);
+    let frames = capture::first_copies(capture::media(&capture.stop()));
+    let all = reference::frames_of(20 * 48_000);
+    println!("{} of {all} frames on the wire", frames.len());
+    for (name, listener) in [("moved", &mut moved), ("still", &mut still)] {
+        listener.wait_for_code(0);
+        let [lost, concealed] = ["lost", "concealed"].map(|count| listener.last_stat(count));
+        println!("{name}: {lost} lost, {concealed} concealed");
+        assert_eq!(wav::read_blocks(&lan.wav(name)).len(), all, "{name}");
+        assert_eq!(listener.events_named("off_air").len(), 1, "{name}");
+        assert!(concealed <= 10, "{name}: {concealed} frames concealed");
+    }
+}
+
+/// An adapter with no address but the one of its link, which is made of the adapter's own number.
+fn plug_in_adapter(host: &Host) {
+    let (space, switch) = (&*host.namespace, &*host.switch);
+    run(Command::new("ip").args([
+        "link",
+        "add",
+        "lan0",
+        "address",
+        "02:00:00:00:00:01",
+        "netns",
+        space,
+        "type",
+        "veth",
+        "peer",
+        "name",
+        &host.port,
+        "netns",
+        switch,
+    ]));
+    ip_inside(switch, &["link", "set", &host.port, "master", "sw"]);
+    ip_inside(switch, &["link", "set", &host.port, "up"]);
+    ip_inside(space, &["link", "set", "lan0", "up"]);
+}
+
+#[test]
+fn an_adapter_that_returns_with_its_address_of_the_link_can_be_asked_again() {
+    let Some(lan) = Lan::new(2) else { return };
+    music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
+    let (home, other) = (&lan.hosts[0], &lan.hosts[1]);
+    ip_inside(
+        &other.namespace,
+        &["addr", "flush", "dev", "lan0", "scope", "global"],
+    );
+    let group = ["--group", "[ff15::cc52:1]:5004"];
+    let song = lan.path("song.wav");
+    let send = [&["send", "--loop", &song], &group[..]].concat();
+    home.pull_out();
+    plug_in_adapter(home);
+    let mut sender = lan.start(0, "sender", &send);
+    sender.await_event("track", 1);
+    home.pull_out();
+    plug_in_adapter(home);
+    wait_until("an answer", || {
+        let asked = on(other, LANRADIO).arg("status").args(group).output();
+        asked.unwrap().status.success()
+    });
+}

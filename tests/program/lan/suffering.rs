@@ -1,0 +1,117 @@
+//! Does the station say who loses what, and is it the truth? The kernel drops packets on the way into one host.
+
+use serde_json::Value;
+
+use crate::lan::music;
+use crate::lan::net::{self, Lan};
+use crate::lan::process::{LANRADIO, on, wait_until};
+use crate::takeover::stalls::again_after_a_stall;
+
+/// What was fetched when a listener tuned in counts as repaired, too: a buffer of 25 frames and its pre-roll.
+const FETCHED: u64 = 40;
+/// A listener tells of the last ten seconds: by then it has to have lost packets for so long. A tenth of 50 a second are five.
+const LOST: u64 = 5 * 12;
+
+fn status(lan: &Lan, flag: &str) -> String {
+    let mut ask = on(&lan.hosts[0], LANRADIO);
+    ask.arg("status").arg(flag);
+    String::from_utf8(net::run(&mut ask).stdout).unwrap()
+}
+
+/// What the station tells of a node: null if it does not know it.
+fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
+    let mut nodes = status["nodes"].as_array().unwrap().iter();
+    let found = nodes.find(|node| node["name"] == name);
+    found.unwrap_or(&Value::Null)
+}
+
+fn counted(node: &Value) -> u64 {
+    let count = |field: &str| node[field].as_u64().unwrap_or(0);
+    count("repaired") + count("concealed")
+}
+
+#[test]
+fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_not() {
+    again_after_a_stall(lose_a_tenth);
+}
+
+fn lose_a_tenth() {
+    let Some(lan) = Lan::new(3) else { return };
+    music::piece(48_000, 2, 20.0).save(&lan.dir.join("song.wav"), &[]);
+    let listen =
+        |host: usize, name: &str| lan.listen(host, name, &["--name", name, "--no-standby", "-v"]);
+    let mut listeners = [listen(1, "attic"), listen(2, "cellar")];
+    let _sender = lan.start(
+        0,
+        "sender",
+        &["send", "--loop", "--name", "studio", &lan.path("song.wav")],
+    );
+    for listener in &mut listeners {
+        listener.await_event("tuned_in", 1);
+    }
+    lan.hosts[1].start_loss(100);
+    let enough = |counts: &Value| counted(counts) >= FETCHED + LOST;
+    wait_until("a listener counts what it loses", || {
+        let stats = listeners[0].events_named("stats");
+        stats.last().is_some_and(enough)
+    });
+    let mut told = Value::Null;
+    wait_until("the station knows it, too", || {
+        told = serde_json::from_str(&status(&lan, "--json")).unwrap();
+        enough(node(&told, "attic"))
+    });
+    let text = status(&lan, "-v");
+    let dropped = lan.hosts[1].stop_loss();
+    println!("{dropped} packets dropped\n{text}");
+    // Of ten seconds, 50 packets are lost, give or take four times the root of it. What is late may be asked for, too.
+    let attic = node(&told, "attic");
+    let percent = attic["loss_percent"].as_f64().unwrap();
+    assert!((4.5..=16.0).contains(&percent), "{attic:#}");
+    // A frame that was only late is asked for where the machine stands still, and comes twice.
+    let most = dropped as u64 + FETCHED + listeners[0].last_stat("duplicate");
+    let all = counted(attic);
+    assert!(all <= most, "{all} of {most}");
+    assert!(attic["longest_burst"].as_u64() >= Some(2), "{attic:#}");
+    let bursts = attic["loss_bursts"].as_object().unwrap();
+    assert!(bursts["1"].as_u64().unwrap() >= 20, "{attic:#}");
+    let heard = attic["concealed_percent"].as_f64().unwrap() > 0.0;
+    assert_eq!(attic["suffers"], heard, "{attic:#}");
+    let half_ms = attic["repair_ms_p50"].as_f64().unwrap();
+    assert!(half_ms > 0.0, "{attic:#}");
+    let cellar = node(&told, "cellar");
+    assert!(counted(cellar) < all / 2, "{cellar:#}");
+    assert_eq!(cellar["suffers"], false, "{cellar:#}");
+    let line = |name: &str| {
+        let mut lines = text.lines();
+        lines.find(|line| line.contains(name)).unwrap().to_owned()
+    };
+    assert!(line("attic").contains("loses "), "{text}");
+    assert_eq!(line("attic").starts_with("! "), heard, "{text}");
+    assert!(!line("cellar").starts_with('!'), "{text}");
+    // Below it stands how it was repaired, and how much it loses in a row.
+    let mut below = text.lines().skip_while(|line| !line.contains("attic"));
+    for (label, word) in [
+        ("repaired ", "by unicast"),
+        ("repaired in ", "half of them"),
+        ("lost in a row ", " × 1, "),
+    ] {
+        let line = below.find(|line| line.trim_start().starts_with(label));
+        assert!(line.is_some_and(|line| line.contains(word)), "{text}");
+    }
+    // The same in its own words.
+    let said = listeners[0].stderr();
+    let live = said
+        .lines()
+        .rfind(|line| line.contains(" · the network loses "));
+    println!("{live:?}");
+    let live = live.unwrap();
+    assert!(
+        live.contains(" unicast, p99 ") && live.contains(" longest burst "),
+        "{live}"
+    );
+    let stats = listeners[0].events_named("stats").pop().unwrap();
+    let bursts = stats["loss_bursts"].as_object().unwrap();
+    let single = bursts["1"].as_u64().unwrap();
+    assert!(single >= 20, "{stats}");
+    assert!(counted(&stats) >= all, "{stats}");
+}

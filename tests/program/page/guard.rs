@@ -1,0 +1,72 @@
+//! Does nobody else's page control the station? Browsers carry the requests of every page, and say where it came from.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use crate::page::control::{Station, TITLE};
+
+/// The answer's status to a request with these headers.
+fn status(page: &str, request: &str, headers: &str) -> u16 {
+    let address = page.trim_start_matches("http://").trim_end_matches('/');
+    let mut stream = TcpStream::connect(address).unwrap();
+    let headers = headers.replace("HERE", address);
+    write!(
+        stream,
+        "{request} HTTP/1.1\r\n{headers}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+    )
+    .unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    let status = answer.split(' ').nth(1).unwrap();
+    status.parse().unwrap()
+}
+
+#[test]
+fn a_foreign_host_or_origin_is_refused() {
+    let station = Station::on_air("first");
+    let page = station.address(0);
+    for (request, headers, expected) in [
+        ("GET /", "Host: HERE", 200),
+        ("GET /", "Host: radio.example.org", 421),
+        ("GET /api/v1/queue", "Host: radio.example.org", 421),
+        (
+            "POST /api/v1/pause",
+            "Host: HERE\r\nOrigin: http://example.org",
+            403,
+        ),
+        ("POST /api/v1/pause", "Host: HERE\r\nOrigin: null", 403),
+        (
+            "POST /api/v1/pause",
+            "Host: example.org\r\nOrigin: http://example.org",
+            421,
+        ),
+        (
+            "POST /api/v1/pause",
+            "Host: HERE\r\nOrigin: http://HERE",
+            200,
+        ),
+        ("POST /api/v1/resume", "Host: HERE", 200),
+    ] {
+        assert_eq!(
+            status(&page, request, headers),
+            expected,
+            "{request}: {headers}"
+        );
+    }
+}
+
+#[test]
+fn the_page_of_another_address_skips_nothing() {
+    let station = Station::on_air("first");
+    let Some(browser) = station.open(0) else {
+        return;
+    };
+    // Of another port, which is another origin.
+    let other = station.address(1);
+    let skip = format!(
+        "return fetch('{other}/api/v1/next', {{ method: 'POST', mode: 'no-cors' }}).then(() => 'sent', () => 'not sent')"
+    );
+    assert_eq!(browser.run(&skip), "sent");
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    browser.wait(&format!("{TITLE} === 'first'"));
+}

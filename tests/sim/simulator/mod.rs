@@ -1,0 +1,22 @@
+//! What is a simulated run made of, and what is checked in every one?
+//!
+//! * `world`: hosts and clocks; a seed makes a run, byte for byte; `network` and `errands`: what is between them
+//! * `faults`: what happens to machines and wires
+//! * `host`: one machine: a node, a player, the frames that it holds
+//! * `watch`: what is noted of a host for the invariants; `teller`: what it tells its node of itself
+//! * `checks`: what must always be true, looked at on every packet and every wake: is what is said right? `liveness`: does one lead?
+//!   `hearing`: what came of it? `holders`: is what is repaired what was on air?
+//! * `telling`: the transcript: what happened, in words that do not depend on random ids
+
+pub(crate) mod checks;
+pub(crate) mod errands;
+pub(crate) mod faults;
+pub(crate) mod hearing;
+pub(crate) mod holders;
+pub(crate) mod host;
+pub(crate) mod liveness;
+pub(crate) mod network;
+pub(crate) mod teller;
+pub(crate) mod telling;
+pub(crate) mod watch;
+pub(crate) mod world;
