@@ -8,7 +8,6 @@
 //! Nodes of the first release do not copy them. Should one of them lead before it has heard them, it passes over a track that is not in
 //! the list; for frames of one that is, it would wait for ever.
 
-use super::playlist::ListedTrack;
 use crate::wire::TrackId;
 
 /// The name of what a track needs to sound right alone; and of the track, if that is given.
@@ -37,19 +36,4 @@ pub struct Apart {
     pub ending: Vec<Vec<u8>>,
     /// What plays instead of the first [`BEGINNING_FRAMES`] packets of the second one.
     pub beginning: Vec<Vec<u8>>,
-}
-
-/// What is to be copied of a track: under which name, from one frame to another, if that is known.
-pub(super) fn parts(track: &ListedTrack) -> impl Iterator<Item = (TrackId, u64, Option<u64>)> {
-    let (hints, pieces) = (&track.hints, pieces_of(track.id));
-    let beginning = (BEGINNING, Some(BEGINNING + BEGINNING_FRAMES));
-    let beginning = hints.after.map(|_| beginning);
-    // They come in one piece: who has one frame has all.
-    let ending = hints.ends_elsewhere.then_some((ENDING, Some(ENDING + 1)));
-    let lap = hints
-        .lap
-        .map(|(_, frames)| (LAP, Some(LAP + u64::from(frames.get()))));
-    let alone = beginning.into_iter().chain(ending).chain(lap);
-    let alone = alone.map(move |(first, end)| (pieces, first, end));
-    [(track.id, 0, track.frames)].into_iter().chain(alone)
 }

@@ -17,10 +17,12 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::cover::Cover;
-use super::playlist::MAX_FRAMES;
 use super::wishes::Wishes;
 use crate::wire::control::MAX_TEXT_BYTES;
 use crate::wire::{TrackId, clip};
+
+/// Frames in one track: longer than anybody lives.
+pub(super) const MAX_FRAMES: u64 = 1 << 32;
 
 /// What is known of a track beyond what nodes of the first release know: how to plan it, and what people see of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,6 +6,7 @@
 //! * [`cover`]: the picture that belongs to a track
 //! * [`playlist`]: the tracks in play order, who encodes each, and the loop
 //! * [`hints`]: what a plan says beyond what the first release knew; [`wishes`]: what of it people have asked for
+//! * [`frames`]: which of a track's frames a node holds
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
 //! * [`frame_history`]: which frames were on air lately
@@ -22,6 +23,7 @@ pub mod arrival_clock;
 pub mod clock;
 pub mod cover;
 pub mod frame_history;
+pub mod frames;
 pub mod hints;
 pub mod multicast_health;
 pub mod node;
@@ -33,4 +35,5 @@ pub mod repair;
 pub mod roster;
 pub mod wishes;
 
-pub use node::{Config, Event, Frames, Node, Output};
+pub use frames::Frames;
+pub use node::{Config, Event, Node, Output};

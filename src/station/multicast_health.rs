@@ -26,10 +26,10 @@ use std::time::Duration;
 use super::random::Random;
 use crate::time::Instant;
 use calling::Calling;
-pub use interface::{Expected, Heard, OutageKind, Output, Told};
+pub use interface::{Expected, Heard, Link, OutageKind, Output, Told};
 use judging::Finding;
 use link::Cable;
-pub use link::{Link, TELL_AFTER};
+pub use link::TELL_AFTER;
 pub use remedies::{ALONE_AFTER, ASK_EVERY};
 use silence::Silence;
 

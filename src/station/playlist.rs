@@ -11,7 +11,7 @@ use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-use super::hints::{self, Hints, Turns};
+use super::hints::{self, Hints, MAX_FRAMES, Turns};
 use super::wishes::Wishes;
 use crate::wire::{NodeId, TrackId};
 
@@ -19,8 +19,6 @@ use crate::wire::{NodeId, TrackId};
 pub const MAX_TRACKS: usize = 4_096;
 /// Songs that were played and are still in the list, so that one can go back to them.
 pub const MAX_PLAYED: usize = 100;
-/// Frames in one track: longer than anybody lives.
-pub(super) const MAX_FRAMES: u64 = 1 << 32;
 /// Nodes that may add to one list at a time.
 pub const MAX_OWNERS: usize = 64;
 

@@ -174,6 +174,13 @@ pub struct Hello {
     pub held_to: Option<TrackId>,
 }
 
+impl Hello {
+    /// Whether a leader asks for hellos by this one. A founder has no station yet, so the two share a bit on the wire.
+    pub fn is_call(&self) -> bool {
+        self.founding && self.station.is_some()
+    }
+}
+
 /// Why a datagram on the control port says nothing to us.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ControlError {

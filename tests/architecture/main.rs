@@ -11,6 +11,7 @@
     reason = "tests: a failed unwrap is a failed test"
 )]
 
+mod circles;
 mod disguises;
 mod tokens;
 

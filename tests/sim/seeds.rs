@@ -14,7 +14,8 @@ const SECOND: u64 = 1_000_000;
 const SEEDS: u64 = 2_000;
 
 /// What has to have happened in so many runs, each at least once.
-const COVERAGE: [&str; 11] = [
+const COVERAGE: [&str; 12] = [
+    "multicast outages",
     "covers",
     "claims",
     "solos",

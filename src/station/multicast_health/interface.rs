@@ -1,9 +1,8 @@
-//! What is reception told, and what does it say?
+//! What is the watch over multicast told, and what does it say?
 
 use std::net::IpAddr;
 use std::time::Duration;
 
-use super::Link;
 use crate::wire::StationId;
 use crate::wire::control::Message;
 
@@ -24,6 +23,21 @@ pub struct Expected {
     pub seeks: bool,
     /// How many other nodes there are.
     pub nodes: usize,
+}
+
+/// How an interface is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Link {
+    /// As it should be.
+    There,
+    /// Switched on, but the cable is out, or no access point is there.
+    NoCarrier,
+    /// Switched off.
+    SwitchedOff,
+    /// It has no address of the group's family.
+    NoAddress,
+    /// There is none of that name.
+    Gone,
 }
 
 /// What was heard.

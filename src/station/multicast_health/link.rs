@@ -3,26 +3,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::{Output, Told};
+use super::{Link, Output, Told};
 use crate::time::Instant;
 
 /// A trouble that is over so soon is not told: a machine that roams, a driver that starts anew.
 pub const TELL_AFTER: Duration = Duration::from_millis(500);
-
-/// How an interface is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Link {
-    /// As it should be.
-    There,
-    /// Switched on, but the cable is out, or no access point is there.
-    NoCarrier,
-    /// Switched off.
-    SwitchedOff,
-    /// It has no address of the group's family.
-    NoAddress,
-    /// There is none of that name.
-    Gone,
-}
 
 /// The interface over time.
 #[derive(Debug)]

@@ -15,7 +15,8 @@ use std::time::Duration;
 
 use super::Node;
 use super::follower::Follower;
-use super::plausibility::{Budget, Doubt};
+use super::plausibility::Doubt;
+use super::rate_limits::Budget;
 use super::roles::Role;
 use crate::station::clock::{Answer, Estimate, StationClock, Sync};
 use crate::station::roster::Peer;

@@ -2,7 +2,7 @@
 //!
 //! A standby keeps every frame that it hears; what it has not heard it fetches: first the plan that the leader named, then the
 //! frames from the play position on, then those of the tracks after it, each with its cover. A leader copies likewise what others have
-//! added. Who is no standby copies only while it is deaf (`deafness`), and only what it plays soon. One request at a time, so that
+//! added. Who is no standby copies only while it is deaf (`multicast_outage`), and only what it plays soon. One request at a time, so that
 //! copies never starve the media; who did not answer is not asked again at once.
 
 use std::collections::BTreeMap;
@@ -12,8 +12,9 @@ use std::time::Duration;
 
 use super::membership::ELIGIBLE_FRAMES;
 use super::roles::Role;
-use super::{Frames, Node};
-use crate::station::apart::{ENDING, parts};
+use super::{Fetch, Frames, Node};
+use crate::station::apart::ENDING;
+use crate::station::frames::parts;
 use crate::station::playlist::ListedTrack;
 use crate::station::programme::{PlanError, Programme};
 use crate::time::Instant;
@@ -32,27 +33,6 @@ const IN_VAIN: u8 = 3;
 const OWNER_IN_VAIN: u8 = 20;
 /// Holders of one track that are asked, beside its owner and the leader.
 const MAX_HOLDERS: usize = 8;
-
-/// What is to be copied.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fetch {
-    /// The plan of this name.
-    Plan {
-        /// From whose node API.
-        from: SocketAddr,
-        /// Which.
-        digest: PlanDigest,
-    },
-    /// Frames of a track, as many as are there and fit into one answer.
-    Frames {
-        /// From whose node API.
-        from: SocketAddr,
-        /// Which track.
-        track: TrackId,
-        /// The first frame that is missing.
-        first: u64,
-    },
-}
 
 /// What was asked for.
 #[derive(Debug, Default)]
@@ -169,7 +149,7 @@ impl Node {
     pub fn handle_frames(&mut self, came: bool, now: Instant) {
         self.latest = self.latest.max(now);
         self.copying.frames_answered(came, self.latest);
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Asks for what is missing; answers when to look again.

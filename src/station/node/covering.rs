@@ -35,8 +35,8 @@ impl Node {
         if !matches!(self.role, Role::Following(_)) {
             return None;
         }
-        if self.latest < self.listen_until {
-            return Some(self.listen_until);
+        if self.latest < self.timers.listen_until {
+            return Some(self.timers.listen_until);
         }
         self.assess(frames);
         let claim = self.claim(frames);

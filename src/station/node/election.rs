@@ -321,7 +321,7 @@ impl Node {
             let first = self.first_to_lead();
             self.become_successor(counter, first, "elected", lease);
             // Covers of the old term are under way: who hears of the new one first would drop them.
-            self.listen_until = self.latest + SETTLING;
+            self.timers.listen_until = self.latest + SETTLING;
         }
     }
 

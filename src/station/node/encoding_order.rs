@@ -27,7 +27,7 @@ impl Node {
                 continue;
             }
             // A leader's list is a moment behind.
-            let own = self.own.iter().find(|own| own.track.id == track.id);
+            let own = self.own.tracks.iter().find(|own| own.track.id == track.id);
             let track = own.map_or(track, |own| &own.track);
             if track.hints.is_unencoded {
                 return Some((track.id, ahead));
@@ -74,13 +74,14 @@ impl Node {
     /// Whether something of this node's own is still to be encoded.
     pub fn has_to_encode(&self) -> bool {
         self.own
+            .tracks
             .iter()
             .any(|own| own.is_open() || own.is_sent() && own.track.frames.is_none())
     }
 
     /// What this node has not encoded by now does not come: there is no room for it.
     pub fn drop_unencoded(&mut self) {
-        let own = self.own.iter().map(|own| &own.track);
+        let own = self.own.tracks.iter().map(|own| &own.track);
         let gone = own.filter(|track| track.hints.is_unencoded);
         for track in gone.map(|track| track.id).collect::<Vec<_>>() {
             self.track_begun(track);
@@ -154,6 +155,7 @@ impl Node {
         // A leader has not heard of these yet.
         let unheard = self
             .own
+            .tracks
             .iter()
             .filter(|own| own.is_sent() && own.planned.is_none());
         let unheard = unheard.map(|own| &own.track);

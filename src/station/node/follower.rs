@@ -69,6 +69,8 @@ pub(super) struct Follower {
     pub(super) told_too_few: bool,
     pub(super) rival: Option<Rival>,
     pub(super) told_stale_at: Option<Instant>,
+    /// When a call of the leader was last answered.
+    pub(super) called_at: Option<Instant>,
     pub(super) duty: CoverState,
     pub(super) claim: Claim,
     /// A newer plan of this term, fetched while standing for election: it is not for covering (trace 7).
@@ -105,6 +107,7 @@ impl Follower {
             buffer: Duration::from_millis(500),
             rival: None,
             told_stale_at: None,
+            called_at: None,
             duty: CoverState::Listening,
             claim: Claim::default(),
             candidate_plan: None,

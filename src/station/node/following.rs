@@ -246,7 +246,7 @@ impl Node {
             let unencoded = self.programme.list().unencoded();
             self.programme = plan;
             self.notice_begun(&unencoded);
-            self.fed = true;
+            self.timers.is_due = true;
             if is_edited {
                 self.forget_copies();
             }

@@ -132,8 +132,8 @@ impl Node {
     }
 
     fn warn_of(&mut self, from: SocketAddr, beat: &Heartbeat) {
-        if !self.warned_of.contains(&beat.station) && self.warned_of.len() < MAX_WARNED_OF {
-            self.warned_of.push(beat.station);
+        if !self.told.stations.contains(&beat.station) && self.told.stations.len() < MAX_WARNED_OF {
+            self.told.stations.push(beat.station);
             self.tell(Event::Warning(format!(
                 "another station ({}) is on air on the same group, sent by {} at {}: listeners hear one of the two; stop one \
                  or give it another --group",

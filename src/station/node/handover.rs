@@ -45,7 +45,7 @@ impl Node {
         }
         leader.leaving = Some(Leaving::default());
         leader.beat_due = leader.clock.slot(now);
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Whether this leader waits for an heir that could go on, or this follower until what it sends is safe.
@@ -109,7 +109,7 @@ impl Node {
         let now = self.latest;
         let heirs: Vec<NodeId> = self.roster.heirs().to_vec();
         let plan = self.programme.digest();
-        let source_open = self.is_source_open || self.has_to_encode();
+        let source_open = self.own.is_open || self.has_to_encode();
         let Role::Leading(leader) = &self.role else {
             return true;
         };

@@ -4,13 +4,11 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use super::copying::Fetch;
-use crate::station::cover::Cover;
 use crate::wire::command::Outcome;
 use crate::wire::control::{EndReason, Message};
 use crate::wire::media::MediaPacket;
 use crate::wire::room::Volume;
-use crate::wire::{FrameIndex, NodeId, StationId, Term, TrackId};
+use crate::wire::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
 
 /// What a node has to know when it starts.
 #[derive(Clone, Debug)]
@@ -39,20 +37,6 @@ pub struct Config {
     pub looped: bool,
     /// Where frame indices and the station clock begin: 0, unless a debug setting lets the station look old.
     pub first_frame: FrameIndex,
-}
-
-/// Where the encoded frames are.
-pub trait Frames {
-    /// Frame `k` of a track, if it is held.
-    fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]>;
-    /// How many frames of a track are held without a hole, from frame `k` on.
-    fn held_from(&self, track: TrackId, k: u64) -> u64;
-    /// One past the last frame of a track that is held.
-    fn end(&self, track: TrackId) -> u64;
-    /// Whether there is room for a picture, beside the music.
-    fn has_room_for(&self, _cover: Cover) -> bool {
-        true
-    }
 }
 
 /// A packet of the stream that is held here, and not only read from a datagram.
@@ -86,6 +70,27 @@ impl StreamPacket {
     pub fn to_bytes(&self) -> Vec<u8> {
         self.packet().to_bytes()
     }
+}
+
+/// What is to be copied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fetch {
+    /// The plan of this name.
+    Plan {
+        /// From whose node API.
+        from: SocketAddr,
+        /// Which.
+        digest: PlanDigest,
+    },
+    /// Frames of a track, as many as are there and fit into one answer.
+    Frames {
+        /// From whose node API.
+        from: SocketAddr,
+        /// Which track.
+        track: TrackId,
+        /// The first frame that is missing.
+        first: u64,
+    },
 }
 
 /// What a node wants done.

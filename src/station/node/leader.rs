@@ -1,11 +1,13 @@
 //! What does a leader know, from the first frame of its term to the last?
 
 use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::station::clock::StationClock;
 use crate::station::pacing::Pacer;
 use crate::time::Instant;
+use crate::wire::command::Change;
 use crate::wire::control::Heartbeat;
 use crate::wire::election::Offer;
 use crate::wire::{FrameIndex, NodeId, Slot, StationId, Term};
@@ -59,6 +61,27 @@ pub(super) struct Leader {
     pub(super) covered_ahead: Option<(FrameIndex, Instant)>,
     /// When it last went on in a higher term.
     pub(super) raised_at: Option<Instant>,
+    pub(super) commands: Commands,
+}
+
+/// The commands that a leader has taken. Those that its term leaves unanswered are sent again, to its successor.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Commands {
+    /// What this leader is to do, and whom it answers; nobody, if that was asked for here.
+    pub(super) to_do: VecDeque<(Option<SocketAddr>, u64, Change)>,
+    /// What it has done and not answered.
+    pub(super) owed: Vec<Owed>,
+    /// The newest version of its plan that an heir holds.
+    pub(super) copied_version: u64,
+}
+
+/// A command that was done, and is answered when an heir holds this version of the plan.
+#[derive(Clone, Debug)]
+pub(super) struct Owed {
+    pub(super) to: Option<SocketAddr>,
+    pub(super) number: u64,
+    pub(super) version: u64,
+    pub(super) done_at: Instant,
 }
 
 /// Whether frames are on air.
@@ -112,7 +135,7 @@ impl Leader {
         self.is_young(now) || heard.is_some_and(|at| now.since(at) <= ELDER_FORGOTTEN)
     }
 
-    /// An office that begins now, with frame `first`.
+    /// A term that begins now, with frame `first`.
     pub(super) fn new(
         term: Term,
         first: FrameIndex,
@@ -141,6 +164,7 @@ impl Leader {
             elder: None,
             covered_ahead: None,
             raised_at: None,
+            commands: Commands::default(),
         }
     }
 

@@ -136,8 +136,8 @@ impl Node {
         (following.quorum, following.buffer) = (self.config.quorum, self.config.buffer);
         following.lead_oneself(clock, (next.minus(1), self.programme.digest()), idle);
         self.role = Role::Following(Box::new(following));
-        self.hello_at = self.latest;
-        self.assessed_at = None;
+        self.timers.hello_at = self.latest;
+        self.timers.assessed_at = None;
     }
 
     /// Says that there are too few nodes, once for each silence.

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, PLANNED_FRAMES};
-use crate::station::apart::parts;
+use crate::station::frames::parts;
 use crate::station::playlist::{ListedTrack, MAX_TRACKS};
 use crate::wire::{FrameIndex, NodeId, TrackId};
 

@@ -80,8 +80,8 @@ impl Node {
         }
         let known = self.roster.get(asker);
         let budget = match known.is_some_and(|known| known.addr.ip() == to.ip()) {
-            true => &mut self.answers_to_known,
-            false => &mut self.answers,
+            true => &mut self.rate_limits.answers_to_known,
+            false => &mut self.rate_limits.answers,
         };
         // Whoever is not answered hears the next heartbeat to all, or asks again.
         if budget.spend(self.latest) {
@@ -94,7 +94,7 @@ impl Node {
         if !self.may_confirm(beat.term, beat.succession.quorum) {
             return;
         }
-        if !self.confirms.spend(self.latest) {
+        if !self.rate_limits.confirms.spend(self.latest) {
             return self.refuse(Doubt::Flood, Some(to));
         }
         self.voter.confirmed_at = Some(self.latest);
@@ -141,9 +141,9 @@ impl Node {
         if let Role::Leading(leader) = &self.role {
             let term = leader.term;
             // A leader says no hellos; at their pace it forgets who is gone.
-            if self.latest >= self.hello_at {
+            if self.latest >= self.timers.hello_at {
                 self.roster.forget(self.latest);
-                self.hello_at = self.latest + self.roster.hello_every();
+                self.timers.hello_at = self.latest + self.roster.hello_every();
             }
             self.roster.order_heirs(term, self.latest);
         }
@@ -175,52 +175,53 @@ impl Node {
                 station: Some(_),
                 since,
             } => {
-                if self.latest >= self.hello_at {
+                if self.latest >= self.timers.hello_at {
                     // Who has not answered will not soon: a crowd that waits must not be heard above all others.
                     let waited = self.latest.since(*since);
-                    self.hello_at = self.latest + waited.clamp(ASK_AGAIN, ASK_AT_LEAST);
+                    self.timers.hello_at = self.latest + waited.clamp(ASK_AGAIN, ASK_AT_LEAST);
                     self.say_hello();
                 }
-                return Some(self.hello_at);
+                return Some(self.timers.hello_at);
             }
             _ => return None,
         }
         self.assess(frames);
-        if self.latest >= self.hello_at {
+        if self.latest >= self.timers.hello_at {
             // A deaf node hears nobody's hellos: that says nothing, and the heirs are asked who leads.
             if !self.deaf {
                 self.roster.forget(self.latest);
             }
-            self.hello_at = self.latest + self.roster.hello_every();
+            self.timers.hello_at = self.latest + self.roster.hello_every();
             self.say_hello();
         }
-        Some(self.hello_at)
+        Some(self.timers.hello_at)
     }
 
     /// A listener that has just started asks, again and again for a moment, since questions can be lost: whoever leads answers at
     /// once. If nobody does, it waits until it hears something.
     fn ask_who_is_on_air(&mut self, since: Instant) -> Option<Instant> {
-        if self.latest < self.hello_at {
-            return Some(self.hello_at);
+        if self.latest < self.timers.hello_at {
+            return Some(self.timers.hello_at);
         }
         let waited = self.latest.since(since);
         if waited > ASKS_FOR {
             return None;
         }
         self.say_hello();
-        self.hello_at = self.latest + waited.max(ASK_AT_FIRST);
-        Some(self.hello_at)
+        self.timers.hello_at = self.latest + waited.max(ASK_AT_FIRST);
+        Some(self.timers.hello_at)
     }
 
     /// Looks at what this node holds.
     pub(super) fn assess(&mut self, frames: &dyn Frames) {
         let is_time = self
+            .timers
             .assessed_at
             .is_none_or(|at| self.latest.since(at) >= ASSESS_EVERY * self.list_weight());
         if !is_time {
             return;
         }
-        self.assessed_at = Some(self.latest);
+        self.timers.assessed_at = Some(self.latest);
         let next = self.first_to_lead();
         let before = self.standing;
         // A list of its own, from before it followed, says nothing of the leader's.
@@ -250,7 +251,7 @@ impl Node {
         if news && matches!(self.role, Role::Following(_)) {
             // Soon, but no storm: everybody's standing changes at the same time.
             let soon = self.latest + self.random.wait_ms(0..=100);
-            self.hello_at = self.hello_at.min(soon);
+            self.timers.hello_at = self.timers.hello_at.min(soon);
         }
     }
 

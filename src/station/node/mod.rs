@@ -11,6 +11,7 @@
 //! * `queries`: what can be read from it
 //! * `interface`: what it is told, what it wants done, what it has to tell
 //! * `roles`: what a node can be; `leader`, `follower`, `own_track`: what it remembers then; `transitions`: how roles follow each other
+//! * `timers`: when it wakes; `rate_limits`: how much it answers
 //! * `founding`: is a station there already?
 //! * `transmit`: what a leader does at each wake: plan, send, starve; `heartbeat`: how it says that it is there
 //! * `flaws`: rules that can be left out, to see that the simulator notices
@@ -52,6 +53,7 @@ mod plausibility;
 mod queries;
 mod queue_changes;
 mod queue_control;
+mod rate_limits;
 mod repairing;
 mod replication_status;
 mod reporting;
@@ -63,6 +65,7 @@ mod split_brain;
 mod succession;
 #[cfg(test)]
 mod tests;
+mod timers;
 mod track_submission;
 mod transitions;
 mod transmit;
@@ -74,6 +77,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::frame_history::FrameHistory;
+pub use super::frames::Frames;
 use super::playlist::ListedTrack;
 use super::programme::Programme;
 use super::random::Random;
@@ -86,15 +90,21 @@ use crate::wire::media::MediaPacket;
 use crate::wire::report::Report;
 use crate::wire::{FrameIndex, StationId, TrackId, clip};
 use copying::Copying;
-pub use copying::Fetch;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use flaws::Flaw;
-pub use interface::{Config, Event, Frames, Output, Playing, StreamPacket, Verdict};
-use plausibility::{Budget, Doubt};
+pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
+use own_track::OwnTracks;
+use plausibility::Doubt;
+use rate_limits::RateLimits;
+pub use rate_limits::{
+    MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
+    MAX_REPLIES_PER_SECOND,
+};
 pub use repairing::Repaired;
 pub use reporting::REPORT_EVERY;
 use roles::Role;
+use timers::Timers;
 pub use track_submission::{Submission, SubmissionError};
 use voting::Voter;
 
@@ -107,14 +117,6 @@ const PLANNED_FRAMES: u64 = 2 * CUSHION_FRAMES;
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 /// The same when others wait for it: in a contest, in a hand-over, with a quorum.
 pub const HURRIED_HEARTBEAT: Duration = Duration::from_millis(20);
-/// Answers to hellos in any one second: the bound on what others can make this node send.
-pub const MAX_ANSWERS_PER_SECOND: usize = 20;
-/// The same to nodes that are known: those that are deaf ask again and again, all together so often.
-pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
-/// Answers to candidates in any one second: each asks three times by two ways, eight of them at most every 60 ms.
-pub const MAX_REPLIES_PER_SECOND: usize = 800;
-/// Confirmations in any one second: twice as many as there can be heartbeats.
-pub const MAX_CONFIRMS_PER_SECOND: usize = 140;
 /// How many other stations on the group are named in warnings.
 const MAX_WARNED_OF: usize = 16;
 
@@ -133,37 +135,24 @@ pub struct Node {
     copying: Copying,
     repairing: repairing::Repairing,
     random: Random,
+    timers: Timers,
+    rate_limits: RateLimits,
+    own: OwnTracks,
+    told: Told,
     /// When this node started.
     born: Instant,
-    /// When it says hello next.
-    hello_at: Instant,
-    /// When it was last asked to come back: much later means that it stood still.
-    wake_at: Option<Instant>,
-    /// When it last had a turn, or heard something.
-    active_at: Instant,
-    /// Until when it only listens, as it stood still.
-    listen_until: Instant,
     /// It stepped down a moment ago: for how long it lets others claim first.
     back_off: split_brain::BackOff,
     /// How it fares, and when its leader is told.
     reporting: reporting::Reporting,
     /// What time it is on the station.
     syncing: clock_sync::Syncing,
-    /// How far it could take over, and when it last looked.
+    /// How far it could take over.
     standing: Standing,
-    assessed_at: Option<Instant>,
-    /// It led, and has handed over.
+    /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
     relieved: Option<handover::Relieved>,
-    /// What this node came to send.
-    own: Vec<own_track::OwnTrack>,
-    /// More of it will come.
-    is_source_open: bool,
     /// What it does about lists that go on without their sender.
     returning: returning::Returning,
-    /// When it is submitted again.
-    submit_at: Option<Instant>,
-    /// Since when it cannot be.
-    unheeded: track_submission::Unheeded,
     /// What people have asked of the queue.
     queue_control: queue_control::QueueControl,
     /// The loudspeaker here.
@@ -172,14 +161,10 @@ pub struct Node {
     hushed: Range<FrameIndex>,
     /// The last track of the list up to which this node holds all that is still to be played, as others are told.
     held_to: Option<TrackId>,
-    /// When it looks again who holds what.
-    safe_at: Option<Instant>,
-    /// It leaves as soon as what it came to send is safe, or its programme is over.
+    /// It leaves as soon as what it came to send is safe, or its programme is over; it may be elected in between.
     departs: bool,
-    /// The station's frames do not reach it.
+    /// The station's frames do not reach it. This is true of the computer, whoever leads.
     deaf: bool,
-    /// When its leader called, and was answered.
-    called_at: Option<Instant>,
     /// It copies what it plays soon, though it is no standby.
     fetches: bool,
     /// Somebody looks at the queue here.
@@ -189,24 +174,21 @@ pub struct Node {
     outputs: VecDeque<Output>,
     /// The latest time that was heard of: time that goes back is ignored.
     latest: Instant,
-    /// The source has changed since the last wake.
-    fed: bool,
-    /// The first frame of the track that was last told of.
-    told_track: Option<FrameIndex>,
-    /// The track of which a missing frame was told.
-    told_missing: Option<TrackId>,
-    warned_of: Vec<StationId>,
-    /// What is still to be said, and when, the next first: packets get lost.
-    to_say: VecDeque<(Instant, Output)>,
     /// What was not believed.
     refused: plausibility::Refused,
-    /// For answers to hellos, to candidates, to heartbeats.
-    answers: Budget,
-    answers_to_known: Budget,
-    replies: Budget,
-    confirms: Budget,
     frames_sent: u64,
     skipped: u64,
+}
+
+/// What the node's owner knows already: each event is told once.
+#[derive(Debug, Default)]
+struct Told {
+    /// The first frame of the track that began last.
+    track: Option<FrameIndex>,
+    /// The track of which a frame was missing.
+    missing: Option<TrackId>,
+    /// Other stations on the group, `MAX_WARNED_OF` at most.
+    stations: Vec<StationId>,
 }
 
 impl Node {
@@ -230,46 +212,33 @@ impl Node {
             copying: Copying::default(),
             repairing: repairing::Repairing::default(),
             random: Random::new(config.seed),
+            timers: Timers::new(now, !config.sends),
+            rate_limits: RateLimits::default(),
+            own: OwnTracks {
+                is_open: config.sends,
+                ..OwnTracks::default()
+            },
+            told: Told::default(),
             born: now,
-            hello_at: now,
-            wake_at: None,
-            active_at: now,
-            listen_until: now,
             back_off: split_brain::BackOff::default(),
             reporting: reporting::Reporting::default(),
             syncing: clock_sync::Syncing::default(),
             standing: Standing::default(),
-            assessed_at: None,
             relieved: None,
-            own: Vec::new(),
-            is_source_open: config.sends,
             returning: returning::Returning::default(),
-            submit_at: None,
-            unheeded: track_submission::Unheeded::default(),
             queue_control: queue_control::QueueControl::default(),
             room: rooms::Room::default(),
             hushed: FrameIndex(0)..FrameIndex(0),
             held_to: None,
-            safe_at: None,
             departs: false,
             deaf: false,
-            called_at: None,
             fetches: false,
             watched: false,
             #[cfg(debug_assertions)]
             flaw: None,
             outputs: VecDeque::new(),
             latest: now,
-            fed: !config.sends,
-            told_track: None,
-            told_missing: None,
-            warned_of: Vec::new(),
-            to_say: VecDeque::new(),
             refused: plausibility::Refused::default(),
-            answers: Budget::of(MAX_ANSWERS_PER_SECOND),
-            answers_to_known: Budget::of(MAX_ANSWERS_TO_KNOWN_PER_SECOND),
-            replies: Budget::of(MAX_REPLIES_PER_SECOND),
-            confirms: Budget::of(MAX_CONFIRMS_PER_SECOND),
             frames_sent: 0,
             skipped: 0,
             config,
@@ -369,7 +338,7 @@ impl Node {
     /// How this node fares, for its leader and for those that ask; what is out of range is cut.
     pub fn set_report(&mut self, report: Report) {
         let before = self.reporting.report.replace(report.bounded());
-        self.fed |= before.is_none(); // it may have been waited for
+        self.timers.is_due |= before.is_none(); // it may have been waited for
     }
 
     /// Does what is due.
@@ -379,7 +348,7 @@ impl Node {
         if self.is_listening() {
             return;
         }
-        self.fed = false;
+        self.timers.is_due = false;
         self.say_what_is_due();
         self.go_on_founding();
         let attended = self.attend(frames);
@@ -394,7 +363,7 @@ impl Node {
         let commands = self.keep_commands();
         let repairs = self.repair(frames);
         self.keep_safe(frames);
-        self.wake_at = [
+        self.timers.wake_at = [
             attended, relieved, member, reports, probes, copying, submits, commands, repairs,
         ]
         .into_iter()
@@ -440,36 +409,7 @@ impl Node {
 
     /// When to call [`Node::handle_timeout`] next; `None` when the node is done, or only waits to be told of a station.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        let fed = self.fed.then_some(self.latest);
-        let said = self.to_say.front().map(|(at, _)| *at);
-        let next = [fed, said, self.wake_at, self.poll_work()]
-            .into_iter()
-            .flatten()
-            .min();
-        let listens = self.latest < self.listen_until;
-        next.map(|at| {
-            if listens {
-                at.max(self.listen_until)
-            } else {
-                at
-            }
-        })
-    }
-
-    /// When the work of a founder or a leader is due.
-    fn poll_work(&self) -> Option<Instant> {
-        match &self.role {
-            Role::Founding { ask_at, until, .. } => Some(ask_at.unwrap_or(*until)),
-            Role::Leading(leader) => Some(leader.poll_timeout()),
-            Role::Over {
-                beat_at,
-                until,
-                beats_left: 0,
-                ..
-            } => Some(*beat_at.min(until)),
-            Role::Over { beat_at, .. } => Some(*beat_at),
-            Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
-        }
+        self.timers.next(&self.role, self.latest)
     }
 
     fn tell(&mut self, event: Event) {

@@ -80,7 +80,7 @@ impl Node {
         }
         tracing::debug!(deaf, "reception");
         // Others are told at once.
-        (self.assessed_at, self.fed) = (None, true);
+        (self.timers.assessed_at, self.timers.is_due) = (None, true);
         if deaf {
             self.stop_covering();
             if let Role::Following(following) = &mut self.role {
@@ -107,7 +107,7 @@ impl Node {
         if self.config.standby {
             return;
         }
-        (self.copying, self.fed) = (Copying::default(), true);
+        (self.copying, self.timers.is_due) = (Copying::default(), true);
         let is_needed = self.fetches || self.watched;
         if !is_needed && let Role::Following(following) = &mut self.role {
             following.base = None;
@@ -163,18 +163,18 @@ impl Node {
 
     /// Whether a hello is its leader's call; it is answered, then, but not more often than ten times a second.
     pub(super) fn answer_call(&mut self, from: SocketAddr, hello: &Hello) -> bool {
-        let Role::Following(following) = &self.role else {
+        let Role::Following(following) = &mut self.role else {
             return false;
         };
         let leader = (following.term.leader, following.addr);
-        if !hello.founding || leader != (hello.node, Some(from)) {
+        if !hello.is_call() || leader != (hello.node, Some(from)) {
             return false;
         }
-        let answered = self
+        let answered = following
             .called_at
             .is_some_and(|at| self.latest < at + ANSWER_EVERY);
         if !answered {
-            self.called_at = Some(self.latest);
+            following.called_at = Some(self.latest);
             let answer = Message::Hello(self.hello(false, Some(self.config.station)));
             for to in [None, Some(from)] {
                 self.send_control(to, answer.clone());
@@ -186,8 +186,8 @@ impl Node {
     /// The API has another port: others hear of it at once.
     pub fn set_http_port(&mut self, port: u16) {
         self.config.http_port = port;
-        (self.assessed_at, self.fed) = (None, true);
-        self.hello_at = self.latest;
+        (self.timers.assessed_at, self.timers.is_due) = (None, true);
+        self.timers.hello_at = self.latest;
     }
 
     /// The first frame to copy: the one that goes on air next, or the first one that a deaf node may still play.

@@ -6,6 +6,22 @@ use crate::station::playlist::ListedTrack;
 use crate::time::Instant;
 use crate::wire::FrameIndex;
 
+/// What a node came to send, whatever its role.
+#[derive(Debug, Default)]
+pub(super) struct OwnTracks {
+    pub(super) tracks: Vec<OwnTrack>,
+    /// More will come.
+    pub(super) is_open: bool,
+    pub(super) unheeded: Unheeded,
+}
+
+/// That the leader could not be asked to play what this node came to send.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Unheeded {
+    pub(super) since: Option<Instant>,
+    pub(super) told: bool,
+}
+
 /// A track of this node's own.
 #[derive(Clone, Debug)]
 pub(super) struct OwnTrack {

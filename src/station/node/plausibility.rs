@@ -10,7 +10,7 @@
 //! Nobody is accused for a machine that stood still: it hears all at once what the others said meanwhile, and they hear all at
 //! once what it had to say.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -143,35 +143,6 @@ impl Refused {
             now.since(since) < LASTS
         };
         is_short || self.returned_at.is_some_and(settles)
-    }
-}
-
-/// So many answers in any one second.
-#[derive(Debug)]
-pub(super) struct Budget {
-    per_second: usize,
-    spent_at: VecDeque<Instant>,
-}
-
-impl Budget {
-    pub(super) const fn of(per_second: usize) -> Budget {
-        Budget {
-            per_second,
-            spent_at: VecDeque::new(),
-        }
-    }
-
-    /// Whether one more answer may be given now; it is, then.
-    pub(super) fn spend(&mut self, now: Instant) -> bool {
-        let second_ago = now - Duration::from_secs(1);
-        while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
-            self.spent_at.pop_front();
-        }
-        let may = self.spent_at.len() < self.per_second;
-        if may {
-            self.spent_at.push_back(now);
-        }
-        may
     }
 }
 

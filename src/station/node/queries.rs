@@ -93,12 +93,12 @@ impl Node {
 
     /// What this node came to send and is not over yet.
     pub fn own_songs(&self) -> impl Iterator<Item = TrackId> {
-        self.own.iter().map(|own| own.listed().id)
+        self.own.tracks.iter().map(|own| own.listed().id)
     }
 
     /// The tracks that it is made into here, though another one may be played in their place.
     pub fn own_tracks(&self) -> impl Iterator<Item = TrackId> {
-        self.own.iter().map(|own| own.track.id)
+        self.own.tracks.iter().map(|own| own.track.id)
     }
 
     /// What the station is doing; `None` before it is founded and after it is gone.

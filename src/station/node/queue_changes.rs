@@ -167,7 +167,7 @@ impl Node {
         if !self.programme.wishes().paused {
             self.mend_run(from);
         }
-        self.fed = true;
+        self.timers.is_due = true;
         Ok(())
     }
 

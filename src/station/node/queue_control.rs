@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::leader::{Commands, Owed};
 use super::plausibility::Doubt;
 use super::roles::Role;
 use super::{Event, Frames, Node};
@@ -32,12 +33,6 @@ const MAX_WAITING: usize = 64;
 pub(super) struct QueueControl {
     /// What is asked for here, until it is answered.
     own: VecDeque<Own>,
-    /// What this leader is to do, and whom it answers; nobody, if that was asked for here.
-    to_do: VecDeque<(Option<SocketAddr>, u64, Change)>,
-    /// What it has done and not answered.
-    owed: Vec<Owed>,
-    /// The newest version of its plan that an heir holds.
-    copied_version: u64,
 }
 
 #[derive(Debug)]
@@ -54,21 +49,6 @@ enum Wish {
     Queue(Change),
     /// For this node.
     Room(NodeId, VolumeChange),
-}
-
-#[derive(Debug)]
-struct Owed {
-    to: Option<SocketAddr>,
-    number: u64,
-    version: u64,
-    done_at: Instant,
-}
-
-impl QueueControl {
-    /// Another node leads, or another station is followed.
-    pub(super) fn leave_office(&mut self) {
-        (self.copied_version, self.to_do, self.owed) = Default::default();
-    }
 }
 
 impl Node {
@@ -104,7 +84,7 @@ impl Node {
 
     fn want(&mut self, number: u64, wish: Wish, now: Instant) -> bool {
         self.latest = self.latest.max(now);
-        self.fed = true;
+        self.timers.is_due = true;
         let own = &mut self.queue_control.own;
         let is_known = own.iter().any(|own| own.number == number);
         let has_room = own.len() < MAX_WAITING;
@@ -126,16 +106,19 @@ impl Node {
 
     /// Another node hands on what somebody there wants.
     pub(super) fn hear_command(&mut self, from: SocketAddr, command: &Command) {
-        if !matches!(self.role, Role::Leading(_)) || command.station != self.config.station {
+        let Role::Leading(leader) = &mut self.role else {
+            return;
+        };
+        if command.station != self.config.station {
             return;
         }
         let is_known = (self.roster.get(command.node)).is_some_and(|peer| peer.addr == from);
-        if !is_known || self.queue_control.to_do.len() >= MAX_WAITING {
+        if !is_known || leader.commands.to_do.len() >= MAX_WAITING {
             return self.refuse(Doubt::Commander, Some(from));
         }
         let to_do = (Some(from), command.number, command.change);
-        self.queue_control.to_do.push_back(to_do);
-        self.fed = true;
+        leader.commands.to_do.push_back(to_do);
+        self.timers.is_due = true;
     }
 
     /// The leader has answered, or a node that was to be louder. Nobody else knows the number.
@@ -156,7 +139,9 @@ impl Node {
 
     /// An heir holds the plan as it is now.
     pub(super) fn note_copied(&mut self) {
-        self.queue_control.copied_version = self.programme.version();
+        if let Some(leader) = self.role.leader_mut() {
+            leader.commands.copied_version = self.programme.version();
+        }
     }
 
     /// Hands on what is asked for here, and answers what was done; says when to look again.
@@ -168,15 +153,11 @@ impl Node {
             self.answer_own(own.number, Err(Refusal::NoAnswer));
         }
         let gives_up = (self.queue_control.own.front()).map(|own| own.since + PATIENCE);
-        let (leader, owed) = match &self.role {
-            Role::Following(following) => {
-                let leader = following.addr;
-                self.queue_control.leave_office();
-                (leader, None)
-            }
-            Role::Leading(_) => (None, self.answer_owed()),
-            _ => (None, None),
+        let leader = match &self.role {
+            Role::Following(following) => following.addr,
+            _ => None,
         };
+        let owed = self.answer_owed();
         let again = self.hand_on(leader);
         [gives_up, owed, again].into_iter().flatten().min()
     }
@@ -224,19 +205,21 @@ impl Node {
     /// Answers what an heir could go on with, or what has waited for that for long enough.
     fn answer_owed(&mut self) -> Option<Instant> {
         let now = self.latest;
-        let (copied, is_alone) = (
-            self.queue_control.copied_version,
-            self.roster.heirs().is_empty(),
-        );
+        let Commands {
+            owed,
+            copied_version,
+            ..
+        } = &mut self.role.leader_mut()?.commands;
+        let (copied, is_alone) = (*copied_version, self.roster.heirs().is_empty());
         let is_safe = |owed: &mut Owed| {
             is_alone || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
         };
-        let safe: Vec<Owed> = self.queue_control.owed.extract_if(.., is_safe).collect();
+        let safe: Vec<Owed> = owed.extract_if(.., is_safe).collect();
+        let next = owed.first().map(|oldest| oldest.done_at + COPIED_WITHIN);
         for owed in safe {
             self.answer_command(owed.to, owed.number);
         }
-        let oldest = self.queue_control.owed.first();
-        oldest.map(|owed| owed.done_at + COPIED_WITHIN)
+        next
     }
 
     fn answer_command(&mut self, to: Option<SocketAddr>, number: u64) {
@@ -259,24 +242,23 @@ impl Node {
 
     /// Does what this leader is asked for. While its successor waits for the plan as it is, that one will.
     pub(super) fn obey(&mut self, frames: &dyn Frames) {
-        if !matches!(self.role, Role::Leading(_)) || self.offer().is_some() {
+        let (None, Role::Leading(leader)) = (self.offer(), &mut self.role) else {
             return;
-        }
+        };
         let now = self.latest;
         // Also what was sent to the leader before this one, which has not answered.
-        let QueueControl {
-            own, to_do, owed, ..
-        } = &mut self.queue_control;
+        let mut commands = std::mem::take(&mut leader.commands);
+        let Commands { to_do, owed, .. } = &mut commands;
         let is_new = |own: &&Own| owed.iter().all(|owed| owed.number != own.number);
-        let new = own.iter().filter(is_new);
+        let new = self.queue_control.own.iter().filter(is_new);
         to_do.extend(new.filter_map(|own| match own.wish {
             Wish::Queue(change) => Some((None, own.number, change)),
             Wish::Room(..) => None,
         }));
         let mut has_changed = false;
-        while let Some((to, number, change)) = self.queue_control.to_do.pop_front() {
+        while let Some((to, number, change)) = to_do.pop_front() {
             let is_owed = |owed: &Owed| owed.number == number;
-            if self.queue_control.owed.iter().any(is_owed) {
+            if owed.iter().any(is_owed) {
                 continue; // it was sent again meanwhile
             }
             if self.programme.wishes().outcome(number).is_some() {
@@ -289,13 +271,16 @@ impl Node {
                 list.wishes.note(number, outcome);
                 true
             });
-            self.queue_control.owed.push(Owed {
+            owed.push(Owed {
                 to,
                 number,
                 version: self.programme.version(),
                 done_at: now,
             });
             has_changed = true;
+        }
+        if let Some(leader) = self.role.leader_mut() {
+            leader.commands = commands;
         }
         if has_changed {
             self.forget_copies();
@@ -307,6 +292,6 @@ impl Node {
     pub(super) fn forget_copies(&mut self) {
         let at = self.roster.forget_copies(self.latest);
         // Soon, but no storm.
-        self.hello_at = self.hello_at.min(at + self.random.wait_ms(0..=100));
+        self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
     }
 }

@@ -150,7 +150,7 @@ impl Node {
         };
         let answerer = &mut self.repairing.answerer;
         answerer.handle_nack(from, nack.frames(), &held, self.latest);
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Asks for what is missing and answers what was asked for; answers when to come back.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use super::roles::Role;
 use super::{Event, Frames, Node};
-use crate::station::apart::parts;
+use crate::station::frames::parts;
 use crate::wire::ids::FRAME_MICROS;
 use crate::wire::{NodeId, TrackId};
 
@@ -58,10 +58,10 @@ impl Node {
     /// Looks who holds this node's own tracks, and tells it; goes, if that is all that it waited for.
     pub(super) fn keep_safe(&mut self, frames: &dyn Frames) {
         let now = self.latest;
-        if self.safe_at.is_some_and(|at| now < at) {
+        if self.timers.replication_at.is_some_and(|at| now < at) {
             return;
         }
-        self.safe_at = Some(now + LOOK_EVERY * self.list_weight());
+        self.timers.replication_at = Some(now + LOOK_EVERY * self.list_weight());
         let me = self.config.node;
         match &self.role {
             Role::Following(_) => {} // it has just looked, see `assess`
@@ -80,7 +80,7 @@ impl Node {
 
     fn count_holders(&mut self) {
         let now = self.latest;
-        if self.own.is_empty() || self.roster.is_learning(now) {
+        if self.own.tracks.is_empty() || self.roster.is_learning(now) {
             return;
         }
         let list = self.programme.list().tracks();
@@ -95,7 +95,7 @@ impl Node {
         let mut reached: Vec<(usize, IpAddr)> = self.roster.peers().filter_map(reached).collect();
         reached.sort_unstable();
         let mut news = Vec::new();
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             let track = own.listed().clone();
             let safety = &mut own.safety;
             // All of it, not what was made of it while this node was thought to be gone.
@@ -121,7 +121,7 @@ impl Node {
 
     /// How much music of this node's own no other node holds whole, as far as it is encoded.
     pub fn unsafe_music(&self, frames: &dyn Frames) -> Duration {
-        let own = self.own.iter().filter(|own| own.safety.nodes == 0);
+        let own = self.own.tracks.iter().filter(|own| own.safety.nodes == 0);
         let lengths = own.map(|own| {
             let track = own.listed();
             track.frames.unwrap_or(frames.end(track.id))
@@ -131,14 +131,14 @@ impl Node {
 
     /// How many others hold all that this node came to send.
     pub fn own_holders(&self) -> usize {
-        let own = self.own.iter().map(|own| own.safety.nodes);
+        let own = self.own.tracks.iter().map(|own| own.safety.nodes);
         own.min().unwrap_or_default()
     }
 
     /// Whether all that this node came to send is in the queue, and plays on if it leaves now.
     pub fn is_dispensable(&self) -> bool {
         match &self.role {
-            Role::Following(_) => self.own.iter().all(|own| own.safety.nodes > 0),
+            Role::Following(_) => self.own.tracks.iter().all(|own| own.safety.nodes > 0),
             Role::Leading(_) => {
                 let mut heirs = self.roster.heirs().iter();
                 heirs
@@ -161,9 +161,9 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return false;
         };
-        let unsafe_own = self.own.iter().any(|own| own.safety.nodes == 0);
+        let unsafe_own = self.own.tracks.iter().any(|own| own.safety.nodes == 0);
         let can_copy = self.config.http_port != 0 && following.http.is_some();
-        can_copy && (self.is_source_open || unsafe_own)
+        can_copy && (self.own.is_open || unsafe_own)
     }
 
     fn keep_departing(&mut self) {

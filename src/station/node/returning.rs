@@ -52,14 +52,19 @@ impl Node {
     /// Another station is joined: what had a place in the plan of this node's own has none there.
     pub(super) fn submit_anew(&mut self) {
         self.returning.joined_at = Some(self.latest);
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             (own.planned, own.fate) = (None, Fate::Open);
         }
     }
 
     /// Finds out which tracks of this node's own go on in the programme; answers when to look again, if that is not known yet.
     pub(super) fn find_own(&mut self) -> Option<Instant> {
-        let open = self.own.iter().enumerate().filter(|(_, own)| own.is_open());
+        let open = self
+            .own
+            .tracks
+            .iter()
+            .enumerate()
+            .filter(|(_, own)| own.is_open());
         let open: Vec<_> = open.map(|(at, own)| (at, own.track.clone())).collect();
         if open.is_empty() {
             return None;
@@ -72,12 +77,12 @@ impl Node {
         let mut again = None;
         for (at, fate) in fates {
             match fate {
-                Ok(fate) => self.own[at].fate = fate,
+                Ok(fate) => self.own.tracks[at].fate = fate,
                 Err(at) => again = Some(at),
             }
         }
         let goes_on = |own: &OwnTrack| matches!(own.fate, Fate::GoesOn(_));
-        if !self.returning.is_found_told && self.own.iter().any(goes_on) {
+        if !self.returning.is_found_told && self.own.tracks.iter().any(goes_on) {
             self.returning.is_found_told = true;
             self.tell(Event::Found);
         }
@@ -87,11 +92,11 @@ impl Node {
     /// The same for a leader, who adds to the list itself what does not go on.
     pub(super) fn add_own(&mut self) {
         let open = |own: &[OwnTrack]| own.iter().filter(|own| own.is_open()).count();
-        let before = open(&self.own);
+        let before = open(&self.own.tracks);
         let plans = matches!(self.role, Role::Leading(_)) && self.offer().is_none();
         if before > 0 && plans {
             self.find_own();
-            if open(&self.own) < before {
+            if open(&self.own.tracks) < before {
                 self.submit_to_self();
             }
         }
@@ -99,7 +104,7 @@ impl Node {
 
     /// Whether this node will add to the list, or may.
     pub(super) fn will_add(&self) -> bool {
-        self.is_source_open || self.own.iter().any(OwnTrack::is_open)
+        self.own.is_open || self.own.tracks.iter().any(OwnTrack::is_open)
     }
 
     /// What becomes of a track; when that is known, if it is not now.
@@ -173,7 +178,7 @@ impl Node {
             self.returning.replaces = self.latest < self.knows_others_at();
             return false;
         }
-        let first = self.own.first().map(|own| own.track.id);
+        let first = self.own.tracks.first().map(|own| own.track.id);
         if first.is_none_or(|first| self.programme.listed(first).is_none()) {
             return false; // nothing is there yet that could take its place
         }
@@ -241,20 +246,20 @@ impl Node {
         }
         (self.programme).change_list(|list| list.take_out(|track| gone.contains(&track)));
         self.mend_run(from);
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Of a song that goes on without its sender the rest may turn out to be lost; or it was replaced by somebody else, who did not know that
     /// it was found. Then it is sent after all.
     pub(super) fn miss_own(&mut self) {
         let goes_on = |own: &OwnTrack| matches!(own.fate, Fate::GoesOn(_));
-        if !self.own.iter().any(goes_on) {
+        if !self.own.tracks.iter().any(goes_on) {
             return;
         }
         let tracks = self.programme.list().tracks().iter();
         let listed: BTreeMap<TrackId, &ListedTrack> =
             tracks.map(|track| (track.id, track)).collect();
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             let Fate::GoesOn(track) = &mut own.fate else {
                 continue;
             };

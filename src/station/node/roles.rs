@@ -73,6 +73,29 @@ impl Role {
         }
     }
 
+    /// When the work of a founder or a leader is due. A follower's depends on the plan and on its rank: `Node::attend` returns it.
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        match self {
+            Role::Founding { ask_at, until, .. } => Some(ask_at.unwrap_or(*until)),
+            Role::Leading(leader) => Some(leader.poll_timeout()),
+            Role::Over {
+                beat_at,
+                until,
+                beats_left: 0,
+                ..
+            } => Some(*beat_at.min(until)),
+            Role::Over { beat_at, .. } => Some(*beat_at),
+            Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
+        }
+    }
+
+    pub(super) fn leader_mut(&mut self) -> Option<&mut Leader> {
+        match self {
+            Role::Leading(leader) | Role::Over { leader, .. } => Some(leader),
+            _ => None,
+        }
+    }
+
     pub(super) fn next(&self) -> Option<FrameIndex> {
         match self {
             Role::Leading(leader) => Some(leader.next()),

@@ -40,19 +40,26 @@ impl Node {
                 ..Hints::default()
             },
         };
-        self.own.push(own_track::OwnTrack::new(track.clone()));
+        self.own
+            .tracks
+            .push(own_track::OwnTrack::new(track.clone()));
         if self.plans() {
             self.find_own();
-            if self.own.last().is_some_and(|own| own.is_sent()) {
+            if self.own.tracks.last().is_some_and(|own| own.is_sent()) {
                 self.programme.change_list(|list| list.add(track));
             }
         }
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// What else people see of a track, as far as it is `said`.
     pub fn label_track(&mut self, track: TrackId, said: &Hints) {
-        if let Some(own) = self.own.iter_mut().rfind(|own| own.track.id == track) {
+        if let Some(own) = self
+            .own
+            .tracks
+            .iter_mut()
+            .rfind(|own| own.track.id == track)
+        {
             own.track.hints.label(said);
         }
         if self.plans() {
@@ -62,14 +69,9 @@ impl Node {
 
     /// Songs that have a cover: those of the list, and those that this node is to add to it.
     pub fn covers(&self) -> impl Iterator<Item = (TrackId, Cover)> {
-        let own = self.own.iter().map(|own| &own.track);
+        let own = self.own.tracks.iter().map(|own| &own.track);
         let all = self.programme.list().tracks().iter().chain(own);
         all.filter_map(|track| Some((track.id, track.hints.cover?)))
-    }
-
-    /// Whether the list has no place for another track until some have been played.
-    pub fn is_list_full(&self) -> bool {
-        self.plans() && self.programme.list().is_full()
     }
 
     /// Whether the plan is this node's own to change.
@@ -79,21 +81,25 @@ impl Node {
 
     /// The first frame of a track was encoded.
     pub fn track_begun(&mut self, track: TrackId) {
-        let own = self.own.iter_mut().rfind(|own| own.track.id == track);
+        let own = self
+            .own
+            .tracks
+            .iter_mut()
+            .rfind(|own| own.track.id == track);
         match (own, self.programme.listed(track)) {
             (Some(own), _) => own.track.hints.is_unencoded = false,
             // It was over, and somebody wants to hear it again.
             (None, Some(listed)) => {
                 let mut again = own_track::OwnTrack::new(listed.clone());
                 (again.track.hints.is_unencoded, again.fate) = (false, own_track::Fate::Sent);
-                self.own.push(again);
+                self.own.tracks.push(again);
             }
             (None, None) => {}
         }
         if self.plans() && self.programme.change_list(|list| list.begin_track(track)) {
             self.notice_begun(&[track]);
         }
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Of these tracks nothing was encoded before. If one that was skipped is now, all tell anew how far they have copied the list.
@@ -106,12 +112,17 @@ impl Node {
 
     /// What was encoded of a track is not held here any more. It is encoded anew when its turn comes again.
     pub fn track_dropped(&mut self, track: TrackId) {
-        if let Some(at) = self.own.iter().rposition(|own| own.track.id == track) {
+        if let Some(at) = self
+            .own
+            .tracks
+            .iter()
+            .rposition(|own| own.track.id == track)
+        {
             // Its next turn comes after those of all others.
-            let mut own = self.own.remove(at);
+            let mut own = self.own.tracks.remove(at);
             own.track.unencode();
             (own.planned, own.safety) = (None, own_track::Safety::default());
-            self.own.push(own);
+            self.own.tracks.push(own);
         }
         if self.plans() {
             self.programme.change_list(|list| list.drop_track(track));
@@ -120,24 +131,34 @@ impl Node {
 
     /// A track has more frames than before.
     pub fn track_grew(&mut self) {
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// A track has `frames` frames, and no more will come; `digest` is BLAKE3 over all of it.
     pub fn track_finished(&mut self, track: TrackId, frames: u64, digest: Option<[u8; 32]>) {
-        if let Some(own) = self.own.iter_mut().rfind(|own| own.track.id == track) {
+        if let Some(own) = self
+            .own
+            .tracks
+            .iter_mut()
+            .rfind(|own| own.track.id == track)
+        {
             (own.track.frames, own.track.digest) = (Some(frames), digest);
         }
         if self.plans() {
             self.programme
                 .change_list(|list| list.finish_track(track, frames, digest));
         }
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// Two tracks were encoded as one sound, and there are frames for each of them alone, too (see `apart`).
     pub fn tracks_parted(&mut self, first: TrackId, second: TrackId) {
-        if let Some(own) = self.own.iter_mut().rfind(|own| own.track.id == second) {
+        if let Some(own) = self
+            .own
+            .tracks
+            .iter_mut()
+            .rfind(|own| own.track.id == second)
+        {
             own.track.hints.after = Some(first);
         }
         if self.plans() {
@@ -147,7 +168,7 @@ impl Node {
 
     /// The last track of a loop runs on into the first one, with so many frames (see `apart`); with none, it only ends elsewhere.
     pub fn laps_joined(&mut self, last: TrackId, first: TrackId, frames: u16) {
-        if let Some(own) = self.own.iter_mut().rfind(|own| own.track.id == last) {
+        if let Some(own) = self.own.tracks.iter_mut().rfind(|own| own.track.id == last) {
             own.track.hints.ends_elsewhere = true;
             own.track.hints.lap = NonZeroU16::new(frames).map(|frames| (first, frames));
         }
@@ -159,17 +180,17 @@ impl Node {
     /// No more tracks will come.
     pub fn source_finished(&mut self) {
         let owner = self.config.node;
-        self.is_source_open = false;
+        self.own.is_open = false;
         if self.plans() && !self.will_add() {
             self.programme.change_list(|list| list.close(owner));
         }
-        self.fed = true;
+        self.timers.is_due = true;
     }
 
     /// The list is not played again after all: its frames do not fit into memory.
     pub fn play_once(&mut self) {
         self.config.looped = false;
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             own.track.hints.turns = Turns::Once;
         }
         if self.plans() {

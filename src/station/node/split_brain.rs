@@ -66,9 +66,9 @@ impl Node {
     pub(super) fn notice_absence(&mut self) {
         let now = self.latest;
         // Something that was due long ago may have come up just now, and it was here a moment ago.
-        let promised = self.poll_timeout().map(|at| at.max(self.active_at));
+        let promised = self.poll_timeout().map(|at| at.max(self.timers.active_at));
         let away = promised.is_some_and(|at| now.since(at) > AWAY);
-        self.active_at = now;
+        self.timers.active_at = now;
         if away {
             self.refused.note_return(now);
         }
@@ -86,13 +86,13 @@ impl Node {
         };
         if knows_others {
             tracing::debug!("stood still; listening before speaking");
-            self.listen_until = now + LISTEN;
+            self.timers.listen_until = now + LISTEN;
         }
     }
 
     /// Whether this node may send: it has listened for long enough after it stood still.
     pub(super) fn is_listening(&self) -> bool {
-        self.latest < self.listen_until
+        self.latest < self.timers.listen_until
     }
 
     /// Heartbeats are sent five times as often while others wait for them.
@@ -146,7 +146,7 @@ impl Node {
         let deposed = any_term && beat.term != mine
             || beat.term > mine
                 && (self.config.quorum > 1
-                    || now < self.listen_until
+                    || now < self.timers.listen_until
                     || beat.succession.over == Some(mine)
                     || is_over);
         if deposed {
@@ -347,7 +347,7 @@ impl Node {
         let term = following.term;
         self.back_off_again();
         self.role = Role::Following(Box::new(following));
-        self.hello_at = self.latest;
+        self.timers.hello_at = self.latest;
         self.tell(Event::SteppedDown { reason });
         self.tell(Event::Leader {
             term,

@@ -95,13 +95,6 @@ pub enum SubmissionError {
     Full,
 }
 
-/// That the leader could not be asked to play what this node came to send.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Unheeded {
-    since: Option<Instant>,
-    told: bool,
-}
-
 impl Node {
     /// The list of a station that this node founds.
     pub(super) fn begin_list(&mut self) {
@@ -137,7 +130,7 @@ impl Node {
         self.numbering = Numbering::of(self.config.station);
         self.programme = Programme::new(self.config.first_frame);
         self.begin_list();
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             own.fate = Fate::default();
         }
         self.submit_to_self();
@@ -153,8 +146,8 @@ impl Node {
             let comes = listed.is_some_and(|listed| listed.frames != Some(0));
             own.planned.is_none() && !is_empty && !comes
         };
-        let comes = self.is_source_open && !list.open_owners().contains(&self.config.node);
-        self.own.iter().any(unheeded) || self.own.is_empty() && comes
+        let comes = self.own.is_open && !list.open_owners().contains(&self.config.node);
+        self.own.tracks.iter().any(unheeded) || self.own.tracks.is_empty() && comes
     }
 
     /// Whether the leader has passed over something that is here: it could not copy it.
@@ -165,6 +158,7 @@ impl Node {
         given_up.any(|track| {
             let is_here = |own: &OwnTrack| own.track.id == track.id && own.track.frames != Some(0);
             self.own
+                .tracks
                 .iter()
                 .any(|own| is_here(own) && own.planned.is_none())
         })
@@ -178,15 +172,15 @@ impl Node {
         };
         let (api, asks) = (following.http, following.base.is_some());
         let has_port = !self.is_passed_over();
-        if api.is_some() && asks && has_port || self.unheeded.told || !self.has_unheeded() {
-            self.unheeded.since = None;
+        if api.is_some() && asks && has_port || self.own.unheeded.told || !self.has_unheeded() {
+            self.own.unheeded.since = None;
             return None;
         }
-        let at = *self.unheeded.since.get_or_insert(now) + UNHEEDED_AFTER;
+        let at = *self.own.unheeded.since.get_or_insert(now) + UNHEEDED_AFTER;
         if now < at {
             return Some(at);
         }
-        self.unheeded.told = true;
+        self.own.unheeded.told = true;
         let leader = self.leader_name();
         let why = if !has_port {
             let port = self.config.http_port;
@@ -235,7 +229,7 @@ impl Node {
             None => own.planned.is_none(),
         };
         let place = MAX_TRACKS.saturating_sub(programme.list().tracks().len());
-        let sent = self.own.iter().filter(|own| own.is_sent());
+        let sent = self.own.tracks.iter().filter(|own| own.is_sent());
         let tracks: Vec<ListedTrack> = (sent.filter(unknown))
             .map(|own| own.track.clone())
             .take(place.clamp(1, MAX_SUBMITTED))
@@ -243,30 +237,30 @@ impl Node {
         let me = self.config.node;
         let told_open = programme.list().open_owners().contains(&me);
         let (leaves, replaces) = (self.is_leaving(), self.is_replacing());
-        if tracks.is_empty() && told_open == self.is_source_open && !leaves && !replaces {
+        if tracks.is_empty() && told_open == self.own.is_open && !leaves && !replaces {
             return knows_at;
         }
-        if let Some(at) = self.submit_at.filter(|at| now < *at) {
+        if let Some(at) = self.timers.submit_at.filter(|at| now < *at) {
             return Some(at);
         }
         let submission = Submission {
             owner: me,
             tracks,
-            open: self.is_source_open,
+            open: self.own.is_open,
             leaves,
             replaces,
         };
         let bytes = submission.to_bytes();
         self.outputs.push_back(Output::Submit { to, bytes });
-        self.submit_at = Some(now + SUBMIT_AGAIN);
-        self.submit_at
+        self.timers.submit_at = Some(now + SUBMIT_AGAIN);
+        self.timers.submit_at
     }
 
     /// Notes which of this node's own tracks have a place in the plan, and forgets those that are over: whoever leads then,
     /// they are not to be played again.
     pub(super) fn note_planned(&mut self) {
         let programme = &self.programme;
-        for own in &mut self.own {
+        for own in &mut self.own.tracks {
             let mut entries = programme.tracks_from(FrameIndex(0));
             let id = own.listed().id;
             let entry = entries.find(|entry| entry.track == id);
@@ -293,27 +287,28 @@ impl Node {
         let removed = listed.filter(|track| track.is_removed());
         let removed: BTreeSet<TrackId> = removed.map(|track| track.id).collect();
         self.own
+            .tracks
             .retain(|own| !over(own) && !removed.contains(&own.track.id));
     }
 
     /// Whether this node came to send something that is in nobody's plan.
     pub(super) fn has_unplanned(&self) -> bool {
-        self.own.iter().any(|own| own.planned.is_none())
+        self.own.tracks.iter().any(|own| own.planned.is_none())
     }
 
     /// Whether another node leads, and has played all that this one came to send.
     pub fn has_followed_to_own_end(&self) -> bool {
-        matches!(self.role, Role::Following(_)) && !self.is_source_open && self.own.is_empty()
+        matches!(self.role, Role::Following(_)) && !self.own.is_open && self.own.tracks.is_empty()
     }
 
     /// Whether this node leads, all that it came to send is over, and what others added could go on without it.
     pub fn has_led_to_own_end(&mut self) -> bool {
-        if self.is_source_open || !matches!(self.role, Role::Leading(_)) {
+        if self.own.is_open || !matches!(self.role, Role::Leading(_)) {
             return false;
         }
         self.note_planned();
         let mut heirs = (self.roster.heirs().iter()).filter_map(|heir| self.roster.get(*heir));
-        self.own.is_empty() && heirs.any(|heir| self.could_go_on(heir))
+        self.own.tracks.is_empty() && heirs.any(|heir| self.could_go_on(heir))
     }
 
     /// Another node wants its tracks to be played: after those that are there.
@@ -387,7 +382,7 @@ impl Node {
             leader.replaced_by = replaces.then_some(owner).or(leader.replaced_by);
         }
         self.notice_begun(&unencoded);
-        self.fed = true;
+        self.timers.is_due = true;
         self.copying.look_at_once();
         Ok(())
     }
@@ -397,7 +392,7 @@ impl Node {
         self.find_own();
         let (me, open) = (self.config.node, self.will_add());
         let to_send = |own: &&OwnTrack| own.planned.is_none() && own.is_sent();
-        let tracks: Vec<ListedTrack> = (self.own.iter().filter(to_send))
+        let tracks: Vec<ListedTrack> = (self.own.tracks.iter().filter(to_send))
             .map(|own| own.track.clone())
             .collect();
         self.programme.change_list(|list| {

@@ -55,20 +55,13 @@ impl Node {
 
     /// Sends this after a while.
     pub(super) fn say_later(&mut self, after: Duration, output: Output) {
-        let at = self.latest + after;
-        let place = self.to_say.partition_point(|(other, _)| *other <= at);
-        self.to_say.insert(place, (at, output));
+        self.timers.delay(self.latest + after, output);
     }
 
     /// Sends what is due by now.
     pub(super) fn say_what_is_due(&mut self) {
-        while let Some((at, output)) = self.to_say.pop_front() {
-            if self.latest < at && !matches!(self.role, Role::Gone) {
-                self.to_say.push_front((at, output));
-                return;
-            }
-            self.outputs.push_back(output);
-        }
+        let until = (!matches!(self.role, Role::Gone)).then_some(self.latest);
+        self.outputs.extend(self.timers.take_delayed(until));
     }
 
     /// Says that the programme is over, until the last frame has had time to play.
@@ -219,7 +212,7 @@ impl Node {
             reason
         };
         self.tell(Event::Leader { term, reason });
-        self.fed = true;
+        self.timers.is_due = true;
         self.submit_to_self();
         self.order_heirs();
     }
@@ -244,7 +237,7 @@ impl Node {
             term: beat.term,
             reason: "joined",
         });
-        self.hello_at = self.latest;
+        self.timers.hello_at = self.latest;
         self.hear_beat(from, beat, arrived);
     }
 
@@ -254,8 +247,8 @@ impl Node {
         self.stop_covering();
         self.role = Role::waiting(station, self.latest);
         // Its leader says more within 100 ms, if it has one; until then there is nobody to ask for what is lost.
-        self.hello_at = self.latest + HEARTBEAT + FRAME;
-        (self.wake_at, self.told_track) = (None, None);
+        self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
+        (self.timers.wake_at, self.told.track) = (None, None);
         self.programme = Programme::new(FrameIndex(0));
         #[cfg(debug_assertions)]
         self.name_plan();
@@ -300,7 +293,7 @@ impl Node {
         let role = std::mem::replace(&mut self.role, Role::Gone);
         self.say_what_is_due();
         debug_assert!(!matches!(role, Role::Leading(_) | Role::Gone));
-        (self.wake_at, self.fed, self.relieved) = (None, false, None);
+        (self.timers.wake_at, self.timers.is_due, self.relieved) = (None, false, None);
         if let Role::Over { reason, .. } = role {
             self.say_over(reason);
         }

@@ -415,8 +415,8 @@ impl Node {
             debug_assert!(false, "frame {index} is due and not planned");
             return;
         };
-        if self.told_track != Some(song.first) {
-            self.told_track = Some(song.first);
+        if self.told.track != Some(song.first) {
+            self.told.track = Some(song.first);
             let event = Event::Track {
                 title: song.title,
                 artist: song.artist,
@@ -431,7 +431,7 @@ impl Node {
             Some(payload) => self.send_own(index, pacer, payload),
             None => {
                 self.skipped += 1;
-                if self.told_missing.replace(track) != Some(track) {
+                if self.told.missing.replace(track) != Some(track) {
                     self.tell(Event::Warning(format!(
                         "a piece of the music is missing and was not sent: frame {k} of track {track}"
                     )));

@@ -95,7 +95,7 @@ impl Node {
         if !is_asked {
             return;
         }
-        if !self.replies.spend(self.latest) {
+        if !self.rate_limits.replies.spend(self.latest) {
             return self.refuse(super::plausibility::Doubt::Flood, Some(from));
         }
         let refusal = self.refusal(ask);

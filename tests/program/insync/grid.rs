@@ -4,8 +4,6 @@
 //! packet. A leader that takes over goes on with the grid of the one before; how far it is beside, is measured, and that must not
 //! add up.
 
-use std::net::IpAddr;
-
 use crate::insync::lines::Line;
 use crate::lan::capture::Frame;
 use crate::lan::reference;
@@ -15,7 +13,6 @@ pub(crate) const FRAME_NS: i64 = 20_000_000;
 /// The time in which one node was on the air.
 #[derive(Debug)]
 pub(crate) struct Reign {
-    pub(crate) leader: IpAddr,
     pub(crate) first_frame: i64,
     grid: Line,
 }
@@ -46,7 +43,6 @@ impl Grid {
             }
             if points.len() >= ENOUGH {
                 reigns.push(Reign {
-                    leader: first.from.ip(),
                     first_frame: *index,
                     grid: Line::under_at(&points, FRAME_NS as f64),
                 });

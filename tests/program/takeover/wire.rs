@@ -17,7 +17,6 @@ const FRAME_NS: i64 = 20 * MS;
 
 /// Bits of the header's flags.
 pub(crate) const COVER: u8 = 1;
-pub(crate) const SOLO: u8 = 2;
 
 /// A time in which frames may be sent twice, and how many.
 #[derive(Clone, Copy, Debug)]
@@ -79,10 +78,6 @@ pub(crate) struct Wire {
 }
 
 impl Wire {
-    pub(crate) fn read(packets: &[Packet]) -> Wire {
-        Wire::of(capture::media(packets))
-    }
-
     pub(crate) fn of(frames: Vec<Frame>) -> Wire {
         let indexes = reference::offsets(&frames);
         let mut first = BTreeMap::new();

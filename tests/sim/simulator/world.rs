@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use lanradio::engine;
 use lanradio::station::hints::Origin;
+use lanradio::station::multicast_health::{self, Told};
 use lanradio::station::node::{Event, Fetch, Output};
 use lanradio::station::random::Random;
 pub(crate) use lanradio::wire::Channel;
@@ -388,6 +389,9 @@ impl World {
                 engine::Output::Node(output) => self.carry_out(number, output),
                 engine::Output::Player(decision) => self.hosts[number].listen(&decision),
                 engine::Output::OtherRelease(error) => panic!("our own message: {error}"),
+                engine::Output::Multicast(multicast_health::Output::Tell(Told::Deaf(_))) => {
+                    self.count("multicast outages", 1)
+                }
                 engine::Output::Prepare | engine::Output::Multicast(_) => {}
             }
         }
