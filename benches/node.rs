@@ -16,7 +16,7 @@ use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_mai
 use lanradio::station::node::{Fetch, Node, Output};
 use lanradio::time::Instant;
 use lanradio::wire::control::{Hello, Message};
-use lanradio::wire::election::{Confirm, Standing};
+use lanradio::wire::election::{Confirm, TakeoverReadiness};
 use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{PlanDigest, TrackId};
 use simulator::host::{Host, Shelf, config, payload};
@@ -48,12 +48,12 @@ fn leader() -> Node {
 }
 
 /// How the node that stands by says that it holds everything.
-fn standing() -> Standing {
-    Standing {
+fn standing() -> TakeoverReadiness {
+    TakeoverReadiness {
         standby: true,
         eligible: true,
         complete: true,
-        ..Standing::default()
+        ..TakeoverReadiness::default()
     }
 }
 

@@ -14,7 +14,9 @@ use lanradio::station::playlist::ListedTrack;
 use lanradio::wire::block::Block;
 use lanradio::wire::command::{self, Change, Command, Done, Hush};
 use lanradio::wire::control::{EndReason, Heartbeat, Hello, Message, RunInfo, State, TrackInfo};
-use lanradio::wire::election::{Ask, Confirm, Refusal, Reply, Round, Stale, Standing};
+use lanradio::wire::election::{
+    Confirm, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
+};
 use lanradio::wire::foreign::ForeignPacket;
 use lanradio::wire::ids::Numbering;
 use lanradio::wire::media::{Flags, HEADER_BYTES, MAX_PAYLOAD_BYTES, MediaPacket};
@@ -158,11 +160,11 @@ fn control_seeds() -> Vec<Vec<u8>> {
     let long_name = [vec![1, 1, 7, 65], vec![b'a'; 65], vec![0; 9]].concat();
     let (station, node, term) = (StationId(7), NodeId(8), heartbeat().term);
     let (plan, round) = (PlanDigest(9), Round::Vote { counter: 2 });
-    let standing = Standing {
+    let standing = TakeoverReadiness {
         standby: true,
         eligible: true,
         http_port: 8_080,
-        ..Standing::default()
+        ..TakeoverReadiness::default()
     };
     vec![
         good.clone(),
@@ -174,7 +176,7 @@ fn control_seeds() -> Vec<Vec<u8>> {
             name: "kitchen".into(),
             founding: true,
             station: None,
-            standing: Standing::default(),
+            standing: TakeoverReadiness::default(),
             held_to: None,
         })
         .to_bytes(),
@@ -197,7 +199,7 @@ fn control_seeds() -> Vec<Vec<u8>> {
             accepts: Some(FrameIndex(70_100)),
         })
         .to_bytes(),
-        Message::Ask(Ask {
+        Message::Ask(VoteRequest {
             station,
             node,
             term,
@@ -210,7 +212,7 @@ fn control_seeds() -> Vec<Vec<u8>> {
             quorum: 2,
         })
         .to_bytes(),
-        Message::Reply(Reply {
+        Message::Reply(VoteResponse {
             station,
             node,
             candidate: NodeId(9),

@@ -14,7 +14,9 @@ use lanradio::station::roster::MAX_NODES;
 use lanradio::time::Instant;
 use lanradio::wire::command::{Change, Command, Hush, Repeat};
 use lanradio::wire::control::{EndReason, Heartbeat, Hello, Message, State};
-use lanradio::wire::election::{Ask, Confirm, Offer, Refusal, Reply, Round, Stale, Standing};
+use lanradio::wire::election::{
+    Confirm, Offer, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
+};
 use lanradio::wire::ids::{FRAME_MICROS, Numbering};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::probe::{Probe, Time};
@@ -400,7 +402,7 @@ impl World {
                 node,
                 term,
             }),
-            1 => Message::Ask(Ask {
+            1 => Message::Ask(VoteRequest {
                 station,
                 node,
                 term,
@@ -412,7 +414,7 @@ impl World {
                 version,
                 quorum: u16::from(host % 4) + 1,
             }),
-            2 => Message::Reply(Reply {
+            2 => Message::Reply(VoteResponse {
                 station,
                 node,
                 candidate: self.subject.node.config().node,
@@ -430,7 +432,7 @@ impl World {
                 term,
                 number: version,
                 plan,
-                standing: Standing::default(),
+                standing: TakeoverReadiness::default(),
                 accepts: (what >= 128).then_some(FrameIndex(5)),
             }),
             4 => Message::Report(Box::new(NodeReport {
@@ -624,7 +626,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
         name: "nobody".into(),
         founding: standing >= 128,
         station,
-        standing: Standing {
+        standing: TakeoverReadiness {
             standby: standing % 2 == 1,
             eligible: standing % 4 >= 2,
             complete: standing % 8 >= 4,

@@ -13,7 +13,7 @@ use crate::io::terminal::sanitize;
 use crate::wire::at_port;
 
 /// How long a station has to be heard, and its leader to answer.
-const PATIENCE: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long an answer may take: a command waits for a second at most until another computer could go on with the changed queue.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 /// The longest status: a thousand nodes.
@@ -91,12 +91,12 @@ pub(super) fn ask_leader(
     body: Option<Vec<u8>>,
     console: &mut dyn Console,
 ) -> Result<Option<Vec<u8>>, Unanswered> {
-    let Some((beat, from)) = describe::ask(session, PATIENCE, console) else {
+    let Some((beat, from)) = describe::ask(session, ANSWER_TIMEOUT, console) else {
         if session.signals.stop_asked() {
             return Ok(None);
         }
         return Err(Unanswered::For(AppError::NoStation {
-            timeout: PATIENCE,
+            timeout: ANSWER_TIMEOUT,
             group: session.group,
             interface: session.interface().to_string(),
         }));

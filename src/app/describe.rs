@@ -9,11 +9,11 @@ use super::session::{CommonConfig, Session};
 use crate::io::sockets::{Join, MAX_DATAGRAM};
 use crate::io::terminal::sanitize;
 use crate::wire::control::{Heartbeat, Hello, Message, State};
-use crate::wire::election::Standing;
+use crate::wire::election::TakeoverReadiness;
 use crate::wire::sdp::Description;
 
 /// How long a station has to answer.
-const PATIENCE: Duration = Duration::from_millis(300);
+const DESCRIBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// When the question is asked again, in case it was lost.
 const AGAIN: Duration = Duration::from_millis(100);
 
@@ -28,7 +28,7 @@ const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
 /// If the interface or the sockets cannot be used.
 pub fn run(config: &CommonConfig, console: &mut dyn Console) -> Result<String, AppError> {
     let mut session = Session::begin(config, Join::CONTROL, console)?;
-    let answer = ask(&mut session, PATIENCE, console);
+    let answer = ask(&mut session, DESCRIBE_TIMEOUT, console);
     let version = answer.as_ref().map_or(1, |(beat, _)| version_of(beat));
     let description = match &answer {
         Some((beat, from)) => Description {
@@ -60,7 +60,7 @@ pub(super) fn ask(
         name: session.name.clone(),
         founding: false,
         station: None,
-        standing: Standing::default(),
+        standing: TakeoverReadiness::default(),
         held_to: None,
     })
     .to_bytes();

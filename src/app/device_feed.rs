@@ -32,7 +32,7 @@ const SILENCE: [f32; 960] = [0.0; 960];
 /// that is missing is waited for.
 const SLACK: Duration = Duration::from_millis(60);
 /// Blocks are written later only if there is more than a frame and this to spare.
-const LEAD_STEP: Duration = Duration::from_millis(10);
+const LATENCY_STEP: Duration = Duration::from_millis(10);
 
 /// When a block is to be heard.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -84,7 +84,7 @@ pub(super) struct DeviceFeed {
     servo: Servo,
     /// Frames that were put into the ring.
     written: u64,
-    lead: Option<Duration>,
+    output_latency: Option<Duration>,
     station_ppm: f64,
     missing_seen: u64,
     moves_seen: u32,
@@ -103,7 +103,7 @@ impl DeviceFeed {
             clock: DeviceClock::new(feed.rate, learned),
             servo: Servo::default(),
             written: 0,
-            lead: None,
+            output_latency: None,
             station_ppm: 0.0,
             missing_seen: 0,
             moves_seen: 0,
@@ -121,8 +121,8 @@ impl DeviceFeed {
     }
 
     /// How long before it is to be heard a block has to be written; none while that is not known.
-    pub(super) fn lead(&self) -> Option<Duration> {
-        self.lead
+    pub(super) fn output_latency(&self) -> Option<Duration> {
+        self.output_latency
     }
 
     /// How well it is in step; none while nothing plays.
@@ -148,11 +148,13 @@ impl DeviceFeed {
         }
         if let Some(latency_us) = self.clock.latency_us() {
             let needed = Duration::from_micros(latency_us as u64) + self.feed.period + SLACK;
-            let fits = |lead: Duration| needed <= lead && lead - needed <= FRAME + LEAD_STEP;
-            if !self.lead.is_some_and(fits) {
+            let fits = |output_latency: Duration| {
+                needed <= output_latency && output_latency - needed <= FRAME + LATENCY_STEP
+            };
+            if !self.output_latency.is_some_and(fits) {
                 // Whole frames: then a block is to be written when a packet comes, and that costs no wake-up of its own.
                 let frames = needed.as_micros().div_ceil(FRAME.as_micros());
-                self.lead = Some(FRAME * u32::try_from(frames).unwrap_or(u32::MAX));
+                self.output_latency = Some(FRAME * u32::try_from(frames).unwrap_or(u32::MAX));
             }
         }
     }
@@ -429,26 +431,26 @@ mod tests {
 
         /// Silence with a click in it; when that is to be heard.
         fn play_a_click(&mut self) -> Instant {
-            let mut heard_at = self.due;
+            let mut sounds_at = self.due;
             for n in 0..60 {
                 let mut block = [0.0; FRAME_VALUES];
                 if n == 10 {
-                    heard_at = self.due + Duration::from_millis(10);
+                    sounds_at = self.due + Duration::from_millis(10);
                     block[960..962].fill(1.0);
                 }
                 self.write_block(&mut block, 0);
                 self.take(20);
             }
-            heard_at
+            sounds_at
         }
 
         #[track_caller]
-        fn assert_clicks_at(&self, heard_at: Instant, samples: f64) {
+        fn assert_clicks_at(&self, sounds_at: Instant, samples: f64) {
             let loudest = self.played.iter().enumerate();
             let (at, _) = loudest.max_by(|a, b| a.1.total_cmp(b.1)).unwrap();
             let leaves_us = (self.before + at) as f64 / f64::from(self.rate) * 1e6;
             let leaves_us = leaves_us + 7e6 + LATENCY_MS as f64 * 1e3;
-            let off_us = leaves_us - heard_at.as_micros() as f64;
+            let off_us = leaves_us - sounds_at.as_micros() as f64;
             let most_us = samples * 1e6 / f64::from(self.rate) + 1.0;
             assert!(off_us.abs() <= most_us, "{} Hz: {off_us} us", self.rate);
         }
@@ -618,8 +620,8 @@ mod tests {
     fn a_sample_leaves_at_its_instant_at_every_rate() {
         for rate in [8_000, 44_100, 48_000, 96_000, 192_000] {
             let mut device = Device::new(rate);
-            let heard_at = device.play_a_click();
-            device.assert_clicks_at(heard_at, 1.0);
+            let sounds_at = device.play_a_click();
+            device.assert_clicks_at(sounds_at, 1.0);
         }
     }
 
@@ -632,9 +634,9 @@ mod tests {
                 // Its clock tells of a move.
                 device.feed.moves_seen = u32::MAX;
                 device.due = device.due.offset_by(-late_us);
-                let heard_at = device.play_a_click();
+                let sounds_at = device.play_a_click();
                 // The silence before it is a whole number of samples, too.
-                device.assert_clicks_at(heard_at, 1.5);
+                device.assert_clicks_at(sounds_at, 1.5);
             }
         }
     }

@@ -96,7 +96,7 @@ impl ExternalDecoder {
                 Decision::Play { due, silence, .. } => {
                     // Nobody else has to be in step with it: it is heard when the device is ready.
                     let due = Due {
-                        at: due + output.lead(),
+                        at: due + output.output_latency(),
                         now: session.clock.now(),
                         station_ppm: 0.0,
                     };

@@ -24,7 +24,7 @@ pub(super) struct FrameDecoder {
 }
 
 impl FrameDecoder {
-    /// A voice that has said nothing yet.
+    /// A decoder that has played nothing yet.
     ///
     /// # Errors
     /// If the decoder cannot be made.
@@ -134,7 +134,7 @@ fn due(selector: &StationSelector, index: FrameIndex, now: Instant) -> Due {
     let player = selector.player();
     Due {
         at: player
-            .and_then(|player| player.heard_at(index))
+            .and_then(|player| player.sounds_at(index))
             .unwrap_or(now),
         now,
         station_ppm: player.map_or(0.0, |player| player.station_ppm()),

@@ -126,7 +126,7 @@ pub fn in_room(
         player: Some(Config {
             buffer: config.buffer,
             delay_us: config.delay_us,
-            lead: speaker.output.lead(),
+            output_latency: speaker.output.output_latency(),
             batches: speaker.output.takes_early(),
             ..Config::default()
         }),

@@ -116,7 +116,7 @@ impl Loudspeaker {
             _ => {}
         }
         self.output.tell(self.remedy, session, console);
-        selector.handle_lead(self.output.lead());
+        selector.handle_output_latency(self.output.output_latency());
     }
 
     /// What is played from now on is the last block.

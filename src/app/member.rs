@@ -49,7 +49,7 @@ const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
 /// The most that one answer may have.
 const MAX_ANSWER_BYTES: usize = api::PIECE_BYTES + (128 << 10);
 /// How long one may take.
-const PATIENCE: Duration = Duration::from_millis(900);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
 /// So many refusals in a row are told of: 1.5 s.
 const TOLD_REFUSAL: u32 = 3;
 
@@ -391,7 +391,7 @@ impl Member {
             path,
             body,
             limit_bytes,
-            patience: PATIENCE,
+            patience: REQUEST_TIMEOUT,
         };
         let is_asked = self.fetcher.submit(session.home(), job);
         if is_asked {

@@ -35,7 +35,7 @@ const QUEUE_BLOCKS: usize = 1_500;
 /// A pipe with more than this waiting (200 ms) gets no made-up silence.
 const PIPE_BACKLOG: usize = 10;
 /// A disk that works takes a block in this time, however much it has to do.
-const DISK_PATIENCE: Duration = Duration::from_millis(200);
+const DISK_TIMEOUT: Duration = Duration::from_millis(200);
 /// Blocks that their lateness is averaged over: a second.
 const TOLD_BLOCKS: f64 = 50.0;
 /// How long a pipe's reader may take for what is left when the listener stops.
@@ -258,12 +258,14 @@ impl Output {
         if behind.is_zero() || std::mem::replace(&mut self.behind_told, true) {
             return;
         }
-        let lead = self.lead();
+        let output_latency = self.output_latency();
         let text = format!(
             "this sound device needs {} ms, more than the buffer allows: it plays {} ms after the others (send --buffer {}ms prevents that)",
-            lead.as_millis(),
+            output_latency.as_millis(),
             behind.as_millis(),
-            (lead + LEAST_WAIT).as_millis().next_multiple_of(50)
+            (output_latency + LEAST_WAIT)
+                .as_millis()
+                .next_multiple_of(50)
         );
         session.warn(console, &text);
     }
@@ -291,9 +293,9 @@ impl Output {
     }
 
     /// How long before it is to be heard a block has to be written.
-    pub fn lead(&self) -> Duration {
+    pub fn output_latency(&self) -> Duration {
         match &self.sink {
-            Sink::Device(speaker) => speaker.lead(),
+            Sink::Device(speaker) => speaker.output_latency(),
             _ => Duration::ZERO,
         }
     }
@@ -327,7 +329,7 @@ impl Output {
         let (queue, patience) = match &mut self.sink {
             Sink::Null => return,
             Sink::Device(speaker) => return speaker.write(samples, due),
-            Sink::File(queue) if !self.hangs => (queue, DISK_PATIENCE),
+            Sink::File(queue) if !self.hangs => (queue, DISK_TIMEOUT),
             Sink::File(queue) | Sink::Pipe(queue) => (queue, Duration::ZERO),
         };
         let mut block = Box::new([0i16; FRAME_VALUES]);

@@ -15,7 +15,7 @@ use crate::wire::at_port;
 
 const ROOMS: &str = "/api/v1/rooms";
 /// How long a node on this computer may take to answer.
-const PATIENCE: Duration = Duration::from_millis(500);
+const LOCAL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The longest answer: a thousand rooms.
 const MAX_BYTES: usize = 512 << 10;
 
@@ -54,7 +54,7 @@ fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Value> {
         path: ROOMS.into(),
         body: None,
         limit_bytes: MAX_BYTES,
-        patience: PATIENCE,
+        patience: LOCAL_TIMEOUT,
     };
     let answer = http_client::fetch_from(Some(session.home()), &job, u32::MAX);
     serde_json::from_slice(&answer.ok()?).ok()

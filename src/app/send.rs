@@ -122,7 +122,7 @@ fn start(
         found: super::debug::found()?,
         player: speaker.as_ref().map(|speaker| player::Config {
             default_buffer: config.buffer,
-            lead: speaker.output.lead(),
+            output_latency: speaker.output.output_latency(),
             batches: speaker.output.takes_early(),
             ..player::Config::default()
         }),

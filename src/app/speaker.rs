@@ -35,7 +35,7 @@ const LAST_PERIOD: Duration = Duration::from_millis(50);
 /// After this much of nothing to play, the supervisor may have let the device go: it is woken.
 const WAKE_AFTER_US: u64 = 1_000_000;
 /// How long before it is heard a block is written while no device has said how long it takes.
-const USUAL_LEAD: Duration = Duration::from_millis(200);
+const USUAL_LATENCY: Duration = Duration::from_millis(200);
 /// What is known of a device is written down when its rate has changed by this much, in ppm, and no more often than this.
 const NEWS_PPM: f64 = 0.5;
 /// So well, in ppm, a device's rate is known if it may be another one.
@@ -115,7 +115,7 @@ pub struct Speaker {
     reports: Receiver<Report>,
     open: Option<DeviceFeed>,
     /// What the device needed when it was last there.
-    last_lead: Duration,
+    last_latency: Duration,
     /// The device is not there, or does not work: what is played is heard by nobody.
     pub is_missing: bool,
     /// How often the device wanted samples that were not there.
@@ -156,7 +156,7 @@ impl Speaker {
             supervisor,
             reports,
             open: None,
-            last_lead: USUAL_LEAD,
+            last_latency: USUAL_LATENCY,
             is_missing: false,
             underruns: 0,
         })
@@ -186,9 +186,9 @@ impl Speaker {
     }
 
     /// How long before it is heard a block is to be written.
-    pub fn lead(&self) -> Duration {
-        let lead = self.open.as_ref().and_then(DeviceFeed::lead);
-        lead.unwrap_or(self.last_lead)
+    pub fn output_latency(&self) -> Duration {
+        let output_latency = self.open.as_ref().and_then(DeviceFeed::output_latency);
+        output_latency.unwrap_or(self.last_latency)
     }
 
     /// How well what is heard is in step; none while nothing is.
@@ -202,7 +202,7 @@ impl Speaker {
         if let Some(open) = &mut self.open {
             self.underruns += u64::from(open.found_missing());
             open.write(block, due);
-            self.last_lead = open.lead().unwrap_or(self.last_lead);
+            self.last_latency = open.output_latency().unwrap_or(self.last_latency);
             if let Some(learned) = open.learned() {
                 self.shared.learn(learned);
             }

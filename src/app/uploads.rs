@@ -18,7 +18,7 @@ use crate::media::opus::EncoderConfig;
 use crate::wire::ids::FRAME_MICROS;
 
 /// If nobody has copied a song by then, nobody can.
-const PATIENCE: Duration = Duration::from_secs(300);
+const COPY_TIMEOUT: Duration = Duration::from_secs(300);
 /// The station's buffer, if a song founds one.
 const BUFFER: Duration = Duration::from_millis(500);
 
@@ -78,7 +78,7 @@ fn add(song: &Upload, common: &CommonConfig, holds: bool) {
             Added::Safe(safe_on) => Told::Safe { safe_on },
         });
     };
-    let adding = Adding::new(place, Box::new(listener)).sent(name, holds, PATIENCE);
+    let adding = Adding::new(place, Box::new(listener)).sent(name, holds, COPY_TIMEOUT);
     let mut problems = Problems::default();
     if let Err(error) = send::hand_over(&config, adding, &mut problems) {
         let error = match (error, problems.0) {

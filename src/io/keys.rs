@@ -28,7 +28,7 @@ const MAX_TYPED: usize = 16;
 /// How soon a program in the background sees that it is in front again, of which no signal tells.
 const LOOK_MS: u16 = 500;
 /// For so long the end of the program waits for the terminal.
-const PATIENCE: Duration = Duration::from_secs(1);
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The keys of standard input. When it is dropped, the terminal is as it was.
 #[derive(Debug)]
@@ -71,7 +71,7 @@ impl Keys {
 impl Drop for Keys {
     fn drop(&mut self) {
         self.end.take();
-        let _disconnected = self.ended.recv_timeout(PATIENCE);
+        let _disconnected = self.ended.recv_timeout(RESTORE_TIMEOUT);
     }
 }
 

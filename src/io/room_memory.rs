@@ -17,7 +17,7 @@ const MAX_BYTES: u64 = 4_096;
 /// Volumes that wait for a slow disk; more than people set meanwhile are left out.
 const MAX_WAITING: usize = 64;
 /// For so long the music waits for the disk.
-const PATIENCE: Duration = Duration::from_millis(500);
+const READ_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What a file says.
 #[derive(Serialize, Deserialize)]
@@ -59,7 +59,7 @@ impl RoomMemory {
 
     /// How loud it was; none if that is not known, or the disk takes too long to say it.
     pub fn recall(&self) -> Option<Volume> {
-        self.known.recv_timeout(PATIENCE).ok()
+        self.known.recv_timeout(READ_TIMEOUT).ok()
     }
 
     /// Keeps it. What cannot be written is not remembered, and playing goes on.

@@ -7,7 +7,7 @@
 //! nearly too late. Each step moves all that follows, and what nobody must hear decides how large it is: a sound device's queue
 //! and its servo take up `UNHEARD_STEP` without a cut, and the servo makes up for that with `GLIDE` a frame. As long as nothing is
 //! too late, the buffer takes no larger step than that, and the rest follows as the servo does. A missing frame is
-//! waited for a little beyond its play time ([`PATIENCE`]; the device's queue plays meanwhile), so a network that becomes slower
+//! waited for a little beyond its play time ([`MAX_OVERDUE`]; the device's queue plays meanwhile), so a network that becomes slower
 //! costs steps before it costs frames. Only where no such step is enough there is one larger one: a gap that fades out and in, after
 //! which all is in time, is better than a hole for each frame that follows.
 //!
@@ -36,7 +36,7 @@ const GLIDE: i64 = 3;
 const UNHEARD_STEP: i64 = 20_000;
 /// How long a missing frame is waited for after its play time. With a step not made up for yet, half a period of the device (28 ms
 /// usually) and the slack of wake-ups (4 ms) it must be shorter than what waits in the device's queue (80 ms).
-pub const PATIENCE: Duration = Duration::from_millis(30);
+pub const MAX_OVERDUE: Duration = Duration::from_millis(30);
 /// Frames of a second.
 const SECOND: u32 = 50;
 /// The buffer shrinks when for so many seconds of sound less was enough.
@@ -139,7 +139,7 @@ impl AdaptiveBuffer {
         self.untouched = false;
         // What no buffer can hold proves that the longest is too short, and no more.
         let late = late_us.clamp(0, self.max);
-        let believed = if late <= self.current + micros(PATIENCE) {
+        let believed = if late <= self.current + micros(MAX_OVERDUE) {
             late
         } else {
             self.witnessed(late, arrived)

@@ -71,7 +71,7 @@ pub struct Config {
     pub delay_us: i64,
     /// So long before it is heard a frame has to be decided: what a sound device takes. No less than [`LEAST_WAIT`] is left of the buffer for
     /// it, or the device is heard later than it should be.
-    pub lead: Duration,
+    pub output_latency: Duration,
     /// Where the sound goes takes it earlier, too: several frames are decided at a time.
     pub batches: bool,
 }
@@ -82,7 +82,7 @@ impl Default for Config {
             buffer: BufferChoice::Station,
             default_buffer: Duration::from_millis(500),
             delay_us: 0,
-            lead: Duration::ZERO,
+            output_latency: Duration::ZERO,
             batches: false,
         }
     }
@@ -198,7 +198,7 @@ pub struct Player {
     reason: &'static str,
     /// The term of the last heartbeat.
     told: Option<Term>,
-    evidence: Probation,
+    probation: Probation,
     queue: Queue,
     statistics: Statistics,
     /// The highest index that was accepted.
@@ -243,7 +243,7 @@ impl Player {
             leader: None,
             reason: FIRST,
             told: None,
-            evidence: Probation::default(),
+            probation: Probation::default(),
             queue: Queue::default(),
             statistics: Statistics::default(),
             high: None,
@@ -284,8 +284,8 @@ impl Player {
     }
 
     /// How many packets speak for it while it is not accepted.
-    pub fn evidence(&self) -> usize {
-        self.evidence.count()
+    pub fn probation(&self) -> usize {
+        self.probation.count()
     }
 
     /// Whether nothing is played any more, until the station is heard again.

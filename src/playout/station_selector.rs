@@ -152,10 +152,10 @@ impl StationSelector {
     }
 
     /// A sound device takes so long until what is played is heard.
-    pub fn handle_lead(&mut self, lead: Duration) {
-        self.config.lead = lead;
+    pub fn handle_output_latency(&mut self, output_latency: Duration) {
+        self.config.output_latency = output_latency;
         for player in self.tuned.iter_mut().chain(&mut self.candidates) {
-            player.handle_lead(lead);
+            player.handle_output_latency(output_latency);
         }
     }
 
@@ -251,7 +251,7 @@ impl StationSelector {
     fn evict(&mut self) {
         let least = (0..self.candidates.len()).min_by_key(|at| {
             let player = &self.candidates[*at];
-            (player.is_accepted(), player.evidence())
+            (player.is_accepted(), player.probation())
         });
         if let Some(at) = least {
             let gone = self.candidates.remove(at);
@@ -301,7 +301,7 @@ impl StationSelector {
     fn turn_away(&mut self, player: &Player) {
         self.past.add_rejected(player.statistics());
         let reason = Rejection::OtherStation(player.station()).reason();
-        (0..player.evidence()).for_each(|_| self.past.reject(reason));
+        (0..player.probation()).for_each(|_| self.past.reject(reason));
     }
 }
 

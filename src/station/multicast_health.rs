@@ -64,7 +64,7 @@ enum State {
     Alone,
     /// The station lives, and this does not get through.
     Deaf {
-        ear: OutageKind,
+        outage_kind: OutageKind,
         /// Since when all of it is heard again.
         heard_since: Option<Instant>,
     },
@@ -278,10 +278,10 @@ impl MulticastHealth {
 
     /// Whether the station's frames do not reach this node, though the station lives.
     pub fn is_deaf(&self) -> bool {
-        let State::Deaf { ear, .. } = self.state else {
+        let State::Deaf { outage_kind, .. } = self.state else {
             return false;
         };
-        matches!(ear, OutageKind::Media | OutageKind::Group)
+        matches!(outage_kind, OutageKind::Media | OutageKind::Group)
     }
 
     /// Whether frames should be fetched by other ways: this node is deaf, or was until a moment ago.
@@ -330,13 +330,13 @@ impl MulticastHealth {
         match self.state {
             State::Well => match finding {
                 Finding::Heard | Finding::Unclear => {}
-                Finding::Deaf(ear) => self.become_deaf(ear),
+                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
                 Finding::Nothing => self.become_asking(),
             },
             State::Asking { since } => match finding {
                 Finding::Heard => self.become_well(),
                 Finding::Unclear => {}
-                Finding::Deaf(ear) => self.become_deaf(ear),
+                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
                 Finding::Nothing if self.latest >= since + self.alone_after() => {
                     self.become_alone()
                 }
@@ -344,19 +344,19 @@ impl MulticastHealth {
             },
             State::Alone => match finding {
                 Finding::Heard => self.become_well(),
-                Finding::Deaf(ear) => self.become_deaf(ear),
+                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
                 Finding::Unclear | Finding::Nothing => {}
             },
-            State::Deaf { ear, .. } => match finding {
-                Finding::Heard | Finding::Unclear => self.heal(ear),
-                Finding::Deaf(ear) => self.become_deaf(ear),
+            State::Deaf { outage_kind, .. } => match finding {
+                Finding::Heard | Finding::Unclear => self.heal(outage_kind),
+                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
                 Finding::Nothing => self.become_alone(),
             },
         }
     }
 
     /// It was deaf, and is not found to be so now.
-    fn heal(&mut self, ear: OutageKind) {
+    fn heal(&mut self, outage_kind: OutageKind) {
         let now = self.latest;
         let Expected {
             media,
@@ -365,11 +365,11 @@ impl MulticastHealth {
             ..
         } = self.expected;
         // It does not lead any more: what was sent to all is still that.
-        let ear = match ear {
+        let outage_kind = match outage_kind {
             OutageKind::Hellos if beats => OutageKind::Group,
-            ear => ear,
+            outage_kind => outage_kind,
         };
-        let is_expected = match ear {
+        let is_expected = match outage_kind {
             OutageKind::Media => media,
             OutageKind::Control => media && beats,
             OutageKind::Group => beats,
@@ -381,13 +381,13 @@ impl MulticastHealth {
             return self.become_well();
         }
         let State::Deaf {
-            ear: found,
+            outage_kind: found,
             heard_since,
         } = &mut self.state
         else {
             return;
         };
-        *found = ear;
+        *found = outage_kind;
         let all_comes = (!media || self.media.comes(now))
             && (!beats || self.beats.comes(now))
             && hellos.is_none_or(|every| self.control.was_heard(now, every));
@@ -420,19 +420,19 @@ impl MulticastHealth {
         }
     }
 
-    fn become_deaf(&mut self, ear: OutageKind) {
+    fn become_deaf(&mut self, outage_kind: OutageKind) {
         let now = self.latest;
         self.state = State::Deaf {
-            ear,
+            outage_kind,
             heard_since: None,
         };
         if self.rejoin.is_none() {
             self.begin_joining();
         }
-        match self.told.replace((ear, now)) {
+        match self.told.replace((outage_kind, now)) {
             Some((told, since)) => {
-                self.told = Some((ear, since));
-                if told == ear {
+                self.told = Some((outage_kind, since));
+                if told == outage_kind {
                     return;
                 }
             }
@@ -444,6 +444,7 @@ impl MulticastHealth {
                 };
             }
         }
-        self.outputs.push_back(Output::Tell(Told::Deaf(ear)));
+        self.outputs
+            .push_back(Output::Tell(Told::Deaf(outage_kind)));
     }
 }

@@ -10,5 +10,5 @@
 mod nack_scheduler;
 mod retransmission_budget;
 
-pub use nack_scheduler::{Asker, REORDER_WAIT};
-pub use retransmission_budget::{Answer, Answerer, Requester};
+pub use nack_scheduler::{NackScheduler, REORDER_WAIT};
+pub use retransmission_budget::{Answer, Requester, Retransmitter};

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use crate::time::Instant;
 use crate::wire::control::{Heartbeat, Hello};
-use crate::wire::election::{Confirm, MAX_HEIRS, Standing};
+use crate::wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
 use crate::wire::report::Report;
 use crate::wire::room::{Loudness, Volume};
 use crate::wire::{NodeId, PlanDigest, Term, TrackId};
@@ -54,7 +54,7 @@ pub struct Peer {
     /// What it is called.
     pub name: String,
     /// Whether it could take over.
-    pub standing: Standing,
+    pub standing: TakeoverReadiness,
     /// How it fares, as it told this node while that one led, and when.
     pub report: Option<(Report, Instant)>,
     /// How loud it is there, if something is heard.
@@ -245,7 +245,7 @@ impl Roster {
         let peer = self.peers.entry(id).or_insert_with(|| Peer {
             addr,
             name: String::new(),
-            standing: Standing::default(),
+            standing: TakeoverReadiness::default(),
             report: None,
             volume: None,
             suffers: false,
@@ -388,11 +388,11 @@ impl Roster {
             let rests = peer.no_heir_until.is_some_and(|until| now < until);
             peer.standing.standby && !rests && !peer.fell_silent && self.is_alive(**id, now)
         };
-        let mut able: Vec<(NodeId, bool, Standing)> = (self.peers.iter().filter(may))
+        let mut able: Vec<(NodeId, bool, TakeoverReadiness)> = (self.peers.iter().filter(may))
             .map(|(id, peer)| (*id, peer.proven, peer.standing))
             .collect();
-        let rank = |standing: &Standing| {
-            let Standing {
+        let rank = |standing: &TakeoverReadiness| {
+            let TakeoverReadiness {
                 complete,
                 priority,
                 age_s,
@@ -444,7 +444,7 @@ mod tests {
         SocketAddr::from(([10, 0, 0, 1], 5))
     }
 
-    fn hello(node: u64, standing: Standing) -> Hello {
+    fn hello(node: u64, standing: TakeoverReadiness) -> Hello {
         Hello {
             node: NodeId(node),
             name: node.to_string(),
@@ -455,8 +455,8 @@ mod tests {
         }
     }
 
-    fn standing(eligible: bool, complete: bool, priority: i16, age_s: u32) -> Standing {
-        Standing {
+    fn standing(eligible: bool, complete: bool, priority: i16, age_s: u32) -> TakeoverReadiness {
+        TakeoverReadiness {
             standby: true,
             eligible,
             complete,
@@ -477,7 +477,7 @@ mod tests {
             (14, standing(true, true, 0, 6)),
             (
                 15,
-                Standing {
+                TakeoverReadiness {
                     standby: false,
                     ..standing(true, true, 9, 9)
                 },
@@ -534,13 +534,17 @@ mod tests {
         let mut roster = Roster::default();
         let at = |node: u64| SocketAddr::from(([192, 0, (node / 50) as u8, 1], 40_000));
         for node in 0..2_000 {
-            let heard = roster.handle_hello(&hello(node, Standing::default()), at(node), at_ms(0));
+            let heard = roster.handle_hello(
+                &hello(node, TakeoverReadiness::default()),
+                at(node),
+                at_ms(0),
+            );
             assert_eq!(heard == Heard::New, node < MAX_NODES as u64, "{node}");
         }
         assert_eq!(roster.len(), MAX_NODES);
         assert_eq!(roster.hello_every(), Duration::from_millis(51_250));
         let later = at_ms(200_000);
-        let heard = roster.handle_hello(&hello(9_999, Standing::default()), addr(), later);
+        let heard = roster.handle_hello(&hello(9_999, TakeoverReadiness::default()), addr(), later);
         assert_eq!(heard, Heard::New);
         assert_eq!(roster.len(), 1, "those that are gone make room");
     }
@@ -549,12 +553,13 @@ mod tests {
     fn one_address_has_so_many_nodes_and_slows_the_others_down_no_further() {
         let mut roster = Roster::default();
         for node in 0..1_024 {
-            roster.handle_hello(&hello(node, Standing::default()), addr(), at_ms(0));
+            roster.handle_hello(&hello(node, TakeoverReadiness::default()), addr(), at_ms(0));
         }
         assert_eq!(roster.len(), MAX_NODES_PER_ADDRESS);
         assert_eq!(roster.hello_every(), Duration::from_millis(3_250));
         let other = SocketAddr::from(([192, 0, 2, 99], 40_000));
-        let heard = roster.handle_hello(&hello(5_000, Standing::default()), other, at_ms(0));
+        let heard =
+            roster.handle_hello(&hello(5_000, TakeoverReadiness::default()), other, at_ms(0));
         assert_eq!(heard, Heard::New);
     }
 
@@ -563,11 +568,15 @@ mod tests {
         let mut roster = Roster::default();
         let at = |node: u64| SocketAddr::from(([192, 0, (node / 50) as u8, 1], 40_000));
         for node in 1..1_000 {
-            roster.handle_hello(&hello(node, Standing::default()), at(node), at_ms(0));
+            roster.handle_hello(
+                &hello(node, TakeoverReadiness::default()),
+                at(node),
+                at_ms(0),
+            );
         }
         // The crowd was never there; node 1000 was, and says hello every 50 s as long as all are counted.
         roster.handle_hello(
-            &hello(1_000, Standing::default()),
+            &hello(1_000, TakeoverReadiness::default()),
             at(1_000),
             at_ms(100_000),
         );

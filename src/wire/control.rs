@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::command::{Change, Command, Done, Hush};
-use super::election::{Ask, Confirm, MAX_HEIRS, MAX_QUORUM, Reply, Stale, Standing, Succession};
+use super::election::{
+    Confirm, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest, VoteResponse,
+};
 use super::ids::{FRAME_MICROS, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 use super::probe::{Probe, Time};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
@@ -37,9 +39,9 @@ pub enum Message {
     /// "I hear you", from an heir to its leader.
     Confirm(Confirm),
     /// A candidate asks for votes.
-    Ask(Ask),
+    Ask(VoteRequest),
     /// A voter answers.
-    Reply(Reply),
+    Reply(VoteResponse),
     /// "Your term is over".
     Stale(Stale),
     /// "I have missed these frames".
@@ -168,7 +170,7 @@ pub struct Hello {
     /// The station that it follows.
     pub station: Option<StationId>,
     /// Whether it could take over.
-    pub standing: Standing,
+    pub standing: TakeoverReadiness,
     /// The last track of the play list up to which it holds all that is still to be played; none if not even the first. Nodes
     /// copy in play order, so one name says it of a list of any length, also to those whose list has been pruned or has grown.
     pub held_to: Option<TrackId>,
@@ -436,7 +438,7 @@ mod tests {
             name: "n".repeat(MAX_NAME_BYTES + 1),
             founding: false,
             station: None,
-            standing: Standing::default(),
+            standing: TakeoverReadiness::default(),
             held_to: None,
         });
         let run = |first, starts_at, end: Option<u64>| {
@@ -604,10 +606,10 @@ mod tests {
                     name,
                     founding,
                     station: founding.then_some(StationId(node as u32)),
-                    standing: Standing {
+                    standing: TakeoverReadiness {
                         age_s: node as u32,
                         standby: founding,
-                        ..Standing::default()
+                        ..TakeoverReadiness::default()
                     },
                     held_to: founding.then_some(TrackId([node as u8; 16])),
                 })

@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
 
+// The names that programs know from the first release.
+pub use {TakeoverReadiness as Standing, VoteRequest as Ask, VoteResponse as Reply};
+
 /// A leader is silent after 2.5 frames.
 pub const SILENT_AFTER: Duration = Duration::from_millis(50);
 /// How long a higher term must be heard while the followed leader lives.
@@ -88,7 +91,7 @@ pub struct Offer {
 
 /// How far a node could take over, in its own words.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct TakeoverReadiness {
     /// It takes over if it has to (not `--no-standby`).
     pub standby: bool,
     /// It holds what plays in the next 5 s, and knows the station clock to 5 ms.
@@ -117,7 +120,7 @@ pub struct Confirm {
     /// The plan that it holds.
     pub plan: PlanDigest,
     /// Whether it could take over.
-    pub standing: Standing,
+    pub standing: TakeoverReadiness,
     /// It has seen the offer that names it, and leads from there on.
     pub accepts: Option<FrameIndex>,
 }
@@ -136,7 +139,7 @@ pub enum Round {
 
 /// A candidate asks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ask {
+pub struct VoteRequest {
     /// Which station.
     pub station: StationId,
     /// Who asks.
@@ -180,7 +183,7 @@ pub enum Refusal {
 
 /// A voter's answer, by unicast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Reply {
+pub struct VoteResponse {
     /// Which station.
     pub station: StationId,
     /// Who answers.

@@ -2,7 +2,9 @@
 
 use lanradio::station::roster::MAX_NODES;
 use lanradio::wire::control::{Heartbeat, Hello, Message, State};
-use lanradio::wire::election::{Ask, MAX_LEAP, Round, Stale, Standing, Succession};
+use lanradio::wire::election::{
+    MAX_LEAP, Round, Stale, Succession, TakeoverReadiness, VoteRequest,
+};
 use lanradio::wire::ids::Numbering;
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{NodeId, PlanDigest, Slot, StationId, Term};
@@ -16,7 +18,7 @@ const SECOND: u64 = 1_000 * MS;
 
 /// A hello of a node that does not exist, and says that it is the best of heirs.
 fn hello(station: StationId, id: u64) -> Vec<u8> {
-    let standing = Standing {
+    let standing = TakeoverReadiness {
         standby: true,
         eligible: true,
         complete: true,
@@ -153,7 +155,7 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
         packet.write(&mut bytes);
         (Channel::Media, bytes)
     };
-    let vote = Message::Ask(Ask {
+    let vote = Message::Ask(VoteRequest {
         station,
         node: liar,
         term,

@@ -2,11 +2,11 @@
 //!
 //! A buffer that adapts ([`AdaptiveBuffer`]) may change between any two frames, and each frame is still decided once and in order: only
 //! the play time of the next one is ever looked at, and it moves with the buffer. A missing frame is decided
-//! [`PATIENCE`] after its play time; if it comes until then, it is played (its lateness has made the buffer longer), and what waits in
+//! [`MAX_OVERDUE`] after its play time; if it comes until then, it is played (its lateness has made the buffer longer), and what waits in
 //! a sound device's queue is heard meanwhile.
 
 use super::*;
-use crate::playout::adaptive::PATIENCE;
+use crate::playout::adaptive::MAX_OVERDUE;
 use crate::playout::probation::Head;
 use crate::playout::servo::JUMP;
 use crate::playout::store::Via;
@@ -76,7 +76,7 @@ impl Player {
         let heard_us = buffer_us.saturating_add(self.config.delay_us);
         let goal = Duration::from_micros(heard_us.max(0) as u64).max(LEAST_WAIT);
         match self.buffering.adaptive {
-            Some(_) => goal + self.config.lead,
+            Some(_) => goal + self.config.output_latency,
             None => goal,
         }
     }
@@ -85,7 +85,7 @@ impl Player {
     /// heard late, by as little as a takeover that is not heard allows.
     pub(super) fn wait(&self) -> Duration {
         let goal = self.goal();
-        let early = goal.saturating_sub(self.config.lead);
+        let early = goal.saturating_sub(self.config.output_latency);
         if early >= LEAST_WAIT {
             early
         } else {
@@ -95,12 +95,12 @@ impl Player {
 
     /// How much later than it should this listener is heard, as its device takes longer than the buffer leaves it.
     pub fn behind(&self) -> Duration {
-        (self.wait() + self.config.lead).saturating_sub(self.goal())
+        (self.wait() + self.config.output_latency).saturating_sub(self.goal())
     }
 
     /// A sound device takes so long until what is played is heard.
-    pub fn handle_lead(&mut self, lead: Duration) {
-        self.config.lead = lead;
+    pub fn handle_output_latency(&mut self, output_latency: Duration) {
+        self.config.output_latency = output_latency;
     }
 
     /// How much faster than ours the station's clock goes, in parts per million, as far as that is known.
@@ -122,7 +122,7 @@ impl Player {
     /// When frame `index`, the next one, is decided.
     pub(super) fn decided_at(&self, index: FrameIndex) -> Option<Instant> {
         let waits = self.buffering.adaptive.is_some() && !self.frames.contains(index);
-        let patience = if waits { PATIENCE } else { Duration::ZERO };
+        let patience = if waits { MAX_OVERDUE } else { Duration::ZERO };
         self.play_time(index).map(|at| at + patience)
     }
 

@@ -73,9 +73,9 @@ impl Player {
     }
 
     /// When the first sample of frame `index` is to be heard.
-    pub fn heard_at(&self, index: FrameIndex) -> Option<Instant> {
+    pub fn sounds_at(&self, index: FrameIndex) -> Option<Instant> {
         let due_us = self.runs.slot(index)?.due_us();
-        self.later(due_us, self.wait() + self.config.lead)
+        self.later(due_us, self.wait() + self.config.output_latency)
     }
 
     /// When that is played which is due at `due_us` on the station clock.

@@ -42,7 +42,7 @@ impl Player {
     /// The first heartbeat tells where the station is: packets that waited for others to agree need not wait.
     fn evidence_of_the_joined(&mut self) -> Vec<Held> {
         match self.phase {
-            Phase::Joining { low: None, .. } => self.evidence.take(),
+            Phase::Joining { low: None, .. } => self.probation.take(),
             _ => Vec::new(),
         }
     }

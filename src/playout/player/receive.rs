@@ -95,11 +95,11 @@ impl Player {
         if head.index < undecided {
             return Err(misfit); // what is decided stays decided, whoever agrees
         }
-        self.evidence.forget_before(undecided);
+        self.probation.forget_before(undecided);
         if self.is_contradicted(&head) {
             return Err(misfit);
         }
-        match self.evidence.add(head, payload) {
+        match self.probation.add(head, payload) {
             Some(agreeing) => {
                 self.believe(&agreeing);
                 agreeing
@@ -297,7 +297,7 @@ impl Player {
         let index = head.index;
         let streamed = head.via == Via::Stream;
         if streamed {
-            self.evidence.clear();
+            self.probation.clear();
         }
         if index < self.next().unwrap_or(self.floor) {
             return self.keep_old(&head, payload);

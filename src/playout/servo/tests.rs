@@ -209,7 +209,7 @@ fn thirty_days_pass_without_a_sample_missing_or_too_many() {
             assert!(worst(&day[50 * 300..]) < 500.0, "{} us", worst(&day));
         }
         assert_eq!((room.missing, room.cuts), (missing, cuts));
-        // The lead without the device's part, and a block.
+        // The latency without the device's part, and a block.
         assert!(room.most_queued < 48 * 120, "{}", room.most_queued);
     }
 }

@@ -102,12 +102,12 @@ impl MulticastHealth {
                 Finding::Deaf(OutageKind::Group)
             }
             // Its heartbeats have just stopped, and it is being asked.
-            State::Deaf { ear, .. }
+            State::Deaf { outage_kind, .. }
                 if self
                     .sign_of_life_at()
                     .is_some_and(|at| self.latest < lives_until(at)) =>
             {
-                Finding::Deaf(ear)
+                Finding::Deaf(outage_kind)
             }
             _ => Finding::Nothing,
         }

@@ -48,8 +48,8 @@ impl MulticastHealth {
             _ if !self.may_ask() => return None,
             State::Well => return None,
             // Its heirs follow it: there is nothing to ask.
-            State::Deaf { ear, .. }
-                if ear == OutageKind::Hellos && self.words.comes(self.latest) =>
+            State::Deaf { outage_kind, .. }
+                if outage_kind == OutageKind::Hellos && self.words.comes(self.latest) =>
             {
                 return None;
             }

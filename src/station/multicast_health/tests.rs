@@ -395,7 +395,7 @@ fn a_takeover_is_not_deafness() {
 
 #[test]
 fn heard_again_is_said_when_all_has_come_for_half_a_second() {
-    for (air, ear) in [
+    for (air, outage_kind) in [
         (NO_MEDIA, OutageKind::Media),
         (NO_CONTROL, OutageKind::Control),
         (UNICAST, OutageKind::Group),
@@ -406,15 +406,18 @@ fn heard_again_is_said_when_all_has_come_for_half_a_second() {
         bench.air = ALL;
         // The first heartbeat comes at once, and so does the first frame.
         bench.run_to(healed + HEALED_AFTER - MICROSECOND);
-        assert_eq!(bench.told(), [Told::Deaf(ear)]);
-        assert_eq!(bench.multicast.is_deaf(), ear != OutageKind::Control);
+        assert_eq!(bench.told(), [Told::Deaf(outage_kind)]);
+        assert_eq!(
+            bench.multicast.is_deaf(),
+            outage_kind != OutageKind::Control
+        );
         bench.run_to(healed + HEALED_AFTER);
         let [_, Told::Again { after }] = bench.told()[..] else {
             panic!("{:?}", bench.told())
         };
         assert!((3_300..=3_700).contains(&after.as_millis()), "{after:?}");
         assert!(!bench.multicast.is_deaf());
-        let fetched = ear != OutageKind::Control;
+        let fetched = outage_kind != OutageKind::Control;
         assert_eq!(bench.multicast.fetches(), fetched, "for a while");
         let joined = bench.rejoins().len();
         bench.run_to(healed + HEALED_AFTER + FETCH_ON + QUIET);

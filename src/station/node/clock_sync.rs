@@ -22,7 +22,7 @@ use crate::station::clock::{Answer, Estimate, StationClock, Sync};
 use crate::station::roster::Peer;
 use crate::time::Instant;
 use crate::wire::control::Message;
-use crate::wire::election::Standing;
+use crate::wire::election::TakeoverReadiness;
 use crate::wire::probe::{Probe, Time};
 use crate::wire::{NodeId, StationId};
 
@@ -52,7 +52,7 @@ pub(super) struct Witness {
 
 /// The station clock, as far as this node knows it.
 #[derive(Debug)]
-pub(super) struct Syncing {
+pub(super) struct ClockSyncState {
     sync: Sync,
     /// Which station's clock it is, and who is asked.
     of: Option<StationId>,
@@ -62,9 +62,9 @@ pub(super) struct Syncing {
     pub(super) witnesses: BTreeMap<NodeId, Witness>,
 }
 
-impl Default for Syncing {
-    fn default() -> Syncing {
-        Syncing {
+impl Default for ClockSyncState {
+    fn default() -> ClockSyncState {
+        ClockSyncState {
             sync: Sync::default(),
             of: None,
             asks: None,
@@ -79,7 +79,7 @@ impl Node {
     pub fn station_clock(&self) -> Option<StationClock> {
         match &self.role {
             Role::Leading(leader) | Role::Over { leader, .. } => Some(leader.clock),
-            Role::Following(_) => self.syncing.sync.clock(),
+            Role::Following(_) => self.clock_sync.sync.clock(),
             _ => None,
         }
     }
@@ -88,14 +88,14 @@ impl Node {
     pub fn clock_estimate(&self) -> Option<Estimate> {
         let follows = matches!(self.role, Role::Following(_));
         follows
-            .then(|| self.syncing.sync.estimate(self.latest))
+            .then(|| self.clock_sync.sync.estimate(self.latest))
             .flatten()
     }
 
     /// The clock of the leader that is followed, if it is known well enough to lead with.
     pub(super) fn synced_clock(&self) -> Option<StationClock> {
-        let sync = &self.syncing.sync;
-        let is_ours = self.syncing.of == Some(self.config.station);
+        let sync = &self.clock_sync.sync;
+        let is_ours = self.clock_sync.of == Some(self.config.station);
         (is_ours && sync.is_sure(self.latest))
             .then(|| sync.clock())
             .flatten()
@@ -103,33 +103,33 @@ impl Node {
 
     /// Whether it has learned the station clock well enough to be an heir.
     pub(super) fn has_learned_clock(&self) -> bool {
-        let is_ours = self.syncing.of == Some(self.config.station);
-        is_ours && self.syncing.sync.is_learned(self.latest)
+        let is_ours = self.clock_sync.of == Some(self.config.station);
+        is_ours && self.clock_sync.sync.is_learned(self.latest)
     }
 
     /// Whether the packets of the leader tell nothing of the time, as its clock has jumped.
     pub(super) fn is_leader_doubted(&self) -> bool {
-        self.syncing.sync.is_leader_doubted()
+        self.clock_sync.sync.is_leader_doubted()
     }
 
     /// The clock to lead with from now on, if it is known well enough.
     pub(super) fn take_over_clock(&mut self) -> Option<StationClock> {
-        if self.syncing.of != Some(self.config.station) {
-            self.syncing.sync = Sync::default();
+        if self.clock_sync.of != Some(self.config.station) {
+            self.clock_sync.sync = Sync::default();
         }
-        self.syncing.sync.take_over(self.latest)
+        self.clock_sync.sync.take_over(self.latest)
     }
 
     /// Asks the leader what time it is, if it is time to; answers when it is next.
     pub(super) fn keep_time(&mut self) -> Option<Instant> {
         let now = self.latest;
         if let Role::Leading(leader) = &self.role {
-            self.syncing.of = Some(self.config.station);
-            self.syncing.asks = None;
-            self.syncing.sync.handle_own(leader.clock, now);
+            self.clock_sync.of = Some(self.config.station);
+            self.clock_sync.asks = None;
+            self.clock_sync.sync.handle_own(leader.clock, now);
             return None;
         }
-        self.syncing.witnesses.clear();
+        self.clock_sync.witnesses.clear();
         let leader = match &self.role {
             Role::Following(following) if !self.follows_itself() => {
                 (following.addr).map(|addr| (addr, following.term.leader))
@@ -137,27 +137,27 @@ impl Node {
             _ => None,
         };
         let Some((addr, leader)) = leader else {
-            self.syncing.asks = None;
-            self.syncing.sync.handle_nobody(now);
+            self.clock_sync.asks = None;
+            self.clock_sync.sync.handle_nobody(now);
             return None;
         };
-        if self.syncing.of.replace(self.config.station) != Some(self.config.station) {
-            self.syncing.sync = Sync::default();
+        if self.clock_sync.of.replace(self.config.station) != Some(self.config.station) {
+            self.clock_sync.sync = Sync::default();
         }
-        if self.syncing.asks.replace(leader) != Some(leader) {
-            self.syncing.sync.handle_leader(now);
+        if self.clock_sync.asks.replace(leader) != Some(leader) {
+            self.clock_sync.sync.handle_leader(now);
         }
         let (number, nodes) = (self.random.bits(), self.roster.len());
-        if self.syncing.sync.handle_timeout(number, nodes, now) {
+        if self.clock_sync.sync.handle_timeout(number, nodes, now) {
             let probe = Probe {
                 station: self.config.station,
                 node: self.config.node,
                 number,
-                apart_us: self.syncing.sync.apart_us(),
+                apart_us: self.clock_sync.sync.apart_us(),
             };
             self.send_control(Some(addr), Message::Probe(probe));
         }
-        self.syncing.sync.poll_timeout()
+        self.clock_sync.sync.poll_timeout()
     }
 
     /// Another node asks what time it is.
@@ -171,11 +171,11 @@ impl Node {
         let by_addr = |(id, peer): (NodeId, &Peer)| (peer.addr == from).then_some(id);
         let asker = self.roster.peers().find_map(by_addr);
         let Some(asker) = asker.filter(|_| probe.station == self.config.station) else {
-            return self.refuse(Doubt::Asker, Some(from));
+            return self.refuse(Doubt::NackScheduler, Some(from));
         };
-        let asked_at = self.syncing.witnesses.get(&asker).map(|asked| asked.at);
+        let asked_at = self.clock_sync.witnesses.get(&asker).map(|asked| asked.at);
         let is_flood = asked_at.is_some_and(|at| now.since(at) < LEAST_BETWEEN);
-        if is_flood || !self.syncing.times.spend(now) {
+        if is_flood || !self.clock_sync.times.spend(now) {
             return self.refuse(Doubt::Flood, Some(from));
         }
         self.hear_witness(asker, from.ip(), probe.apart_us.unwrap_or_default());
@@ -191,7 +191,7 @@ impl Node {
             number: probe.number,
             received_us,
             waited_us,
-            rate_sigma_ppb: (self.syncing.sync.rate_sigma_ppm() * 1e3) as u32,
+            rate_sigma_ppb: (self.clock_sync.sync.rate_sigma_ppm() * 1e3) as u32,
             doubted,
         };
         self.send_control(Some(from), Message::Time(time));
@@ -201,7 +201,7 @@ impl Node {
     fn hear_witness(&mut self, asker: NodeId, machine: IpAddr, apart_us: i64) {
         let now = self.latest;
         let lately = ASKED_LATELY.max(Sync::share(self.roster.len()) * TURNS);
-        let witnesses = &mut self.syncing.witnesses;
+        let witnesses = &mut self.clock_sync.witnesses;
         witnesses.retain(|_, witness| now.since(witness.at) < lately);
         let witness = witnesses.entry(asker).or_insert(Witness {
             at: now,
@@ -220,7 +220,7 @@ impl Node {
 
     /// Whether most machines that ask say so many times in a row that this leader's clock is wrong, all in one direction.
     fn is_apart(&self, times: u32) -> bool {
-        let voices = self.syncing.witnesses.iter().map(|(node, witness)| {
+        let voices = self.clock_sync.witnesses.iter().map(|(node, witness)| {
             let node = witness.machine.is_loopback().then_some(*node);
             ((witness.machine, node), witness.apart)
         });
@@ -235,7 +235,7 @@ impl Node {
 
     /// Whether somebody could go on. (To a clock that jumped everybody seems to be away, so the list of heirs tells nothing.)
     fn can_be_succeeded(&self) -> bool {
-        let can_lead = |standing: &Standing| standing.standby && standing.eligible;
+        let can_lead = |standing: &TakeoverReadiness| standing.standby && standing.eligible;
         let mut peers = self.roster.peers();
         peers.any(|(_, peer)| can_lead(&peer.standing))
     }
@@ -247,7 +247,7 @@ impl Node {
         };
         let mut following = Follower::new(leader.term, self.latest);
         following.keep_clock(leader.clock, next.minus(1));
-        self.syncing.sync = Sync::default();
+        self.clock_sync.sync = Sync::default();
         self.become_follower(following, "its clock has jumped");
     }
 
@@ -268,7 +268,7 @@ impl Node {
             rate_sigma_ppm: f64::from(time.rate_sigma_ppb) / 1e3,
             doubted: time.doubted,
         };
-        let sync = &mut self.syncing.sync;
+        let sync = &mut self.clock_sync.sync;
         if !sync.handle_answer(time.number, &answer, arrived) {
             self.refuse(Doubt::Time, Some(from));
         }

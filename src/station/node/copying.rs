@@ -22,7 +22,7 @@ use crate::wire::media::MediaPacket;
 use crate::wire::{NodeId, PlanDigest, TrackId, at_port};
 
 /// How long an answer is waited for.
-const PATIENCE: Duration = Duration::from_secs(1);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// How soon it is asked again when nothing new was there.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 /// Tracks looked at in one wake for something that is missing.
@@ -195,8 +195,8 @@ impl Node {
     fn copy_frames(&mut self, frames: &dyn Frames) -> Option<Instant> {
         let now = self.latest;
         if let Some(asked) = self.copying.frames {
-            if now < asked.at + PATIENCE {
-                return Some(asked.at + PATIENCE);
+            if now < asked.at + FETCH_TIMEOUT {
+                return Some(asked.at + FETCH_TIMEOUT);
             }
             self.copying.frames_answered(false, now);
         }
@@ -229,7 +229,7 @@ impl Node {
         self.copying.frames_at = None;
         self.outputs
             .push_back(super::Output::Fetch(Fetch::Frames { from, track, first }));
-        Some(now + PATIENCE)
+        Some(now + FETCH_TIMEOUT)
     }
 
     /// The first frame that is to be played and is not here, and who encodes its track.

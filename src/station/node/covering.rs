@@ -50,7 +50,7 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return None;
         };
-        let late = match following.duty {
+        let late = match following.cover_state {
             // Nobody is heard who could be repeated; and when the leader is heard again, nothing is to be missing in between.
             CoverState::Solo(_) => GUARD,
             _ => FRAME + GUARD,
@@ -67,7 +67,7 @@ impl Node {
         if !self.config.standby || self.deaf {
             return None;
         }
-        match &following.duty {
+        match &following.cover_state {
             CoverState::Listening => {
                 let (base, plan) = following.base?;
                 if self.rank() >= COVERERS || plan != self.programme.digest() {
@@ -102,12 +102,12 @@ impl Node {
     fn two_missing(&self, base: FrameIndex) -> Option<FrameIndex> {
         (base.0 + 1..base.0 + CUSHION_FRAMES)
             .map(FrameIndex)
-            .find(|index| !self.seen.contains(*index) && !self.seen.contains(index.plus(1)))
+            .find(|index| !self.history.contains(*index) && !self.history.contains(index.plus(1)))
     }
 
     fn begin_covering(&mut self, first: FrameIndex) {
         tracing::debug!(%first, "covering");
-        self.set_duty(CoverState::Covering(CoverRun::beginning_at(first)));
+        self.set_cover_state(CoverState::Covering(CoverRun::beginning_at(first)));
         self.tell(Event::Covering { frame: first });
     }
 
@@ -116,22 +116,25 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return;
         };
-        if matches!(following.duty, CoverState::Solo(_)) || !self.config.standby {
+        if matches!(following.cover_state, CoverState::Solo(_)) || !self.config.standby {
             return;
         }
-        let heard = following.base.map(|(index, _)| index).max(self.seen.top());
+        let heard = following
+            .base
+            .map(|(index, _)| index)
+            .max(self.history.top());
         let Some(first) = heard.map(|index| index.plus(1)) else {
             return;
         };
         self.stop_covering();
         tracing::debug!(%first, "solo");
-        self.set_duty(CoverState::Solo(CoverRun::beginning_at(first)));
+        self.set_cover_state(CoverState::Solo(CoverRun::beginning_at(first)));
         self.tell(Event::Solo { frame: first });
     }
 
-    fn set_duty(&mut self, duty: CoverState) {
+    fn set_cover_state(&mut self, cover_state: CoverState) {
         if let Role::Following(following) = &mut self.role {
-            following.duty = duty;
+            following.cover_state = cover_state;
         }
     }
 
@@ -140,14 +143,14 @@ impl Node {
         let Role::Following(following) = &mut self.role else {
             return;
         };
-        let (CoverState::Covering(stint) | CoverState::Solo(stint)) =
-            std::mem::take(&mut following.duty)
+        let (CoverState::Covering(cover_run) | CoverState::Solo(cover_run)) =
+            std::mem::take(&mut following.cover_state)
         else {
             return;
         };
         self.tell(Event::CoverEnd {
-            frame: stint.last,
-            sent: stint.sent,
+            frame: cover_run.last,
+            sent: cover_run.sent,
         });
     }
 
@@ -163,11 +166,12 @@ impl Node {
                 return None;
             };
             let (term, buffer) = (following.term.short(), following.buffer);
-            let (CoverState::Covering(stint) | CoverState::Solo(stint)) = &mut following.duty
+            let (CoverState::Covering(cover_run) | CoverState::Solo(cover_run)) =
+                &mut following.cover_state
             else {
                 return None;
             };
-            let index = stint.next;
+            let index = cover_run.next;
             if until.is_some_and(|until| index > until) {
                 return None;
             }
@@ -178,7 +182,7 @@ impl Node {
             let in_time = self.latest < at + buffer;
             let place = self.programme.place(index);
             let payload = place.and_then(|(track, k)| frames.packet(track, k));
-            let sends = in_time && !self.seen.contains(index);
+            let sends = in_time && !self.history.contains(index);
             if let (true, Some(payload), Some(run)) = (sends, payload, self.programme.run_at(index))
             {
                 let slot = crate::wire::Slot(run.starts_at.0 + index.since(run.first));
@@ -189,17 +193,20 @@ impl Node {
             let Role::Following(following) = &mut self.role else {
                 return None;
             };
-            if let CoverState::Covering(stint) | CoverState::Solo(stint) = &mut following.duty {
-                stint.next = index.plus(1);
+            if let CoverState::Covering(cover_run) | CoverState::Solo(cover_run) =
+                &mut following.cover_state
+            {
+                cover_run.next = index.plus(1);
             }
         }
     }
 
     fn count_sent(&mut self, index: FrameIndex) {
         if let Role::Following(following) = &mut self.role
-            && let CoverState::Covering(stint) | CoverState::Solo(stint) = &mut following.duty
+            && let CoverState::Covering(cover_run) | CoverState::Solo(cover_run) =
+                &mut following.cover_state
         {
-            (stint.last, stint.sent) = (index, stint.sent + 1);
+            (cover_run.last, cover_run.sent) = (index, cover_run.sent + 1);
         }
     }
 }

@@ -18,7 +18,9 @@ use super::voting::{BOOT, Vote};
 use super::{Frames, Node, PLANNED_FRAMES};
 use crate::time::Instant;
 use crate::wire::control::Message;
-use crate::wire::election::{Ask, MAX_HEIRS, MAX_LEAP, MAX_QUORUM, Refusal, Reply, Round};
+use crate::wire::election::{
+    MAX_HEIRS, MAX_LEAP, MAX_QUORUM, Refusal, Round, VoteRequest, VoteResponse,
+};
 use crate::wire::{FrameIndex, at_port};
 
 /// When the copies of a question are sent, after the first.
@@ -144,7 +146,7 @@ impl Node {
         asking.copies = due;
         let next = COPIES.get(due).copied().unwrap_or(LONG_ROUND);
         let next = asking.asked_at + next.min(asking.waits(following.quorum));
-        let ask = Ask {
+        let ask = VoteRequest {
             station,
             node,
             term,
@@ -209,7 +211,7 @@ impl Node {
 
     /// A lone survivor needs no term, until somebody wants something of it: a user's command, or a node that has just come.
     pub(super) fn lead_if_alone(&mut self) {
-        let is_alone = matches!(&self.role, Role::Following(following) if matches!(following.duty, CoverState::Solo(_)));
+        let is_alone = matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)));
         if is_alone && !self.is_listening() {
             self.lead_alone();
         }
@@ -261,10 +263,10 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return false;
         };
-        let CoverState::Solo(stint) = &following.duty else {
+        let CoverState::Solo(cover_run) = &following.cover_state else {
             return false;
         };
-        let next = stint.next();
+        let next = cover_run.next();
         let ready = self.ready_end(next, PLANNED_FRAMES, frames);
         let is_last = self.programme.is_exhausted() && self.programme.planned_end() == Some(ready);
         let is_mute = following.clock().is_none();
@@ -273,7 +275,7 @@ impl Node {
 
     /// The first frame of this node as a leader: the one after all that was on air, never one by the clock.
     pub(super) fn first_to_lead(&self) -> FrameIndex {
-        let heard = self.seen.top().map(|top| top.plus(1));
+        let heard = self.history.top().map(|top| top.plus(1));
         heard.unwrap_or(if self.is_candidate_founder() {
             self.config.first_frame
         } else {
@@ -282,7 +284,7 @@ impl Node {
     }
 
     /// A voter has answered.
-    pub(super) fn hear_voter(&mut self, from: SocketAddr, reply: &Reply) {
+    pub(super) fn hear_voter(&mut self, from: SocketAddr, reply: &VoteResponse) {
         let me = self.config.node;
         let Role::Following(following) = &mut self.role else {
             return;

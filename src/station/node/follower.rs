@@ -50,9 +50,9 @@ pub(super) struct Follower {
     /// The leader's newest packet of which this node holds the plan.
     pub(super) base: Option<(FrameIndex, PlanDigest)>,
     /// When the leader's packets arrive.
-    pub(super) grid: ArrivalClock,
+    pub(super) frame_arrivals: ArrivalClock,
     /// When its heartbeats arrive: the grid of an idle station.
-    pub(super) beats: ArrivalClock,
+    pub(super) heartbeat_arrivals: ArrivalClock,
     pub(super) is_idle: bool,
     /// Idle frames before the run that plays.
     pub(super) idle_frames: u64,
@@ -71,7 +71,7 @@ pub(super) struct Follower {
     pub(super) told_stale_at: Option<Instant>,
     /// When a call of the leader was last answered.
     pub(super) called_at: Option<Instant>,
-    pub(super) duty: CoverState,
+    pub(super) cover_state: CoverState,
     pub(super) claim: Claim,
     /// A newer plan of this term, fetched while standing for election: it is not for covering (trace 7).
     pub(super) candidate_plan: Option<Programme>,
@@ -94,8 +94,8 @@ impl Follower {
             highest: None,
             newest: None,
             base: None,
-            grid: ArrivalClock::default(),
-            beats: ArrivalClock::default(),
+            frame_arrivals: ArrivalClock::default(),
+            heartbeat_arrivals: ArrivalClock::default(),
             is_idle: false,
             idle_frames: 0,
             offer: None,
@@ -108,7 +108,7 @@ impl Follower {
             rival: None,
             told_stale_at: None,
             called_at: None,
-            duty: CoverState::Listening,
+            cover_state: CoverState::Listening,
             claim: Claim::default(),
             candidate_plan: None,
         }
@@ -150,13 +150,15 @@ impl Follower {
     pub(super) fn keep_clock(&mut self, clock: StationClock, highest: FrameIndex) {
         self.highest = Some(highest);
         let known_at = self.heard_at;
-        self.grid
+        self.frame_arrivals
             .handle_sample(clock.station_us(known_at), known_at);
     }
 
     /// The leader's clock, by its packets, or by its heartbeats before the first packet.
     pub(super) fn clock(&self) -> Option<StationClock> {
-        self.grid.clock().or_else(|| self.beats.clock())
+        self.frame_arrivals
+            .clock()
+            .or_else(|| self.heartbeat_arrivals.clock())
     }
 
     /// The plan that the leader named last.

@@ -64,14 +64,14 @@ impl Node {
             if arrived.since(following.heard_at) < CLAIM_AFTER {
                 return SOLO;
             }
-            self.seen.count(index, packet.payload.len());
+            self.history.count(index, packet.payload.len());
             return Verdict::Followed;
         }
         match self.weigh(element.term, !cover, arrived) {
             Relation::Stale => return unbelieved,
             Relation::Rival => {
                 if !self.is_cover_early(index, arrived) {
-                    self.seen.count(index, packet.payload.len());
+                    self.history.count(index, packet.payload.len());
                 }
                 return unbelieved;
             }
@@ -83,7 +83,7 @@ impl Node {
             Relation::Followed => {}
         }
         if cover {
-            self.seen.count(index, packet.payload.len());
+            self.history.count(index, packet.payload.len());
             if self.has(Flaw::CoverIsLife) {
                 self.sign_of_life(arrived);
             }
@@ -100,7 +100,7 @@ impl Node {
             self.refuse(Doubt::Frame, None);
             return Verdict::Unknown;
         }
-        self.seen.count(index, packet.payload.len());
+        self.history.count(index, packet.payload.len());
         let Role::Following(following) = &mut self.role else {
             return Verdict::Unknown;
         };
@@ -114,7 +114,7 @@ impl Node {
             following.base = following.newest;
         }
         if let Some(slot) = slot {
-            following.grid.handle_arrival(slot, arrived);
+            following.frame_arrivals.handle_arrival(slot, arrived);
         }
         self.sign_of_life(arrived);
         Verdict::Followed
@@ -181,10 +181,12 @@ impl Node {
         (following.quorum, following.is_quorum_told) = (succession.quorum, true);
         following.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         following.is_idle = beat.state != State::Playing;
-        following.beats.handle_sample(beat.sent_at_us, arrived);
+        following
+            .heartbeat_arrivals
+            .handle_sample(beat.sent_at_us, arrived);
         if beat.state == State::Idle {
             // Clocks drift apart in a long pause, and no packet says by how much.
-            following.grid.reset();
+            following.frame_arrivals.reset();
         }
         let progress = last > following.highest;
         following.highest = following.highest.max(last);
@@ -206,7 +208,7 @@ impl Node {
         self.roster.set_heirs(&succession.heirs);
         self.roster.handle_leader(beat, from, self.latest);
         if let Some(last) = last {
-            self.seen.insert(last);
+            self.history.insert(last);
         }
         if let State::Over(reason) = beat.state {
             self.tell(Event::OffAir { reason });

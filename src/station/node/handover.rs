@@ -144,7 +144,7 @@ impl Node {
                         lease_until_us: None,
                     };
                     self.set_offer(Some((offer, now)));
-                    self.beat(None);
+                    self.send_heartbeat(None);
                 } else if nobody {
                     self.become_over(EndReason::Left);
                     return false;

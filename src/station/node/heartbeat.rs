@@ -16,7 +16,7 @@ const HURRIED_SLOTS: u64 = (HURRIED_HEARTBEAT.as_micros() / FRAME.as_micros()) a
 
 impl Node {
     /// Sends a heartbeat to the group, or to one node that asked.
-    pub(super) fn beat(&mut self, to: Option<SocketAddr>) {
+    pub(super) fn send_heartbeat(&mut self, to: Option<SocketAddr>) {
         let (Some(state), Some(next)) = (self.state(), self.role.next()) else {
             return;
         };
@@ -83,7 +83,7 @@ impl Node {
 
     /// Ties the timestamp of a slot to the station clock, for standard players.
     pub(super) fn report_as_sender(&mut self, slot: Slot) {
-        let (packets, octets) = self.seen.sent();
+        let (packets, octets) = self.history.sent();
         let timestamp = self.numbering.timestamp(slot);
         let station = self.config.station;
         let bytes = rtcp::sender_report(
@@ -103,7 +103,7 @@ impl Node {
             && following.addr == Some(from)
             && sent.source == self.config.station
         {
-            self.seen.learn(sent.packets, sent.octets);
+            self.history.learn(sent.packets, sent.octets);
         }
     }
 }

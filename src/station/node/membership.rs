@@ -13,7 +13,7 @@ use super::{Frames, Node};
 use crate::station::roster::Heard;
 use crate::time::Instant;
 use crate::wire::control::{Heartbeat, Hello, Message};
-use crate::wire::election::{Confirm, Standing};
+use crate::wire::election::{Confirm, TakeoverReadiness};
 use crate::wire::{FrameIndex, NodeId, StationId, TrackId};
 
 /// An heir has to hold the frames of this much time: 5 s.
@@ -85,7 +85,7 @@ impl Node {
         };
         // Whoever is not answered hears the next heartbeat to all, or asks again.
         if budget.spend(self.latest) {
-            self.beat(Some(to));
+            self.send_heartbeat(Some(to));
         }
     }
 
@@ -235,7 +235,7 @@ impl Node {
             (None, false)
         };
         self.held_to = held_to;
-        self.standing = Standing {
+        self.standing = TakeoverReadiness {
             standby: self.config.standby,
             eligible: self.config.standby
                 && !self.deaf

@@ -84,7 +84,7 @@ use super::random::Random;
 use super::roster::Roster;
 use crate::time::Instant;
 use crate::wire::control::{EndReason, MAX_NAME_BYTES, MAX_TEXT_BYTES, Message};
-use crate::wire::election::Standing;
+use crate::wire::election::TakeoverReadiness;
 use crate::wire::ids::Numbering;
 use crate::wire::media::MediaPacket;
 use crate::wire::report::Report;
@@ -130,7 +130,7 @@ pub struct Node {
     programme: Programme,
     roster: Roster,
     /// What was on air lately.
-    seen: FrameHistory,
+    history: FrameHistory,
     voter: Voter,
     copying: Copying,
     repairing: repairing::Repairing,
@@ -146,9 +146,9 @@ pub struct Node {
     /// How it fares, and when its leader is told.
     reporting: reporting::Reporting,
     /// What time it is on the station.
-    syncing: clock_sync::Syncing,
+    clock_sync: clock_sync::ClockSyncState,
     /// How far it could take over.
-    standing: Standing,
+    standing: TakeoverReadiness,
     /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
     relieved: Option<handover::Relieved>,
     /// What it does about lists that go on without their sender.
@@ -207,7 +207,7 @@ impl Node {
             },
             programme: Programme::new(config.first_frame),
             roster: Roster::default(),
-            seen: FrameHistory::default(),
+            history: FrameHistory::default(),
             voter: Voter::default(),
             copying: Copying::default(),
             repairing: repairing::Repairing::default(),
@@ -222,8 +222,8 @@ impl Node {
             born: now,
             back_off: split_brain::BackOff::default(),
             reporting: reporting::Reporting::default(),
-            syncing: clock_sync::Syncing::default(),
-            standing: Standing::default(),
+            clock_sync: clock_sync::ClockSyncState::default(),
+            standing: TakeoverReadiness::default(),
             relieved: None,
             returning: returning::Returning::default(),
             queue_control: queue_control::QueueControl::default(),

@@ -39,7 +39,7 @@ impl Node {
                 station,
                 media: !following.is_idle,
                 beats: following.addr.is_some(),
-                solo: matches!(following.duty, CoverState::Solo(_)),
+                solo: matches!(following.cover_state, CoverState::Solo(_)),
                 nodes,
                 ..Expected::default()
             },

@@ -32,7 +32,7 @@ const AHEAD: Duration = Duration::from_secs(1);
 /// From one heartbeat to the next there are at most so many frames, even if some are lost: half a second.
 const FAR_FRAMES: u64 = 25;
 /// A leader that was not heard for this long is not waited for, if another one is there.
-const FORSAKEN: Duration = Duration::from_secs(5);
+const ABANDON_AFTER: Duration = Duration::from_secs(5);
 /// The same of one of whom only the heartbeat was heard with which this node joined: three more should have come.
 const HEARSAY: Duration = Duration::from_millis(350);
 /// How often one reason is told.
@@ -64,7 +64,7 @@ pub(super) enum Doubt {
     /// A report of the same.
     Reporter,
     /// A probe of the same.
-    Asker,
+    NackScheduler,
     /// A command of the same.
     Commander,
     /// The time, though nobody asked.
@@ -86,7 +86,7 @@ impl Doubt {
             Doubt::Frame => "frame_too_early",
             Doubt::Stranger => "confirm_stranger",
             Doubt::Reporter => "report_stranger",
-            Doubt::Asker => "probe_stranger",
+            Doubt::NackScheduler => "probe_stranger",
             Doubt::Commander => "command_stranger",
             Doubt::Time => "time_unasked",
             Doubt::Crowd => "roster_full",
@@ -107,7 +107,7 @@ impl Doubt {
             Doubt::Frame
             | Doubt::Stranger
             | Doubt::Reporter
-            | Doubt::Asker
+            | Doubt::NackScheduler
             | Doubt::Commander
             | Doubt::Time => None,
         }
@@ -159,7 +159,7 @@ impl Follower {
     /// How long this leader is waited for, if another one is there.
     fn patience(&self) -> Duration {
         let hearsay = self.joined_at.is_some_and(|at| self.heard_at <= at);
-        if hearsay { HEARSAY } else { FORSAKEN }
+        if hearsay { HEARSAY } else { ABANDON_AFTER }
     }
 }
 
@@ -247,7 +247,7 @@ impl Node {
     /// just been started: it hears who leads, and joins.
     pub(super) fn abandon_leader(&mut self) {
         if let Role::Following(following) = &self.role
-            && !matches!(following.duty, CoverState::Solo(_))
+            && !matches!(following.cover_state, CoverState::Solo(_))
             && following.quorum <= 1
             && self.latest.since(following.heard_at) >= following.patience()
         {
@@ -273,7 +273,11 @@ impl Node {
             None => None,
             Some((_, addr)) if from != addr => Some(Doubt::Sender),
             Some(_) if quorum != following.quorum => Some(Doubt::Quorum),
-            Some(_) if following.beats.is_ahead(beat.sent_at_us, arrived, AHEAD) => {
+            Some(_)
+                if following
+                    .heartbeat_arrivals
+                    .is_ahead(beat.sent_at_us, arrived, AHEAD) =>
+            {
                 Some(Doubt::Clock)
             }
             Some((last, _)) if number <= last => {
@@ -323,7 +327,7 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return false;
         };
-        let known = self.seen.top().max(following.highest());
+        let known = self.history.top().max(following.highest());
         let silent = arrived.since(following.heard_at).as_millis() as u64 / 20;
         index.0 < FrameIndex::LIMIT / 2
             && known.is_none_or(|top| index <= top.plus(super::CUSHION_FRAMES * horizons + silent))
@@ -345,7 +349,10 @@ impl Node {
         let Role::Following(following) = &mut self.role else {
             return false;
         };
-        let due = following.grid.clock().map(|clock| clock.local(slot));
+        let due = following
+            .frame_arrivals
+            .clock()
+            .map(|clock| clock.local(slot));
         if due.is_none_or(|due| due <= arrived + EARLY) {
             following.early = None;
             return false;
@@ -366,7 +373,7 @@ impl Node {
         let due = self
             .programme
             .slot(index)
-            .zip(following.grid.clock())
+            .zip(following.frame_arrivals.clock())
             .map(|(slot, clock)| clock.local(slot));
         due.is_some_and(|due| due > arrived + EARLY)
     }

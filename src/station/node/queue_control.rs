@@ -22,7 +22,7 @@ use crate::wire::room::{SetVolume, VolumeChange};
 /// How soon a command is sent again.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 /// A command that was not answered for so long was not done, as far as anybody knows.
-const PATIENCE: Duration = Duration::from_secs(5);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 /// For so long a leader waits for an heir that holds the changed plan.
 const COPIED_WITHIN: Duration = Duration::from_secs(1);
 /// Commands that wait at a time; more than people give in a moment.
@@ -148,11 +148,11 @@ impl Node {
     pub(super) fn keep_commands(&mut self) -> Option<Instant> {
         let now = self.latest;
         while let Some(own) = self.queue_control.own.front()
-            && now.since(own.since) >= PATIENCE
+            && now.since(own.since) >= COMMAND_TIMEOUT
         {
             self.answer_own(own.number, Err(Refusal::NoAnswer));
         }
-        let gives_up = (self.queue_control.own.front()).map(|own| own.since + PATIENCE);
+        let gives_up = (self.queue_control.own.front()).map(|own| own.since + COMMAND_TIMEOUT);
         let leader = match &self.role {
             Role::Following(following) => following.addr,
             _ => None,
@@ -284,7 +284,7 @@ impl Node {
         }
         if has_changed {
             self.forget_copies();
-            self.beat(None);
+            self.send_heartbeat(None);
         }
     }
 

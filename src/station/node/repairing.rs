@@ -16,7 +16,7 @@ use super::{CUSHION_FRAMES, Frames, Node, Output, StreamPacket};
 use crate::playout::player::PREROLL;
 use crate::playout::store::Missing;
 use crate::station::programme::{KEPT_FRAMES, Programme};
-use crate::station::repair::{Answerer, Asker, REORDER_WAIT, Requester};
+use crate::station::repair::{NackScheduler, REORDER_WAIT, Requester, Retransmitter};
 use crate::time::Instant;
 use crate::wire::control::{EndReason, Message};
 use crate::wire::election::SILENT_AFTER;
@@ -36,8 +36,8 @@ const ASKED_LAST: Duration = SILENT_AFTER;
 /// Both sides of repair.
 #[derive(Debug, Default)]
 pub(super) struct Repairing {
-    asker: Asker,
-    answerer: Answerer,
+    asker: NackScheduler,
+    answerer: Retransmitter,
     /// The programme that has just ended: its last frames are still to be played, and can be lost like all others.
     ended: Option<Box<Ended>>,
 }
@@ -155,7 +155,7 @@ impl Node {
 
     /// Asks for what is missing and answers what was asked for; answers when to come back.
     pub(super) fn repair(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        if let Some(top) = self.seen.top() {
+        if let Some(top) = self.history.top() {
             let buffer = self.station_buffer().unwrap_or(self.config.buffer);
             let needed = PREROLL + buffer.div_duration_f64(FRAME).ceil() as u64;
             let stands_by = match &self.role {
@@ -227,7 +227,7 @@ impl Node {
             repairing.ended = Some(Box::new(Ended {
                 played_at,
                 holders: self.repairers(true),
-                top: self.seen.top(),
+                top: self.history.top(),
                 end: self.settled_end(),
                 programme: self.programme.clone(),
                 term,
@@ -286,7 +286,7 @@ impl Node {
     /// The frames that this node repairs for others: what was on air lately and cannot have been changed.
     fn repairable(&self) -> Range<FrameIndex> {
         let ended = self.repairing.ended.as_ref();
-        let Some(top) = self.seen.top().or_else(|| ended?.top) else {
+        let Some(top) = self.history.top().or_else(|| ended?.top) else {
             return FrameIndex(0)..FrameIndex(0);
         };
         let window = top.minus(WINDOW)..top.plus(1);

@@ -252,7 +252,7 @@ impl Node {
         }
         // A lower term's packets count for nobody; those that stand in for this leader are what it missed.
         if term >= leader.term.short() && stand_in && near {
-            self.seen.insert(index);
+            self.history.insert(index);
         }
     }
 
@@ -314,7 +314,7 @@ impl Node {
         leader.raised_at = Some(self.latest);
         let counter = leader.term.counter.max(other.counter);
         leader.term.counter = counter.saturating_add(1);
-        let top = self.seen.top();
+        let top = self.history.top();
         (leader.number, leader.first) = (0, top.map_or(leader.first, |top| top.plus(1)));
         let term = leader.term;
         self.roster.begin_term();
@@ -322,7 +322,7 @@ impl Node {
             term,
             reason: "merged",
         });
-        self.beat(None);
+        self.send_heartbeat(None);
     }
 
     fn become_deposed(

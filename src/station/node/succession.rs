@@ -106,10 +106,10 @@ impl Node {
         (following.quorum, following.buffer) = (old.quorum, old.buffer);
         following.is_quorum_told = old.is_quorum_told;
         // The station clock goes on, and its grid: the new leader's first packet may be a late one.
-        if let Some((shown, arrives)) = synced.zip(old.grid.clock()) {
+        if let Some((shown, arrives)) = synced.zip(old.frame_arrivals.clock()) {
             let arrives_us = arrives.station_us(now);
             if is_plausible(shown.station_us(now) as i64 - arrives_us as i64) {
-                following.grid.handle_sample(arrives_us, now);
+                following.frame_arrivals.handle_sample(arrives_us, now);
             }
         }
         let was_silent = now.since(old.heard_at) > SILENT_AFTER;

@@ -38,7 +38,7 @@ impl Node {
     pub(super) fn say_goodbye(&mut self) {
         self.become_over(EndReason::Left);
         for n in 1..LAST_BEATS {
-            self.beat(None);
+            self.send_heartbeat(None);
             // Later: a full queue somewhere would drop all of a burst.
             if let Some(goodbye) = self.outputs.pop_back() {
                 self.say_later(LAST_BEATS_EVERY * n, goodbye);
@@ -89,7 +89,7 @@ impl Node {
                 *beat_at += every;
             }
             *beats_left = beats_left.saturating_sub(1);
-            self.beat(None);
+            self.send_heartbeat(None);
         }
         if let Role::Over {
             beats_left: 0,
@@ -252,7 +252,7 @@ impl Node {
         self.programme = Programme::new(FrameIndex(0));
         #[cfg(debug_assertions)]
         self.name_plan();
-        self.seen = FrameHistory::default();
+        self.history = FrameHistory::default();
         self.roster = Roster::default();
         self.copying = Copying::default();
         self.repairing = Repairing::default();

@@ -45,7 +45,7 @@ impl Node {
             && leader.clock.slot(self.latest) >= leader.beat_due
         {
             self.order_heirs();
-            self.beat(None);
+            self.send_heartbeat(None);
         }
     }
 
@@ -228,7 +228,7 @@ impl Node {
             self.programme.end_run(end);
         }
         // Before the first packet: it tells how the listeners are to buffer it.
-        self.beat(None);
+        self.send_heartbeat(None);
     }
 
     /// A new leader may hold less than a horizon of the run that it goes on with. Heirs cover by the first plan that they hear
@@ -242,7 +242,7 @@ impl Node {
             self.plan(next, frames);
             self.foresee(next, frames);
             // Before the first packet: who takes over next is known, should this node die with it.
-            self.beat(None);
+            self.send_heartbeat(None);
         }
     }
 
@@ -326,7 +326,7 @@ impl Node {
         }
         // No more than a horizon of it can have been covered. The rest of what a source has caught up with is a run of its own: all at
         // once, it would be a flood.
-        let covered = (self.seen.top()).map_or(resume, |top| resume.max(top.plus(1)));
+        let covered = (self.history.top()).map_or(resume, |top| resume.max(top.plus(1)));
         let stop = covered.plus(CUSHION_FRAMES);
         if resume < due.start && stop < due.end && self.run_end().is_none_or(|end| stop < end) {
             self.programme.end_run(stop);
@@ -343,7 +343,7 @@ impl Node {
             // What others sent in our place is on air already, but the frame now due always is sent (trace 3).
             let is_newest = next.plus(1) == due.end && !self.has(Flaw::CoveredLeaderIsSilent);
             let again = self.role.leader().and_then(|leader| leader.again_from);
-            if is_newest || !self.seen.contains(next) || again.is_some_and(|from| next >= from) {
+            if is_newest || !self.history.contains(next) || again.is_some_and(|from| next >= from) {
                 self.send_frame(next, &pacer, frames);
             }
             next = next.plus(1);
@@ -382,7 +382,7 @@ impl Node {
             if !self.programme.wishes().paused {
                 self.tell(Event::Idle); // the source has nothing to play
             }
-            self.beat(None);
+            self.send_heartbeat(None);
         }
     }
 
@@ -474,7 +474,7 @@ impl Node {
         };
         let identity = (term, self.programme.digest(), flags);
         let packet = MediaPacket::place(&self.numbering, index, slot, marker, identity, payload);
-        self.seen.count(index, payload.len());
+        self.history.count(index, payload.len());
         self.outputs
             .push_back(Output::Media(StreamPacket::of(&packet)));
     }

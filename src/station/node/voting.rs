@@ -13,7 +13,7 @@ use super::follower::Follower;
 use super::roles::Role;
 use crate::time::Instant;
 use crate::wire::control::Message;
-use crate::wire::election::{Ask, MAX_HEIRS, MAX_LEAP, Refusal, Reply, Round};
+use crate::wire::election::{MAX_HEIRS, MAX_LEAP, Refusal, Round, VoteRequest, VoteResponse};
 use crate::wire::{NodeId, StationId, Term};
 
 /// Whoever heard the leader within this time refuses.
@@ -74,7 +74,7 @@ impl Voter {
 
 impl Node {
     /// A candidate asks for this node's vote.
-    pub(super) fn hear_candidate(&mut self, from: SocketAddr, ask: &Ask) {
+    pub(super) fn hear_candidate(&mut self, from: SocketAddr, ask: &VoteRequest) {
         if self.is_listening() {
             return; // it does not know yet whether the leader lives
         }
@@ -111,7 +111,7 @@ impl Node {
                 following.claim.abandon();
             }
         }
-        let reply = Reply {
+        let reply = VoteResponse {
             station: ask.station,
             node: self.config.node,
             candidate: ask.node,
@@ -127,7 +127,7 @@ impl Node {
     }
 
     /// Why a candidate does not get this node's vote, if it does not.
-    fn refusal(&self, ask: &Ask) -> Option<Refusal> {
+    fn refusal(&self, ask: &VoteRequest) -> Option<Refusal> {
         let by_role = match &self.role {
             Role::Following(following) if ask.station == self.config.station => {
                 self.refusal_of_follower(following, ask)
@@ -157,7 +157,7 @@ impl Node {
             .or_else(|| self.is_newborn().then_some(Refusal::Young))
     }
 
-    fn refusal_of_follower(&self, following: &Follower, ask: &Ask) -> Option<Refusal> {
+    fn refusal_of_follower(&self, following: &Follower, ask: &VoteRequest) -> Option<Refusal> {
         let veto = if following.is_idle {
             following.claim_after() - Duration::from_millis(20)
         } else {

@@ -26,11 +26,11 @@ const MAX_WANTED: usize = 520;
 /// A frame is asked for again after this part of the time that is left for it.
 const PART: u32 = 16;
 /// How long an answer is waited for before it is known how long that takes; and at most this part of the time that is left.
-const FIRST_PATIENCE: Duration = Duration::from_millis(30);
+const INITIAL_RTO: Duration = Duration::from_millis(30);
 const FIRST_PART: u32 = 4;
 /// The bounds of it later. An answer waits up to 3 ms for others that ask.
-const LEAST_PATIENCE: Duration = Duration::from_millis(10);
-const MOST_PATIENCE: Duration = Duration::from_millis(200);
+const MIN_RTO: Duration = Duration::from_millis(10);
+const MAX_RTO: Duration = Duration::from_millis(200);
 /// What is to be asked so soon is asked now, with the rest.
 const TOGETHER: Duration = Duration::from_millis(4);
 /// After so long without any packet, nothing passes: more than two frames in a row did not.
@@ -106,7 +106,7 @@ impl Holder {
 
 /// What one listener asks for. See the module.
 #[derive(Debug, Default)]
-pub struct Asker {
+pub struct NackScheduler {
     wanted: BTreeMap<FrameIndex, Wanted>,
     holders: BTreeMap<SocketAddr, Holder>,
     round_trip: RoundTrip,
@@ -117,7 +117,7 @@ pub struct Asker {
     in_vain: u32,
 }
 
-impl Asker {
+impl NackScheduler {
     /// A packet came, whatever it is: something passes. If nothing did before, everything is asked for again, and nobody is to
     /// blame that did not answer.
     pub fn handle_heard(&mut self, now: Instant) {
@@ -255,7 +255,7 @@ impl Asker {
             let patience = if self.round_trip.is_known() {
                 patience
             } else {
-                patience.min(left / FIRST_PART).max(LEAST_PATIENCE)
+                patience.min(left / FIRST_PART).max(MIN_RTO)
             };
             wanted.ask_at = Some(now + (left / PART).max(patience));
             if holder.is_some() {
@@ -390,15 +390,15 @@ impl RoundTrip {
     /// A question: as long as nobody answers, each waits a quarter longer than the one before.
     fn back_off(&mut self) {
         let more = self.patience() / 4;
-        self.backed_off = (self.backed_off + more).min(MOST_PATIENCE);
+        self.backed_off = (self.backed_off + more).min(MAX_RTO);
     }
 
     fn patience(&self) -> Duration {
         let measured = match self.smoothed_us {
-            None => FIRST_PATIENCE,
+            None => INITIAL_RTO,
             Some(smoothed_us) => Duration::from_micros(smoothed_us + 2 * self.variation_us),
         };
-        (measured + self.backed_off).clamp(LEAST_PATIENCE, MOST_PATIENCE)
+        (measured + self.backed_off).clamp(MIN_RTO, MAX_RTO)
     }
 }
 
@@ -435,7 +435,7 @@ mod tests {
     /// A network on which something is heard all the time, with an asker that misses frames.
     #[derive(Default)]
     struct Bench {
-        asker: Asker,
+        asker: NackScheduler,
         missing: Vec<Missing>,
         /// What was asked, when, and whom.
         asked: Vec<(Instant, Vec<FrameIndex>, SocketAddr)>,
@@ -500,7 +500,7 @@ mod tests {
             ),
         ];
         for (missing, now, wait) in table {
-            let mut asker = Asker::default();
+            let mut asker = NackScheduler::default();
             asker.handle_missing(&[missing], now);
             assert_eq!(asker.poll_timeout(), Some(now + wait));
             assert!(wait.is_zero() || asker.due(now + wait - MICRO).is_empty());
@@ -510,7 +510,7 @@ mod tests {
 
     #[test]
     fn what_comes_meanwhile_is_not_asked_for_and_what_turns_out_to_be_lost_is_at_once() {
-        let mut asker = Asker::default();
+        let mut asker = NackScheduler::default();
         asker.handle_missing(&[missing(0), missing(1)], at_ms(20));
         asker.handle_missing(&[missing(1)], at_ms(24));
         assert_eq!(asker.due(at_ms(28)), frames(&[1]));
@@ -611,7 +611,7 @@ mod tests {
     #[test]
     fn a_leader_that_answers_others_is_not_passed_over_for_five_seconds() {
         let both = [holder(1), holder(2)];
-        let mut asker = Asker::default();
+        let mut asker = NackScheduler::default();
         let mut asked = Vec::new();
         for n in 0..800 {
             let now = at_ms(n * 20);
@@ -661,7 +661,7 @@ mod tests {
 
     #[test]
     fn an_answer_tells_how_long_it_took_and_what_was_not_asked_for_is_none() {
-        let mut asker = Asker::default();
+        let mut asker = NackScheduler::default();
         asker.handle_missing(&[missing(0), missing(1)], at_ms(20));
         assert_eq!(
             asker.handle_repair(FrameIndex(0), holder(1), false, at_ms(25)),
@@ -690,7 +690,7 @@ mod tests {
 
     #[test]
     fn what_came_and_was_of_no_use_is_asked_for_again() {
-        let mut asker = Asker::default();
+        let mut asker = NackScheduler::default();
         asker.handle_missing(&[missing(0)], at_ms(20));
         asker.handle_asked(&frames(&[0]), Some(holder(1)), at_ms(28));
         asker.handle_repair(FrameIndex(0), holder(1), false, at_ms(33));
@@ -703,7 +703,7 @@ mod tests {
     #[test]
     fn in_silence_one_frame_is_asked_for_that_can_still_come_in_time_and_then_everything() {
         let silent = |from: u64| {
-            let mut asker = Asker::default();
+            let mut asker = NackScheduler::default();
             asker.handle_heard(at_ms(0));
             let all: Vec<_> = (from..from + 30).map(missing).collect();
             asker.handle_missing(&all, at_ms(480));
@@ -731,7 +731,7 @@ mod tests {
     #[test]
     fn where_nobody_answers_questions_get_rare() {
         for is_heard in [false, true] {
-            let mut asker = Asker::default();
+            let mut asker = NackScheduler::default();
             asker.handle_heard(at_ms(0));
             let mut asked: Vec<Instant> = Vec::new();
             for ms in 0..10_000 {
@@ -760,7 +760,7 @@ mod tests {
 
     #[test]
     fn whatever_is_missing_and_whoever_is_asked_little_is_remembered() {
-        let mut asker = Asker::default();
+        let mut asker = NackScheduler::default();
         let all: Vec<_> = (0..100_000).map(missing).collect();
         asker.handle_missing(&all, at_ms(0));
         assert!(asker.wanted.len() <= MAX_WANTED);

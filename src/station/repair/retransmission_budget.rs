@@ -144,7 +144,7 @@ struct Share {
 
 /// What one holder answers. See the module.
 #[derive(Debug)]
-pub struct Answerer {
+pub struct Retransmitter {
     requests: BTreeMap<FrameIndex, Request>,
     shares: BTreeMap<Account, Share>,
     /// Frames that the group got, when at last and how often.
@@ -156,9 +156,9 @@ pub struct Answerer {
     refused: u64,
 }
 
-impl Default for Answerer {
-    fn default() -> Answerer {
-        Answerer {
+impl Default for Retransmitter {
+    fn default() -> Retransmitter {
+        Retransmitter {
             requests: BTreeMap::new(),
             shares: BTreeMap::new(),
             to_group: BTreeMap::new(),
@@ -170,7 +170,7 @@ impl Default for Answerer {
     }
 }
 
-impl Answerer {
+impl Retransmitter {
     /// `top` is the newest frame on air; a listener that tunes in needs `needed` frames. This holder is asked before all others, or
     /// it `stands_by`.
     pub fn handle_on_air(&mut self, top: FrameIndex, needed: u64, stands_by: bool, now: Instant) {
@@ -424,7 +424,7 @@ mod tests {
         }
     }
 
-    impl Answerer {
+    impl Retransmitter {
         fn asks(&mut self, number: u32, frames: impl IntoIterator<Item = u64>, now: Instant) {
             let frames = frames.into_iter().map(FrameIndex);
             self.handle_nack(asker(number), frames, &HELD, now);
@@ -442,8 +442,8 @@ mod tests {
     }
 
     /// A holder that has been asked for so much that nothing is left.
-    fn spent(now: Instant) -> Answerer {
-        let mut answerer = Answerer::default();
+    fn spent(now: Instant) -> Retransmitter {
+        let mut answerer = Retransmitter::default();
         answerer.handle_on_air(FrameIndex(0), 0, false, now);
         answerer.credit = 0;
         answerer
@@ -451,7 +451,7 @@ mod tests {
 
     #[test]
     fn a_question_is_answered_when_others_had_time_to_ask_and_not_a_microsecond_before() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         answerer.asks(1, [1_100, 1_102], at_ms(0));
         assert_eq!(answerer.poll_timeout(), Some(at_ms(0) + GATHER));
         assert_eq!(answerer.answers_all(at_ms(0) + GATHER - MICRO), []);
@@ -463,7 +463,7 @@ mod tests {
 
     #[test]
     fn what_is_outside_the_window_costs_nothing() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let before = answerer.credit;
         answerer.asks(1, [0, 999, 1_500, 1_501, u64::MAX], at_ms(0));
         assert_eq!(
@@ -478,7 +478,7 @@ mod tests {
 
     #[test]
     fn several_are_answered_once_and_what_most_miss_comes_first() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         answerer.asks(1, [1_100, 1_101, 1_102], at_ms(0));
         answerer.asks(2, [1_101, 1_102], at_ms(1));
         answerer.asks(3, [1_102], at_ms(2));
@@ -492,7 +492,7 @@ mod tests {
     #[test]
     fn whom_the_group_repair_did_not_reach_is_answered_by_itself_unless_they_are_many() {
         let answered = |again: u32, at: Instant| {
-            let mut answerer = Answerer::default();
+            let mut answerer = Retransmitter::default();
             (1..=5).for_each(|number| answerer.asks(number, [1_100], at_ms(0)));
             assert_eq!(answerer.answers_all(at_ms(3)), [group(1_100)]);
             (1..=again).for_each(|number| answerer.asks(number, [1_100], at));
@@ -510,7 +510,7 @@ mod tests {
     #[test]
     fn whoever_still_asks_when_the_group_got_it_twice_is_answered_by_itself_however_many_they_are()
     {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         for ms in [0, 20] {
             (1..=6).for_each(|number| answerer.asks(number, [1_100], at_ms(ms)));
             assert_eq!(answerer.answers_all(at_ms(ms + 3)), [group(1_100)]);
@@ -522,7 +522,7 @@ mod tests {
 
     #[test]
     fn what_is_not_here_costs_nothing_and_is_not_said_to_be_sent() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let before = answerer.credit;
         for number in 1..=3 {
             answerer.asks(number, [1_100, 1_101], at_ms(0));
@@ -538,7 +538,7 @@ mod tests {
     /// How much of what so many listeners ask for they get, in percent, if each of them loses one of so many frames, and strangers with
     /// so many ports ask for all old frames, or for all of the newest.
     fn got_beside_strangers(listeners: u32, loses: u64, ports: u64, newest: bool) -> usize {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let (mut asked, mut got) = (0, 0);
         for n in 0..1_500u64 {
             let now = at_ms(n * 20);
@@ -579,7 +579,7 @@ mod tests {
 
     #[test]
     fn what_another_holder_sends_to_the_group_is_not_sent_again_and_counts() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let before = answerer.credit;
         (1..=2).for_each(|number| answerer.asks(number, [1_100, 1_101], at_ms(0)));
         answerer.handle_group_repair(FrameIndex(1_100), at_ms(2));
@@ -661,7 +661,7 @@ mod tests {
 
     #[test]
     fn when_it_runs_short_who_asks_for_little_gets_all_of_that() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let (mut little, mut much) = (0, 0);
         // A minute: one listener misses every tenth frame, the other one asks for everything ten times.
         for n in 0..3_000 {
@@ -703,7 +703,7 @@ mod tests {
     #[test]
     fn who_tunes_in_gets_half_a_second_at_once() {
         for others in [0, 20] {
-            let mut answerer = Answerer::default();
+            let mut answerer = Retransmitter::default();
             answerer.handle_on_air(FrameIndex(1_499), 33, false, at_ms(0));
             answerer.earns(200, at_ms(0));
             (0..others).for_each(|number| answerer.asks(10 + number, [1_000], at_ms(0)));
@@ -715,7 +715,7 @@ mod tests {
 
     #[test]
     fn a_flood_of_questions_is_not_remembered() {
-        let mut answerer = Answerer::default();
+        let mut answerer = Retransmitter::default();
         let mut answers = 0;
         for n in 0..100_000u32 {
             let now = at_ms(u64::from(n) / 100);

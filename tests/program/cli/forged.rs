@@ -1,7 +1,7 @@
 //! Does the song go on while somebody sends in the station's name?
 
 use lanradio::wire::control::{Heartbeat, Hello, Message, State};
-use lanradio::wire::election::{Ask, Round, Stale, Standing};
+use lanradio::wire::election::{Round, Stale, TakeoverReadiness, VoteRequest};
 use lanradio::wire::ids::{NodeId, Numbering};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, Term};
@@ -32,7 +32,7 @@ fn forged(station: StationId, counter: u32) -> Vec<Message> {
         name: "nobody".into(),
         succession: Default::default(),
     };
-    let ask = Ask {
+    let ask = VoteRequest {
         station,
         node,
         term,
@@ -61,7 +61,7 @@ fn hello(station: StationId, id: u64) -> Message {
         name: "nobody".into(),
         founding: false,
         station: Some(station),
-        standing: Standing {
+        standing: TakeoverReadiness {
             standby: true,
             eligible: true,
             complete: true,

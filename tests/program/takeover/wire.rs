@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::ops::Range;
 
-use crate::lan::capture::{self, Frame, Packet};
+use crate::lan::capture::Frame;
 use crate::lan::wav::Block;
 use crate::lan::{measure, reference};
 use crate::takeover::stalls::{self, Stall};

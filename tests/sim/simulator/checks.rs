@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use lanradio::station::node::{Event, Frames};
 use lanradio::wire::control::{Message, State};
-use lanradio::wire::election::{Refusal, Reply, Round};
+use lanradio::wire::election::{Refusal, Round, VoteResponse};
 use lanradio::wire::ids::{Numbering, ShortTerm};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -141,7 +141,7 @@ impl World {
                     self.voted(me, (ask.station, counter), me);
                 }
             }
-            Message::Reply(Reply {
+            Message::Reply(VoteResponse {
                 station,
                 node,
                 candidate,
@@ -223,7 +223,7 @@ impl World {
         }
     }
 
-    fn replied(&mut self, number: usize, reply: &Reply) {
+    fn replied(&mut self, number: usize, reply: &VoteResponse) {
         if matches!(reply.refusal, Some(Refusal::LeaderHeard | Refusal::Leads)) {
             self.count("vetoes", 1);
         }

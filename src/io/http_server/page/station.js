@@ -13,7 +13,7 @@ const PERSISTS = 15000;
 /** A node speaks every 5 s; after so many ms without a word it is looked after. */
 const SILENT = 8000;
 /** So many ms a node may take to show that it is there. */
-const PATIENCE = 2000;
+const PROBE_TIMEOUT = 2000;
 
 /** What the node said last. A position is as old as `at`. */
 const told = {
@@ -128,7 +128,7 @@ function listen() {
 
 /** Any answer will do. It is asked for a picture, since browsers hide most other things of another address. */
 const isThere = page => fetch(`${page.origin}/qr.svg?address=${page.host}`, {
-  mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PATIENCE),
+  mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_TIMEOUT),
 });
 
 let search = null;

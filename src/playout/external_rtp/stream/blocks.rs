@@ -1,7 +1,7 @@
 //! What goes into the next block: packets whose time has come, and what is made up where there is none.
 
 use super::*;
-use crate::playout::adaptive::PATIENCE;
+use crate::playout::adaptive::MAX_OVERDUE;
 
 /// How fast the play-out follows the timeline: 1,000 ppm, twice what clocks differ by, and no step that is heard.
 const SLEW_US: i64 = 20;
@@ -59,7 +59,7 @@ impl Stream {
     /// When the next block is filled: with a buffer that adapts, what is missing of it is waited for a little.
     pub(super) fn block_filled_at(&self) -> Instant {
         let waits = self.adaptive.is_some() && self.ending == Ending::No && !self.is_whole();
-        let patience = if waits { PATIENCE } else { Duration::ZERO };
+        let patience = if waits { MAX_OVERDUE } else { Duration::ZERO };
         self.block_due() + patience
     }
 

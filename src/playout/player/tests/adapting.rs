@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::super::*;
 use super::harness::*;
-use crate::playout::adaptive::PATIENCE;
+use crate::playout::adaptive::MAX_OVERDUE;
 use crate::playout::store::Via;
 use crate::wire::control::{EndReason, Heartbeat};
 use crate::wire::media::MediaPacket;
@@ -72,15 +72,19 @@ fn it_begins_with_the_stations_buffer_within_its_limits() {
 
 #[test]
 fn a_missing_frame_is_waited_for_beyond_its_play_time_and_then_concealed() {
-    for (late, plays) in [(MICRO, true), (PATIENCE, true), (PATIENCE + MICRO, false)] {
+    for (late, plays) in [
+        (MICRO, true),
+        (MAX_OVERDUE, true),
+        (MAX_OVERDUE + MICRO, false),
+    ] {
         let mut listener = tuned(ms(200));
         (0..10).for_each(|n| listener.on_time(packet(n)));
         listener.on_time(packet(11));
         listener.run_until(play(10) + late - MICRO);
-        let at = (play(10) + late).min(play(10) + PATIENCE);
+        let at = (play(10) + late).min(play(10) + MAX_OVERDUE);
         if plays {
             assert_eq!(listener.decided.len(), 10, "{late:?}");
-            assert_eq!(listener.player.poll_timeout(), Some(play(10) + PATIENCE));
+            assert_eq!(listener.player.poll_timeout(), Some(play(10) + MAX_OVERDUE));
         }
         assert_eq!(listener.receive(packet(10), play(10) + late), Ok(()));
         listener.run_until(at + ms(100));

@@ -17,7 +17,7 @@ fn times_ms(config: Config) -> (u64, u64, u64) {
     let after = |at: Option<Instant>| at.unwrap().since(due(40)).as_millis() as u64;
     (
         after(player.play_time(index)),
-        after(player.heard_at(index)),
+        after(player.sounds_at(index)),
         player.behind().as_millis() as u64,
     )
 }
@@ -37,7 +37,7 @@ fn a_frame_is_decided_as_early_as_the_device_takes_and_heard_when_it_should_be()
         (0, -10_000, (40, 40, 0)),
     ] {
         let config = Config {
-            lead: Duration::from_millis(lead_ms),
+            output_latency: Duration::from_millis(lead_ms),
             delay_us: delay_ms * 1_000,
             ..config()
         };
@@ -53,7 +53,7 @@ fn what_a_device_takes_comes_on_top_of_a_buffer_that_adapts() {
     };
     let config = Config {
         buffer,
-        lead: LEAD,
+        output_latency: LEAD,
         ..config()
     };
     let (decided_ms, heard_ms, behind_ms) = times_ms(config);
@@ -70,7 +70,7 @@ fn a_buffer_is_as_long_on_the_stations_clock_as_it_says() {
     listener
         .player
         .handle_clock(Some(ClockMap::new(due(40), shown_us, 1_000.0)));
-    let heard = listener.player.heard_at(FrameIndex(40)).unwrap();
+    let heard = listener.player.sounds_at(FrameIndex(40)).unwrap();
     let buffer_us = BUFFER.as_micros() as u64;
     let expected_us = buffer_us - buffer_us / 1_001;
     let off_us = heard.since(due(40)).as_micros() as i64 - expected_us as i64;

@@ -1,7 +1,7 @@
 //! Who asks whom what time it is, and what does it go by?
 
 use super::*;
-use crate::wire::election::Standing;
+use crate::wire::election::TakeoverReadiness;
 use crate::wire::probe::{Probe, Time};
 
 const MS: Duration = Duration::from_millis(1);
@@ -164,7 +164,11 @@ fn only_the_leader_is_believed_and_only_what_was_asked_for() {
 fn a_leader_tells_the_nodes_that_it_knows_what_time_it_is_and_nobody_else() {
     let mut bench = Bench::with_tracks(config(), &[500]);
     bench.run_until(at_ms(1_000));
-    let hello = Message::Hello(hello_of(LISTENER, Some(STATION), Standing::default()));
+    let hello = Message::Hello(hello_of(
+        LISTENER,
+        Some(STATION),
+        TakeoverReadiness::default(),
+    ));
     let now = bench.now;
     bench.node.handle_control(addr(4), &hello, now, now);
     let probe = |station: StationId, number: u64| {
@@ -213,7 +217,7 @@ fn a_leader_tells_the_nodes_that_it_knows_what_time_it_is_and_nobody_else() {
 #[test]
 fn a_flood_of_probes_is_answered_in_part_and_nobody_is_starved_by_one_other() {
     let askers: Vec<SocketAddr> = (1..=60).map(addr).collect();
-    let mut bench = led(&askers, Standing::default());
+    let mut bench = led(&askers, TakeoverReadiness::default());
     let mut told = [0; 2];
     let began = bench.now;
     while bench.now < began + Duration::from_secs(1) {
@@ -278,7 +282,7 @@ fn complain(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> 
 }
 
 /// A leader, and nodes that follow it from these addresses.
-fn led(askers: &[SocketAddr], standing: Standing) -> Bench {
+fn led(askers: &[SocketAddr], standing: TakeoverReadiness) -> Bench {
     let mut bench = Bench::with_tracks(config(), &[5_000]);
     bench.run_until(at_ms(1_000));
     for (number, addr) in (4..).zip(askers) {
@@ -290,19 +294,19 @@ fn led(askers: &[SocketAddr], standing: Standing) -> Bench {
     bench
 }
 
-fn able() -> Standing {
-    Standing {
+fn able() -> TakeoverReadiness {
+    TakeoverReadiness {
         standby: true,
         eligible: true,
         complete: true,
-        ..Standing::default()
+        ..TakeoverReadiness::default()
     }
 }
 
 #[test]
 fn if_nobody_could_go_on_the_clock_that_jumped_is_told_as_it_is() {
     let askers = [addr(4), addr(5)];
-    for (standing, resigns) in [(able(), true), (Standing::default(), false)] {
+    for (standing, resigns) in [(able(), true), (TakeoverReadiness::default(), false)] {
         let mut bench = led(&askers, standing);
         let mut answers = Vec::new();
         for _ in 0..20 {
@@ -378,5 +382,5 @@ fn one_node_in_many_names_is_one_witness() {
         bench.run_until(now + 20 * MS);
     }
     assert!(bench.node.term().is_some(), "it leads on");
-    assert_eq!(bench.node.syncing.witnesses.len(), 1);
+    assert_eq!(bench.node.clock_sync.witnesses.len(), 1);
 }

@@ -157,7 +157,7 @@ fn what_nobody_has_encoded_goes_with_its_sender() {
     let mut bench = Bench::with_tracks(config(), &[3_000]);
     bench.run_until(at_ms(500));
     let owner = NodeId(7);
-    let hello = hello_of(owner, Some(STATION), Standing::default());
+    let hello = hello_of(owner, Some(STATION), TakeoverReadiness::default());
     let now = bench.now;
     bench
         .node

@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::station::node::voting::Voter;
-use crate::wire::election::{Ask, Confirm, MAX_LEAP, Offer, Round, Stale, Standing};
+use crate::wire::election::{
+    Confirm, MAX_LEAP, Offer, Round, Stale, TakeoverReadiness, VoteRequest,
+};
 
 /// A leader on air, and a standby that follows it; what the leader sends arrives a millisecond later.
 struct Pair {
@@ -190,7 +192,7 @@ fn a_term_that_leaps_is_counted_and_forbids_no_claim() {
                     term,
                 }),
             );
-            let ask = Ask {
+            let ask = VoteRequest {
                 station,
                 node,
                 term,
@@ -398,7 +400,7 @@ fn a_flood_of_questions_is_answered_so_often_and_not_more() {
     let mut pair = Pair::new();
     let before = pair.heir.log.len();
     for attempt in 0..5_000 {
-        let ask = Ask {
+        let ask = VoteRequest {
             station: STATION,
             node: NodeId(9 << 32),
             term: highest(1),
@@ -429,7 +431,7 @@ fn confirmations_of_nobody_make_no_supporters() {
             term,
             number: 1,
             plan: PlanDigest(1),
-            standing: Standing::default(),
+            standing: TakeoverReadiness::default(),
             accepts: None,
         };
         pair.leader
@@ -505,7 +507,7 @@ fn hello(id: u64) -> Message {
     Message::Hello(hello_of(
         NodeId(id),
         Some(STATION),
-        Standing {
+        TakeoverReadiness {
             standby: true,
             eligible: true,
             complete: true,

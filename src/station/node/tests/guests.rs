@@ -43,7 +43,7 @@ fn go_on(leader: &mut Bench, guest: &mut Bench, ms: u64, as_sent: impl Fn(&[u8])
         let hello = Message::Hello(hello_of(
             guest.node.config.node,
             station,
-            Standing::default(),
+            TakeoverReadiness::default(),
         ));
         (leader.node).handle_control(addr(8), &hello, leader.now, leader.now);
         let log = std::mem::take(&mut guest.log).into_iter();

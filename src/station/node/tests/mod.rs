@@ -53,7 +53,7 @@ fn track(n: u8) -> TrackId {
 }
 
 /// A node that founds nothing says hello.
-fn hello_of(node: NodeId, station: Option<StationId>, standing: Standing) -> Hello {
+fn hello_of(node: NodeId, station: Option<StationId>, standing: TakeoverReadiness) -> Hello {
     Hello {
         node,
         name: "another".into(),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::station::multicast_health::{Heard, MulticastHealth, Output as Wish};
 use crate::wire::control::Hello;
-use crate::wire::election::{Standing, is_number_leap};
+use crate::wire::election::{TakeoverReadiness, is_number_leap};
 
 const LEADER: NodeId = NodeId(1 << 32);
 const FRAMES: u64 = 5_000;
@@ -429,11 +429,11 @@ fn the_leader_is_asked_by_unicast_and_the_heirs_if_need_be() {
     let hello = Message::Hello(hello_of(
         NodeId(77 << 32),
         Some(STATION),
-        Standing {
+        TakeoverReadiness {
             standby: true,
             eligible: true,
             complete: true,
-            ..Standing::default()
+            ..TakeoverReadiness::default()
         },
     ));
     let now = pair.leader.now;
@@ -468,7 +468,7 @@ fn the_leader_is_asked_by_unicast_and_the_heirs_if_need_be() {
 fn a_known_node_is_answered_as_often_as_it_asks_and_strangers_are_not() {
     let mut pair = Pair::new(false);
     let now = pair.leader.now;
-    let question = |node| Message::Hello(hello_of(node, None, Standing::default()));
+    let question = |node| Message::Hello(hello_of(node, None, TakeoverReadiness::default()));
     let cases = [
         (NODE, addr(2), MAX_ANSWERS_TO_KNOWN_PER_SECOND),
         // Not in its name from elsewhere.
@@ -495,7 +495,7 @@ fn a_known_node_is_answered_as_often_as_it_asks_and_strangers_are_not() {
 #[test]
 fn answers_to_many_raise_the_number_no_faster_than_is_believed() {
     let mut pair = Pair::new(false);
-    let question = Message::Hello(hello_of(NODE, None, Standing::default()));
+    let question = Message::Hello(hello_of(NODE, None, TakeoverReadiness::default()));
     let mut last = None;
     for _ in 0..20 {
         let (now, before) = (pair.leader.now, pair.leader.log.len());

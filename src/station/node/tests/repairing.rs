@@ -3,7 +3,7 @@
 use super::*;
 use crate::playout::store::Missing;
 use crate::wire::control::Hello;
-use crate::wire::election::Standing;
+use crate::wire::election::TakeoverReadiness;
 use crate::wire::repair::{Nack, Repair};
 
 const PLAIN: NodeId = NodeId(7 << 32);
@@ -175,10 +175,10 @@ fn who_followed_a_programme_that_is_over_answers_for_its_last_frames_too() {
 
 /// A node that could lead says so.
 fn hello(node: NodeId) -> Message {
-    let standing = Standing {
+    let standing = TakeoverReadiness {
         standby: true,
         eligible: true,
-        ..Standing::default()
+        ..TakeoverReadiness::default()
     };
     Message::Hello(hello_of(node, Some(STATION), standing))
 }

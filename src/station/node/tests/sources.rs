@@ -124,7 +124,7 @@ fn what_a_leader_with_heirs_slept_through_before_a_track_that_is_missing_comes_n
     let hello = hello_of(
         NodeId(9 << 32),
         Some(STATION),
-        crate::wire::election::Standing {
+        crate::wire::election::TakeoverReadiness {
             standby: true,
             ..Default::default()
         },

@@ -240,7 +240,7 @@ fn nobody_ends_the_track_of_another() {
 #[test]
 fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
     let owner = NodeId(5 << 32);
-    let standing = Standing {
+    let standing = TakeoverReadiness {
         http_port: 5_011,
         ..Default::default()
     };
@@ -261,7 +261,7 @@ fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
 #[test]
 fn a_cover_is_copied_when_its_song_could_begin_and_if_nobody_has_it_the_music_goes_on() {
     let owner = NodeId(5 << 32);
-    let standing = Standing {
+    let standing = TakeoverReadiness {
         http_port: 5_011,
         ..Default::default()
     };
