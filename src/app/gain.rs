@@ -35,6 +35,10 @@ impl Gain {
 
     /// Brings interleaved stereo samples to their volume.
     pub(super) fn apply(&mut self, samples: &mut [f32]) {
+        if self.now == self.to {
+            // Nearly always; here no sample waits for the one before it.
+            return samples.iter_mut().for_each(|sample| *sample *= self.to);
+        }
         for pair in samples.chunks_mut(2) {
             let left = self.to - self.now;
             self.now = match left.abs() <= self.step {
