@@ -9,14 +9,17 @@ use lanradio::app::listen::{self, ListenConfig};
 use lanradio::app::output::OutputConfig;
 use lanradio::app::send::{self, SendConfig};
 use lanradio::app::session::CommonConfig;
+use lanradio::media::library::Library;
 use lanradio::media::opus::{Decoder, EncoderConfig, FRAME_VALUES};
-use lanradio::media::source::Source;
+use lanradio::media::source::{Source, Tags};
 use lanradio::media::track_encoder::TrackEncoder;
 use lanradio::playout::player::BufferChoice;
 use lanradio::time::Instant;
+use lanradio::wire::control::Message;
+use lanradio::wire::election::{Ask, Reply, Standing};
 use lanradio::wire::ids::{Numbering, ShortTerm};
 use lanradio::wire::media::{Flags, MediaPacket};
-use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId};
+use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, TrackId};
 
 /// Says nothing.
 struct Silent;
@@ -69,6 +72,11 @@ fn a_song_becomes_packets_and_packets_become_sound() {
     let song = folder().join("packets.wav");
     write_tone(&song, 1);
     let source = Source::open(&song).expect("a song");
+    let untitled = Tags {
+        title: None,
+        artist: None,
+    };
+    assert_eq!(source.tags(), &untitled);
     let mut encoder = TrackEncoder::new(source, EncoderConfig::default()).expect("an encoder");
     let mut decoder = Decoder::new().expect("a decoder");
     let numbering = Numbering::of(StationId(7));
@@ -92,6 +100,29 @@ fn a_song_becomes_packets_and_packets_become_sound() {
     assert!((50..=51).contains(&frames) && loudest > 0.3);
     let (earlier, later) = (Instant::from_micros(5), Instant::from_micros(20_005));
     assert_eq!(later.since(earlier), Duration::from_millis(20));
+}
+
+// These compile by the names of then.
+const _: fn(Ask) -> Message = Message::Ask;
+const _: fn(Reply) -> Message = Message::Reply;
+const _: fn() -> Standing = Standing::default;
+
+#[test]
+fn a_library_fills_its_newest_track_and_makes_room_by_what_was_played() {
+    let mut library = Library::new(100_000);
+    let [first, second] = [TrackId([9; 16]), TrackId([1; 16])];
+    for id in [first, second] {
+        library.begin(id);
+        (1..=200).for_each(|frames| assert_eq!(library.push(&[7; 300]), Some((id, frames))));
+        assert_eq!(
+            library.finish().map(|(id, frames, _)| (id, frames)),
+            Some((id, 200))
+        );
+    }
+    assert!(!library.has_room(None) && !library.has_room(Some((first, 0))));
+    assert!(!library.dropped_any());
+    assert!(library.has_room(Some((second, 0))) && library.dropped_any());
+    assert_eq!([first, second].map(|id| library.held(id)), [0, 200]);
 }
 
 #[expect(clippy::disallowed_methods, reason = "a program of its own")]

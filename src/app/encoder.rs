@@ -184,7 +184,7 @@ struct Track {
 impl Track {
     fn new(id: TrackId, file: &Path, source: &Source) -> Track {
         let (title, artist) = title_of(file, source);
-        let tags = source.tags();
+        let tags = source.all_tags();
         Track {
             name: name(file),
             id,

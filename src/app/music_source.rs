@@ -453,7 +453,7 @@ impl MusicSource {
                 node.label_track(id, &label);
             }
             Encoded::Packet(packet) => {
-                if library.push(working.track, &packet).is_some() {
+                if library.push_to(working.track, &packet).is_some() {
                     node.track_grew();
                 }
             }
@@ -466,7 +466,7 @@ impl MusicSource {
                 node.laps_joined(last, first, lap.beginning.len() as u16);
             }
             Encoded::TrackEnd => {
-                if let Some((frames, digest)) = library.finish(working.track) {
+                if let Some((frames, digest)) = library.finish_track(working.track) {
                     node.track_finished(working.track, frames, Some(digest.0));
                 }
             }

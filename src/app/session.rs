@@ -51,6 +51,7 @@ pub struct CommonConfig {
 }
 
 /// A command that has begun.
+#[doc(hidden)]
 pub struct Session {
     /// The only clock.
     pub clock: Clock,

@@ -86,7 +86,7 @@ fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
                         origin,
                         title,
                         artist,
-                        album: source.tags().album.clone().unwrap_or_default(),
+                        album: source.all_tags().album.clone().unwrap_or_default(),
                         samples: source.known_samples(),
                     }
                 }

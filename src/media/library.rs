@@ -3,6 +3,8 @@
 //! It drops nothing by itself: which track is needed least is for the node to say (`station::node`, `dispensable`). A copy that does not
 //! fit is not made, and that is said.
 
+mod released;
+
 use std::collections::BTreeMap;
 
 use super::copied_track::CopiedTrack;
@@ -29,6 +31,10 @@ pub struct Library {
     alone: BTreeMap<TrackId, CopiedTrack>,
     covers: Covers,
     budget_bytes: u64,
+    /// The tracks of both kinds, in the order in which they came.
+    order: Vec<TrackId>,
+    /// Frames that were encoded here have made room for others.
+    dropped_any: bool,
 }
 
 /// What became of a frame that was to be kept.
@@ -53,12 +59,16 @@ impl Library {
             alone: BTreeMap::new(),
             covers: Covers::new(budget_bytes),
             budget_bytes,
+            order: Vec::new(),
+            dropped_any: false,
         }
     }
 
     /// Begins a track that is encoded here.
     pub fn begin(&mut self, id: TrackId) {
         self.own.insert(id, Track::new(id));
+        self.order.retain(|other| *other != id);
+        self.order.push(id);
     }
 
     /// Keeps the picture of a track that is encoded here; none if there is no room for it.
@@ -80,14 +90,14 @@ impl Library {
     }
 
     /// Appends a frame to a track that is encoded here; answers how long it is now.
-    pub fn push(&mut self, id: TrackId, packet: &[u8]) -> Option<u64> {
+    pub fn push_to(&mut self, id: TrackId, packet: &[u8]) -> Option<u64> {
         let track = self.own.get_mut(&id)?;
         track.push(packet).ok()?;
         Some(track.len())
     }
 
     /// Ends a track that is encoded here; answers how long it is, and its hash.
-    pub fn finish(&mut self, id: TrackId) -> Option<(u64, Digest)> {
+    pub fn finish_track(&mut self, id: TrackId) -> Option<(u64, Digest)> {
         let track = self.own.get_mut(&id)?;
         let digest = track.finish();
         Some((track.len(), digest))
@@ -149,7 +159,10 @@ impl Library {
         if self.copies.len() >= MAX_COPIES && !self.copies.contains_key(&track) {
             return Kept::Full;
         }
-        let new = || CopiedTrack::new(track);
+        let new = || {
+            self.order.push(track);
+            CopiedTrack::new(track)
+        };
         match (self.copies.entry(track).or_insert_with(new)).insert(k, packet) {
             Ok(true) => Kept::New,
             Ok(false) => Kept::Known,
@@ -163,6 +176,7 @@ impl Library {
         let right = held.is_none_or(|held| held.0 == digest);
         if !right {
             self.copies.remove(&track);
+            self.order.retain(|other| *other != track);
         }
         right
     }
@@ -206,6 +220,8 @@ impl Library {
             let own = self.own.remove(&track).is_some();
             if own | self.copies.remove(&track).is_some() {
                 self.alone.remove(&pieces_of(track));
+                self.order.retain(|other| *other != track);
+                self.dropped_any |= own;
                 dropped.push(track);
             }
         }
@@ -216,6 +232,8 @@ impl Library {
     pub fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
         self.copies.retain(|copy, _| is_needed(*copy));
         let own = &self.own;
+        self.order
+            .retain(|track| own.contains_key(track) || is_needed(*track));
         (self.alone).retain(|pieces, _| {
             let track = pieces_of(*pieces);
             is_needed(*pieces) || is_needed(track) || own.contains_key(&track)
@@ -227,6 +245,7 @@ impl Library {
         let (track, k) = of_track((track, k));
         if let Some(own) = self.own.get_mut(&track) {
             own.drop_before(k);
+            self.dropped_any |= own.first_held() > 0;
         }
         if let Some(copy) = self.copies.get_mut(&track) {
             copy.drop_before(k);
@@ -340,8 +359,8 @@ mod tests {
         let mut tracks = Library::new(BUDGET);
         for id in ID {
             tracks.begin(id);
-            (0..200).for_each(|_| _ = tracks.push(id, &PACKET));
-            tracks.finish(id);
+            (0..200).for_each(|_| _ = tracks.push_to(id, &PACKET));
+            tracks.finish_track(id);
         }
         let copy = TrackId([9; 16]);
         assert!(tracks.is_full() && tracks.keep(copy, 0, &PACKET) == Kept::Full);
@@ -363,7 +382,7 @@ mod tests {
             let played = k.saturating_sub(100);
             tracks.forget_before(ID[0], played);
             assert!(!tracks.is_full(), "frame {k}");
-            tracks.push(ID[0], &PACKET).unwrap();
+            tracks.push_to(ID[0], &PACKET).unwrap();
             assert!(tracks.packet(ID[0], played).is_some());
         }
     }

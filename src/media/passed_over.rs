@@ -8,7 +8,7 @@ use std::io::{Read, Seek, SeekFrom};
 use encoding_rs::MACINTOSH;
 
 use super::atoms::{Atom, atoms, content, find, top, u32_at, u64_at};
-use super::tags::{Field, Tags};
+use super::tags::{AllTags, Field};
 use super::text::{code_page, decode};
 
 /// Chunks of a CAF that are looked at; there are rarely more than ten.
@@ -17,12 +17,12 @@ const MAX_CHUNKS: usize = 256;
 const MAX_CHUNK_BYTES: u64 = 64 * 1024;
 
 /// Title, artists and album that are passed over; the file's position is lost.
-pub(super) fn read(file: &mut (impl Read + Seek)) -> Tags {
+pub(super) fn read(file: &mut (impl Read + Seek)) -> AllTags {
     let fields = match caf_texts(file) {
         Some(fields) => fields,
         None => film_texts(file),
     };
-    Tags::of(fields)
+    AllTags::of(fields)
 }
 
 fn film_texts(file: &mut (impl Read + Seek)) -> Vec<(Field, String)> {

@@ -26,6 +26,7 @@ use super::format_hints::{FILE_HEAD_BYTES, HEAD_BYTES, read_head};
 use super::guard::guarded;
 use super::resample::{Resampler, interleave, samples_at_48k};
 pub use super::source_error::SourceError;
+use super::tags::AllTags;
 pub use super::tags::Tags;
 
 /// Packets in a row that cannot be decoded before a source counts as broken; single ones are skipped.
@@ -37,7 +38,7 @@ pub struct Source {
     /// What was read of it to look at, and is still to be decoded: a few packets.
     ahead: VecDeque<Next>,
     chosen: Chosen,
-    tags: Tags,
+    tags: AllTags,
     /// What a tag says of which part is to be heard, and what is left of that.
     edit: Option<Edit>,
     window: Window,
@@ -136,6 +137,11 @@ impl Source {
 
     /// Title, artist, album and cover.
     pub fn tags(&self) -> &Tags {
+        &self.tags.names
+    }
+
+    /// The same with album and cover.
+    pub fn all_tags(&self) -> &AllTags {
         &self.tags
     }
 

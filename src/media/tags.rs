@@ -24,6 +24,14 @@ pub struct Tags {
     pub title: Option<String>,
     /// The track's artists, joined by commas; the album's, if only those are named.
     pub artist: Option<String>,
+}
+
+/// The same with album and cover. ([`Tags`] cannot grow: programs build it by its fields.)
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct AllTags {
+    /// Title and artist.
+    pub names: Tags,
     /// What it is a part of.
     pub album: Option<String>,
     /// The front cover, or what there is instead.
@@ -49,9 +57,9 @@ pub fn clean(text: &str) -> Option<String> {
     (!kept.is_empty()).then(|| kept.to_owned())
 }
 
-impl Tags {
+impl AllTags {
     /// Of the texts in one tag.
-    pub(super) fn of(fields: impl IntoIterator<Item = (Field, String)>) -> Tags {
+    pub(super) fn of(fields: impl IntoIterator<Item = (Field, String)>) -> AllTags {
         let mut names = Names::default();
         for (field, text) in fields {
             names.add_text(field, &text);
@@ -60,10 +68,12 @@ impl Tags {
     }
 
     /// These, and what they do not name as in `others`.
-    pub(super) fn or(self, others: Tags) -> Tags {
-        Tags {
-            title: self.title.or(others.title),
-            artist: self.artist.or(others.artist),
+    pub(super) fn or(self, others: AllTags) -> AllTags {
+        AllTags {
+            names: Tags {
+                title: self.names.title.or(others.names.title),
+                artist: self.names.artist.or(others.names.artist),
+            },
             album: self.album.or(others.album),
             cover: self.cover.or(others.cover),
         }
@@ -106,7 +116,7 @@ pub(super) fn read(
     format: &mut dyn FormatReader,
     track_id: u32,
     film: Option<&str>,
-) -> (Tags, Option<Edit>) {
+) -> (AllTags, Option<Edit>) {
     let (mut all, mut cover, mut edit) = (Names::default(), None, None);
     let mut kinds = Vec::new();
     let mut log = format.metadata();
@@ -136,7 +146,7 @@ pub(super) fn read(
         log.pop();
     }
     let names = all.into_tags(film);
-    (Tags { cover, ..names }, edit)
+    (AllTags { cover, ..names }, edit)
 }
 
 /// All names of each kind that a tag has.
@@ -211,15 +221,17 @@ impl Names {
     }
 
     /// `film` is what a file is called as a whole, beside its tags.
-    fn into_tags(self, film: Option<&str>) -> Tags {
+    fn into_tags(self, film: Option<&str>) -> AllTags {
         let film = film.and_then(clean);
         let title = self.titles.into_iter().next();
         let whole = self.whole_titles.into_iter().next();
         let album = self.albums.into_iter().next();
-        Tags {
+        AllTags {
             album: album.or_else(|| whole.clone().filter(|_| title.is_some())),
-            title: title.or(film).or(whole),
-            artist: joined(&self.artists).or_else(|| joined(&self.album_artists)),
+            names: Tags {
+                title: title.or(film).or(whole),
+                artist: joined(&self.artists).or_else(|| joined(&self.album_artists)),
+            },
             cover: None,
         }
     }

@@ -21,6 +21,7 @@ pub mod election;
 pub mod foreign;
 pub mod ids;
 pub mod media;
+#[doc(hidden)]
 pub mod mpd;
 pub mod opus;
 pub mod probe;

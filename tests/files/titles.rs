@@ -50,7 +50,7 @@ fn title_artist_and_album_are_read_in_every_container() {
         ffmpeg::encode(&path, 48_000, STEREO, 0.3, &words).unwrap();
         assert_eq!(named(&path), names(title, artist), "{name}");
         let source = Source::open(&path).unwrap();
-        assert_eq!(source.tags().album.as_deref(), Some(album), "{name}");
+        assert_eq!(source.all_tags().album.as_deref(), Some(album), "{name}");
     }
 }
 
@@ -104,7 +104,7 @@ fn cover_is_read_in_every_container_that_has_one() {
             let path = folder.path(name);
             ffmpeg::encode(&path, 48_000, STEREO, 0.3, options).unwrap();
             let source = Source::open(&path).unwrap();
-            let found = source.tags().cover.as_ref();
+            let found = source.all_tags().cover.as_ref();
             let found = found.map(|found| (found.media_type(), found.as_ref() == cover));
             assert_eq!(found, Some((media_type, true)), "{kind} in {name}");
         }
