@@ -135,7 +135,11 @@ fn told(value: &str) -> Option<Amounts> {
         let number: u64 = number.replace(',', "").parse().ok()?;
         Some((number * factor, is_time))
     };
-    value.split(" to ").map(amount).collect()
+    value
+        .replace(", ", " to ")
+        .split(" to ")
+        .map(amount)
+        .collect()
 }
 
 /// As the code does: `Duration::from_millis(250)`, `1_200`, `2 << 20`, `40..=5_000`, `300.0`.
@@ -153,7 +157,8 @@ fn meant(expression: &str) -> Option<Amounts> {
         let shift: u32 = shift.parse().ok()?;
         Some(((number * factor) << shift, time.is_some()))
     };
-    expression.split("..=").map(amount).collect()
+    let parts = expression.trim_matches(['[', ']']).replace("..=", ", ");
+    parts.split(", ").map(amount).collect()
 }
 
 #[test]

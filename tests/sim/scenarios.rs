@@ -415,3 +415,18 @@ fn trace_12_a_change_of_plan_takes_effect_a_horizon_later() {
     }
     finish(world, 18 * SECOND);
 }
+
+/// L6.
+#[test]
+fn stations_merge_only_while_they_are_young() {
+    for (apart_us, leaders) in [(SECOND, 1), (4 * SECOND, 2)] {
+        let mut world = World::new(30);
+        (0..2).for_each(|_| _ = world.add_sender(&Feed::of(&[600])));
+        world.strike(&Fault::Partition(vec![0, 1]));
+        world.run_for(apart_us);
+        assert_eq!(world.leaders().len(), 2, "{}", world.told());
+        world.strike(&Fault::Heal);
+        world.run_for(3 * SECOND);
+        assert_eq!(world.leaders().len(), leaders, "{}", world.told());
+    }
+}

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::covering::RANK_STEP;
@@ -24,13 +25,15 @@ use crate::wire::election::{
 use crate::wire::{FrameIndex, at_port};
 
 /// When the copies of a question are sent, after the first.
-const COPIES: [Duration; 5] = [
-    Duration::ZERO,
-    Duration::from_millis(8),
-    Duration::from_millis(15),
-    Duration::from_millis(40),
-    Duration::from_millis(70),
-];
+const COPIES_MS: [u64; 5] = [0, 8, 15, 40, 70];
+/// How long a candidate waits before it tries again: after a refused pre-vote.
+const RETRY_REFUSED_MS: RangeInclusive<u64> = 30..=70;
+/// After a pre-vote that nobody answered.
+const RETRY_UNANSWERED_MS: RangeInclusive<u64> = 200..=300;
+/// After one with too few votes for a quorum.
+const RETRY_TOO_FEW_MS: RangeInclusive<u64> = 50..=150;
+/// After a vote that it did not win.
+const RETRY_DEFEATED_MS: RangeInclusive<u64> = 30..=90;
 /// How long a new leader waits before it speaks: longer than a packet is under way.
 const SETTLING: Duration = Duration::from_millis(5);
 /// How much longer those wait that do not hold the next seconds: others may.
@@ -138,13 +141,14 @@ impl Node {
         let Claim::Asking(asking) = &mut following.claim else {
             return None;
         };
-        let due = COPIES
+        let copies = COPIES_MS.map(Duration::from_millis);
+        let due = copies
             .iter()
             .filter(|after| now >= asking.asked_at + **after)
             .count();
         let sends = due > asking.copies;
         asking.copies = due;
-        let next = COPIES.get(due).copied().unwrap_or(LONG_ROUND);
+        let next = copies.get(due).copied().unwrap_or(LONG_ROUND);
         let next = asking.asked_at + next.min(asking.waits(following.quorum));
         let ask = VoteRequest {
             station,
@@ -190,7 +194,7 @@ impl Node {
             self.tell_of_too_few(agreed);
         }
         match round {
-            Round::PreVote if refused => self.rest(30..=70, told),
+            Round::PreVote if refused => self.rest(RETRY_REFUSED_MS, told),
             Round::PreVote if !answered && quorum <= 1 => {
                 self.begin_solo();
                 if self.has_to_plan_alone(frames) || self.has_unplanned() {
@@ -198,14 +202,14 @@ impl Node {
                     self.lead_alone();
                     return Some(now);
                 }
-                self.rest(200..=300, told)
+                self.rest(RETRY_UNANSWERED_MS, told)
             }
-            Round::PreVote if !answered => self.rest(200..=300, told),
-            Round::PreVote if agreed < usize::from(quorum) => self.rest(50..=150, told),
+            Round::PreVote if !answered => self.rest(RETRY_UNANSWERED_MS, told),
+            Round::PreVote if agreed < usize::from(quorum) => self.rest(RETRY_TOO_FEW_MS, told),
             // It has promised something to another one meanwhile.
-            Round::PreVote if now < self.is_free_at() => self.rest(30..=70, told),
+            Round::PreVote if now < self.is_free_at() => self.rest(RETRY_REFUSED_MS, told),
             Round::PreVote => self.ask_for_votes(),
-            Round::Vote { .. } => self.rest(30..=90, told),
+            Round::Vote { .. } => self.rest(RETRY_DEFEATED_MS, told),
         }
     }
 
@@ -250,7 +254,7 @@ impl Node {
     }
 
     /// Tries again after a random time: two that do so at once would go on doing so.
-    fn rest(&mut self, wait_ms: std::ops::RangeInclusive<u64>, told: u32) -> Option<Instant> {
+    fn rest(&mut self, wait_ms: RangeInclusive<u64>, told: u32) -> Option<Instant> {
         let not_before = self.latest + self.random.wait_ms(wait_ms);
         if let Role::Following(following) = &mut self.role {
             following.claim = Claim::Resting { not_before, told };
