@@ -230,8 +230,10 @@ impl MusicSource {
                 }
                 Err(TryRecvError::Empty) => return Ok(()),
                 Err(TryRecvError::Disconnected) if self.laps_anew && !self.is_urgent => {
-                    self.songs.is_new = true;
-                    self.found = Some(song_list::start(self.songs.clone())?);
+                    if !node.has_listed(READY, &member.library) {
+                        self.songs.is_new = true;
+                        self.found = Some(song_list::start(self.songs.clone())?);
+                    }
                     return Ok(());
                 }
                 Err(TryRecvError::Disconnected) => self.end_list(member),

@@ -115,4 +115,7 @@ pub enum Refusal {
     /// Nobody leads, or the leader does not answer.
     #[error("no computer has answered for the station; try again")]
     NoAnswer,
+    /// That place is far beyond what is encoded of the song.
+    #[error("the song is not ready that far yet; seek in steps of 15 minutes, or try again later")]
+    NotReady,
 }

@@ -44,7 +44,9 @@ impl Node {
     pub fn ready_to(&self, track: TrackId, frames: &dyn Frames) -> Option<u64> {
         let mut coming = self.own_to_come(frames);
         let (_, ahead) = coming.find(|(coming, _)| coming.id == track)?;
-        Some(ahead + frames.end(track))
+        let current = self.current_song().filter(|(song, _)| *song == track);
+        let played = current.map_or(0, |(_, played)| played);
+        Some(ahead + frames.end(track).saturating_sub(played))
     }
 
     /// How many frames of this node's own are ready without a gap, from what goes on air next.
@@ -57,6 +59,19 @@ impl Node {
             }
         }
         ready
+    }
+
+    /// Whether at least so many frames of this node's own are listed and not begun. A track of unknown length counts as enough.
+    pub fn has_listed(&self, enough: u64, frames: &dyn Frames) -> bool {
+        let mut listed = 0;
+        let mut waiting = self
+            .own_to_come(frames)
+            .filter(|(track, _)| track.hints.is_unencoded);
+        let is_enough = waiting.any(|(track, _)| {
+            listed += track.expected_frames().unwrap_or(enough);
+            listed >= enough
+        });
+        is_enough || self.own.tracks.iter().any(|own| own.is_open())
     }
 
     /// Whether the list begins again, after this last track of it, with one of this node's own that is held: which?

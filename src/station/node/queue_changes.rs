@@ -20,6 +20,8 @@ const HUSHES_AFTER: u64 = 7;
 /// How often that is said, and how soon again: it may be lost.
 const HUSHES: u32 = 3;
 const HUSH_AGAIN: Duration = Duration::from_millis(10);
+/// So far beyond what is encoded one can seek, in frames: the encoder takes some seconds for these 15 minutes, and nothing plays meanwhile.
+const SEEKS_AHEAD: u64 = 45_000;
 
 impl Node {
     /// The first frame that can be another one. What comes after the end of a run was announced to nobody.
@@ -233,10 +235,13 @@ impl Node {
         from: FrameIndex,
         frames: &dyn Frames,
     ) -> Outcome {
-        let is_made =
-            |listed: &ListedTrack| listed.owner == self.config.node && !listed.hints.is_unencoded;
-        let is_made = self.programme.listed(song).is_some_and(is_made);
-        if frames.held_from(song, frame) == 0 && (is_made || !self.may_grow(song)) {
+        let may_come = |listed: &ListedTrack| match self.roster.get(listed.owner) {
+            _ if listed.owner == self.config.node => frame >= frames.end(song),
+            Some(owner) if owner.fell_silent => !listed.hints.is_unencoded,
+            _ => true,
+        };
+        let may_come = self.programme.listed(song).is_some_and(may_come) && self.may_grow(song);
+        if frames.held_from(song, frame) == 0 && !may_come {
             return Err(Refusal::NotHeld);
         }
         self.turn_to(Some((song, frame)), from);
@@ -246,16 +251,18 @@ impl Node {
     fn seek(&mut self, to: impl Fn(u64) -> u64, from: FrameIndex, frames: &dyn Frames) -> Outcome {
         let (song, played) = self.heard_song().ok_or(Refusal::NothingPlays)?;
         let listed = self.programme.listed(song).ok_or(Refusal::NoSuchSong)?;
-        // Of what is still being made, no more than there is.
         let made = frames.end(song).saturating_sub(PLANNED_FRAMES);
-        let to = match listed.frames {
-            Some(_) => to(played),
-            None => to(played).min(made),
+        let (to, length) = match listed.expected_frames() {
+            Some(length) => (to(played), listed.frames.unwrap_or(length.max(made))),
+            None => (to(played).min(made), u64::MAX), // a pipe cannot hurry
         };
-        match listed.frames.is_some_and(|frames| to >= frames) {
-            true => self.skip_song(Some(song), from, frames),
-            false => self.turn_to_held((song, to), from, frames),
+        if to >= length {
+            return self.skip_song(Some(song), from, frames);
         }
+        if listed.frames.is_none() && to > made + SEEKS_AHEAD {
+            return Err(Refusal::NotReady);
+        }
+        self.turn_to_held((song, to), from, frames)
     }
 
     fn pause(&mut self, from: FrameIndex) {

@@ -3,7 +3,7 @@
 use super::*;
 use crate::station::hints::Hints;
 use crate::station::playlist::ListedTrack;
-use crate::wire::command::Change;
+use crate::wire::command::{Change, Refusal};
 
 /// A node that has listed four tracks, and encoded nothing.
 fn listed(looped: bool) -> Bench {
@@ -217,4 +217,46 @@ fn what_a_follower_has_begun_to_encode_is_not_begun_again() {
         true
     });
     assert_eq!(bench.next(), None);
+}
+
+#[test]
+fn what_was_played_of_a_long_song_is_not_ready_any_more() {
+    let mut bench = listed(false);
+    bench.node.track_begun(track(0));
+    bench.grow(0, 1_000);
+    bench.run_until(at_ms(10_010));
+    assert_eq!(bench.node.ready_to(track(0), &bench.shelf), Some(499));
+}
+
+#[test]
+fn a_seek_waits_for_the_encoder_unless_that_takes_long() {
+    let mut bench = listed(false);
+    let length = Hints {
+        expected_frames: 100_000,
+        ..Hints::default()
+    };
+    bench.node.label_track(track(0), &length);
+    bench.node.track_begun(track(0));
+    bench.grow(0, 500);
+    bench.run_until(at_ms(1_000));
+    let far = bench.node.carry_out(Change::Seek(90_000), &bench.shelf);
+    assert_eq!(far, Err(Refusal::NotReady));
+    bench.command(Change::Seek(2_000));
+    bench.run_until(at_ms(3_000));
+    assert_eq!(bench.node.current_song(), Some((track(0), 2_000)));
+    assert_eq!(bench.node.ready_to(track(0), &bench.shelf), Some(0));
+    bench.grow(0, 3_000);
+    bench.run_until(at_ms(4_000));
+    let (_, played) = bench.node.current_song().unwrap();
+    assert!((2_040..2_060).contains(&played), "{played}");
+}
+
+#[test]
+fn a_lap_is_enough_until_its_last_song_is_begun() {
+    let mut bench = listed(false);
+    for n in 0..4 {
+        assert!(bench.node.has_listed(1_000, &bench.shelf));
+        bench.encode(n, 100);
+    }
+    assert!(!bench.node.has_listed(1_000, &bench.shelf));
 }
