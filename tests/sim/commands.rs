@@ -419,3 +419,33 @@ fn edits(world: &mut World) {
 fn the_rules_hold_whatever_people_ask_for() {
     runs(edits, 0..60);
 }
+
+#[test]
+fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
+    for (after_us, outcome) in [(0, Ok(())), (SECOND, Err(Refusal::NotHeld))] {
+        let mut world = World::new(5);
+        (0..2).for_each(|_| _ = world.add_listener(true));
+        // The first one leads; another sender is not missed before its hellos are.
+        let first = (after_us == 0).then(|| world.add_sender(&Feed::of(&[3_000])));
+        world.run_for(SECOND);
+        let ready = Some(800);
+        let sender = world.add_sender(&Feed {
+            ready,
+            ..Feed::of(&[3_000; 5])
+        });
+        world.run_for(5 * SECOND);
+        let (playing, last) = (name(world.track(0)), world.track(4));
+        world.strike(&Fault::Crash(sender));
+        world.run_for(after_us);
+        assert_eq!(world.ask(first.unwrap_or(0), Change::Play(last)), outcome);
+        world.run_for(8 * SECOND);
+        let leader = &world.hosts[world.leaders()[0]].engine.node;
+        assert_eq!(
+            leader.current_song().map(|(song, _)| name(song)),
+            Some(playing)
+        );
+        let heard = sounds(&world, 1).len();
+        world.run_for(SECOND);
+        assert!(sounds(&world, 1).len() > heard + 40, "{}", world.told());
+    }
+}

@@ -57,9 +57,20 @@ impl Node {
             self.lose();
         }
         self.tell_lost(&lost);
+        let interrupted = self
+            .programme
+            .wishes()
+            .next
+            .and(self.programme.planned_end());
+        let interrupted = interrupted.and_then(|end| self.programme.song_at(end.minus(1)));
         self.programme.change_list(|list| {
             let closed = gone.iter().filter(|owner| list.close(**owner)).count() > 0;
-            list.forget(|track| left.contains(&track)) || closed
+            let forgot = list.forget(|track| left.contains(&track));
+            // Somebody has jumped over all that is held, to a song that is lost now: back to what played before.
+            if let Some((song, frame)) = interrupted.filter(|_| list.is_exhausted()) {
+                list.want(song, frame);
+            }
+            forgot || closed
         });
     }
 
