@@ -2,6 +2,7 @@
 //!
 //! All are asked of the leader. Should it die before it has answered, the one after it is asked for the same command, which is done once.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -134,7 +135,9 @@ fn commands(wish: &Wish, songs: &[Value]) -> Result<Vec<(&'static str, Value)>, 
         Wish::Seek(SeekTo::At(ms)) => vec![("seek", json!({ "to_ms": ms }))],
         Wish::Seek(SeekTo::By(ms)) => vec![("seek", json!({ "by_ms": ms }))],
         Wish::Remove(numbers) => {
-            let songs = numbers.iter().map(|number| song(*number));
+            // The last one first: no song begins that is taken out a moment later.
+            let numbers: BTreeSet<usize> = numbers.iter().copied().collect();
+            let songs = numbers.into_iter().rev().map(song);
             let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
             songs
                 .map(|song| ("remove", json!({ "song": song })))

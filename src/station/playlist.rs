@@ -379,7 +379,8 @@ impl PlayList {
 
     /// Whether the length of everything is known: nothing will be waited for.
     pub fn is_complete(&self) -> bool {
-        self.open.is_empty() && self.tracks.iter().all(|track| track.frames.is_some())
+        let is_known = |track: &ListedTrack| track.frames.is_some() || track.is_removed();
+        self.open.is_empty() && self.tracks.iter().all(is_known)
     }
 
     /// Whether the numbers of a list that was received make sense.

@@ -42,7 +42,10 @@ impl Node {
         let gone: Vec<NodeId> = open.filter(|owner| is_gone(*owner)).collect();
         let is_crowded = list.tracks().len() > MAX_TRACKS / 2;
         let is_left = |track: &&ListedTrack| {
-            let is_useless = track.hints.is_unencoded || is_crowded && track.is_removed();
+            let is_useless = match track.is_removed() {
+                true => is_crowded,
+                false => track.hints.is_unencoded,
+            };
             is_useless && is_gone(track.owner)
         };
         let left = list.tracks().iter().filter(is_left);

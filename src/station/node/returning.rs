@@ -118,6 +118,7 @@ impl Node {
         let is_here = self.is_present(twin.owner);
         let is_whole = twin.frames.is_some() && twin.digest.is_some();
         let goes_on = match (repeats, is_here) {
+            _ if twin.is_removed() => true,
             // It is in the loop, whoever sent it.
             (true, true) => true,
             (true, false) if is_whole => true,
@@ -133,7 +134,7 @@ impl Node {
         })
     }
 
-    /// The tracks that another process has sent, and that still come or play.
+    /// The tracks that another process has sent, and that still come or play; of a loop also those that were taken out, and stay so.
     fn twins(&self) -> Twins<'_> {
         let tracks = self.programme.list().tracks().iter();
         let mut others = tracks
@@ -143,10 +144,14 @@ impl Node {
             return Twins::new(); // nothing has to be looked up: that would cost the square of a long list
         }
         let comes: BTreeSet<TrackId> = self.not_over().collect();
-        others
-            .filter(|track| comes.contains(&track.id))
+        let is_looped = self.programme.list().is_looped();
+        let removed = others
+            .clone()
+            .filter(|track| is_looped && track.is_removed());
+        removed
+            .chain(others.filter(|track| comes.contains(&track.id)))
             .filter_map(|track| {
-                let repeats = track.hints.turns.is_repeated();
+                let repeats = track.hints.turns.is_repeated() || track.is_removed();
                 Some(((track.hints.origin?, repeats), track))
             })
             .collect()
@@ -265,6 +270,7 @@ impl Node {
             };
             let repeats = track.hints.turns.is_repeated();
             let is_missed = match listed.get(&track.id) {
+                Some(listed) if listed.is_removed() => false,
                 Some(listed) if listed.is_lost() => {
                     !self.roster.is_alive(listed.owner, self.latest)
                 }

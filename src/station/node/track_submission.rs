@@ -288,7 +288,7 @@ impl Node {
         let removed: BTreeSet<TrackId> = removed.map(|track| track.id).collect();
         self.own
             .tracks
-            .retain(|own| !over(own) && !removed.contains(&own.track.id));
+            .retain(|own| !over(own) && !removed.contains(&own.listed().id));
     }
 
     /// Whether this node came to send something that is in nobody's plan.

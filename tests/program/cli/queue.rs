@@ -20,6 +20,15 @@ fn titles(queue: &Value) -> Vec<String> {
     songs.map(title).collect()
 }
 
+/// A studio with songs of a minute.
+fn studio_with(names: &[&str]) -> Studio {
+    let studio = Studio::new();
+    for name in names {
+        studio.tone(&format!("{name}.wav"), 60_000, 440.0);
+    }
+    studio
+}
+
 #[test]
 fn the_queue_is_changed_by_commands_and_all_hear_it() {
     let studio = Studio::new();
@@ -195,4 +204,21 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
     let sound = studio.recording("out.wav");
     let tail = &sound[sound.len() - 20..];
     assert!(tail.iter().all(|sample| *sample == 0), "muted: {tail:?}");
+}
+
+#[test]
+fn what_was_taken_out_of_a_loop_stays_out_when_its_sender_returns() {
+    let studio = studio_with(&["a", "b", "c"]);
+    let _listener = studio.listener("listen --output null --events -");
+    let send = "send --loop a.wav b.wav c.wav --events -";
+    let sender = studio.start(send);
+    sender.wait_event_that("safe", |event| event["title"] == "c");
+    studio.run("remove 2 2").exits(0);
+    sender.signal(nix::sys::signal::Signal::SIGKILL);
+    let sender = studio.start(send);
+    let seconds = sender.wait_events("stats", 6).len();
+    assert_eq!(titles(&json(&studio, "queue --json")), ["a*", "c"]);
+    studio.run("remove 2").exits(0);
+    sender.wait_events("stats", seconds + 3);
+    assert_eq!(titles(&json(&studio, "queue --json")), ["a*"]);
 }
