@@ -6,6 +6,7 @@
 //! which a track could wait that is to be played once: such *guests* come between its tracks, as soon as something of them is there.
 
 mod edits;
+mod guests;
 
 use std::num::NonZeroU16;
 
@@ -166,14 +167,15 @@ impl PlayList {
         self.tracks.len() >= MAX_TRACKS
     }
 
-    /// Appends a track. `false` if it is in the list already, or the list is full. One that is to be repeated makes it a loop.
+    /// Adds a track. `false` if it is in the list already, or the list is full. One that is to be repeated makes it a loop.
     pub(super) fn add(&mut self, track: ListedTrack) -> bool {
         let new = !self.is_full() && self.track(track.id).is_none();
         if new {
             if track.hints.turns == Turns::Always {
                 self.set_looped(true);
             }
-            self.tracks.push(track);
+            let at = self.place_for(&track);
+            self.tracks.insert(at, track);
         }
         new
     }
@@ -312,16 +314,15 @@ impl PlayList {
     /// The tracks that are to be planned next, in play order (of a loop: in this lap).
     pub fn waiting(&self) -> impl Iterator<Item = &ListedTrack> {
         let wanted = self.wishes.next.and_then(|(id, _)| self.track(id));
-        let guests = self.tracks.iter().filter(|track| self.is_guest(track));
         let lap = self.tracks.iter().skip(self.settled());
         let lap = lap.filter(|track| !self.is_passed(track));
-        wanted.into_iter().chain(guests).chain(lap)
+        wanted.into_iter().chain(lap)
     }
 
     /// All tracks that are still to be planned, in play order. A loop begins again, so that some of them come twice here.
     pub fn to_come(&self) -> impl Iterator<Item = &ListedTrack> {
         let again = self.tracks.iter().filter(|_| self.looped);
-        let again = again.filter(|track| !track.is_empty() && track.hints.turns.is_repeated());
+        let again = again.filter(|track| !self.is_passed(track));
         let repeated = self.wishes.repeated.and_then(|id| self.track(id));
         self.waiting().chain(again).chain(repeated)
     }
@@ -329,12 +330,10 @@ impl PlayList {
     /// Takes the next track to plan: one of which a frame is there. Empty tracks are passed over.
     pub(super) fn take_next(&mut self, is_there: impl Fn(TrackId) -> bool) -> Option<ListedTrack> {
         self.settle();
-        // A guest of which nothing has come yet holds up nobody.
-        let next = self.guest().into_iter().chain([self.cursor]);
-        let at = next.into_iter().find(|at| {
-            let track = self.tracks.get(*at);
-            track.is_some_and(|track| is_there(track.id))
-        })?;
+        if !is_there(self.tracks.get(self.cursor)?.id) {
+            self.defer_guests(is_there)?;
+        }
+        let at = self.cursor;
         self.pass(at);
         self.tracks.get(at).cloned()
     }
@@ -346,7 +345,7 @@ impl PlayList {
             return true; // it has had its turn
         }
         self.settle();
-        let at = self.guest().unwrap_or(self.cursor);
+        let at = self.cursor;
         let Some(track) = self.tracks.get_mut(at) else {
             return false;
         };
@@ -360,18 +359,17 @@ impl PlayList {
 
     /// The track at `at` had its turn.
     fn pass(&mut self, at: usize) {
-        match self.tracks.get_mut(at) {
-            Some(track) if self.looped && track.hints.turns == Turns::Once => {
-                track.hints.turns = Turns::Over;
-            }
-            _ => self.cursor = at + 1,
+        let turns = &mut self.tracks[at].hints.turns;
+        if self.looped && *turns == Turns::Once {
+            *turns = Turns::Over;
         }
+        self.cursor = at + 1;
     }
 
     /// Whether every track has been planned and no other one will come.
     pub(super) fn is_exhausted(&self) -> bool {
         let wishes = &self.wishes;
-        let is_over = self.guest().is_none() && self.settled() == self.tracks.len();
+        let is_over = self.settled() == self.tracks.len();
         let goes_on =
             || wishes.paused || wishes.next.or(wishes.repeated.map(|id| (id, 0))).is_some();
         self.open.is_empty() && is_over && !goes_on()
@@ -449,19 +447,9 @@ impl PlayList {
         changed
     }
 
-    /// Whether a track is played once, beside the laps of a loop, and has not been yet.
-    fn is_guest(&self, track: &ListedTrack) -> bool {
-        self.looped && track.hints.turns == Turns::Once && !track.is_empty()
-    }
-
-    /// The first guest.
-    fn guest(&self) -> Option<usize> {
-        self.tracks.iter().position(|track| self.is_guest(track))
-    }
-
     /// Whether the cursor does not stop at a track.
     fn is_passed(&self, track: &ListedTrack) -> bool {
-        track.is_empty() || track.is_removed() || self.looped && !track.hints.turns.is_repeated()
+        track.is_empty() || track.is_removed() || self.looped && !track.hints.turns.comes()
     }
 
     /// Moves the cursor over tracks that have no turn, and back to the start of a lap.
@@ -485,7 +473,7 @@ impl PlayList {
     /// Whether the first lap is still being made. Who adds to the lap of others, or has come back to change a song of it, holds up
     /// nobody.
     fn is_lap_open(&self) -> bool {
-        let mut lap = self.tracks.iter().filter(|track| !self.is_passed(track));
+        let mut lap = self.tracks.iter().filter(|track| track.is_of_lap());
         let is_open = |track: &ListedTrack| self.open.contains(&track.owner);
         lap.next().is_some_and(is_open) && lap.all(is_open)
     }
@@ -698,7 +686,7 @@ mod tests {
         assert_eq!(laps(&mut list, 1), [0]);
         list.add(with(7, Turns::Once));
         list.set_looped(false);
-        assert_eq!(laps(&mut list, 9), [1, 2, 7]);
+        assert_eq!(laps(&mut list, 9), [7, 1, 2]);
         list.close(ME);
         assert!(list.is_exhausted());
     }

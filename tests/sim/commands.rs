@@ -367,7 +367,7 @@ fn edits(world: &mut World) {
             break;
         }
         let (host, song, other) = (world.pick(&up), world.pick(&listed), world.pick(&listed));
-        let change = match world.random(16) {
+        let change = match world.random(17) {
             0..=2 => Change::Next(None),
             3 => Change::Previous,
             4 => Change::Play(song),
@@ -381,6 +381,11 @@ fn edits(world: &mut World) {
                 before: Some(other),
             },
             13 => Change::Shuffle,
+            15 if world.random(4) == 0 => Change::Clear,
+            15 => {
+                world.strike(&Fault::Join(Feed::of(&[150, 100])));
+                continue;
+            }
             14 => Change::Repeat(world.pick(&[Repeat::Off, Repeat::All, Repeat::One])),
             _ => Change::Next(Some(song)),
         };

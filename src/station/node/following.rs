@@ -244,7 +244,8 @@ impl Node {
         let digest = plan.digest();
         if following.named_plan() == Some(digest) {
             following.base = following.newest;
-            let is_edited = plan.wishes().is_newer_than(self.programme.wishes());
+            let is_edited = plan.wishes().is_newer_than(self.programme.wishes())
+                || plan.list().is_reordered(&self.programme.list().places());
             let unencoded = self.programme.list().unencoded();
             self.programme = plan;
             self.notice_begun(&unencoded);

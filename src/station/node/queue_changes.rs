@@ -125,14 +125,14 @@ impl Node {
             Change::Toggle => self.pause(from),
             Change::Remove(song) => self.remove(song, from, frames)?,
             Change::Move { song, before } => {
-                self.programme.unplan(from);
+                self.unplan(from);
                 let programme = &mut self.programme;
                 if !programme.change_list(|list| list.move_before(song, before)) {
                     return Err(Refusal::NoSuchSong);
                 }
             }
             Change::Clear => {
-                self.programme.unplan(from);
+                self.unplan(from);
                 let kept = self.coming_song(from);
                 self.programme.change_list(|list| {
                     list.clear(kept);
@@ -140,7 +140,7 @@ impl Node {
                 });
             }
             Change::Shuffle => {
-                self.programme.unplan(from);
+                self.unplan(from);
                 let random = &mut self.random;
                 self.programme.change_list(|list| {
                     list.shuffle(random);
@@ -148,13 +148,9 @@ impl Node {
                 });
             }
             Change::Repeat(repeat) => {
-                self.programme.unplan(from);
+                self.unplan(from);
                 let song = self.coming_song(from);
                 self.programme.change_list(|list| {
-                    // Another round of it may have been planned, and taken back.
-                    if let Some(song) = song {
-                        list.go_on_after(song);
-                    }
                     list.wishes.repeated = song.filter(|_| repeat == Repeat::One);
                     match repeat {
                         Repeat::All if !list.is_looped() => list.repeat_all(),
@@ -171,6 +167,14 @@ impl Node {
         }
         self.timers.is_due = true;
         Ok(())
+    }
+
+    /// Takes back what is planned after the song that plays at `from`. The list goes on behind that one, also if its next lap had begun.
+    fn unplan(&mut self, from: FrameIndex) {
+        self.programme.unplan(from);
+        if let Some(song) = self.coming_song(from) {
+            self.programme.change_list(|list| list.go_on_after(song));
+        }
     }
 
     /// The song that plays at `from`, or with which a pause ends.

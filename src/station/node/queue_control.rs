@@ -291,6 +291,7 @@ impl Node {
     /// The queue has another order: all tell anew how far they have copied it.
     pub(super) fn forget_copies(&mut self) {
         let at = self.roster.forget_copies(self.latest);
+        (self.timers.assessed_at, self.timers.replication_at) = (None, None);
         // Soon, but no storm.
         self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
     }

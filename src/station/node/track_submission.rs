@@ -367,6 +367,7 @@ impl Node {
             return Err(SubmissionError::Full);
         }
         let unencoded = self.programme.list().unencoded();
+        let places = self.programme.list().places();
         self.programme.change_list(|list| {
             let mut changed = append(list, tracks);
             changed |= if open {
@@ -382,6 +383,9 @@ impl Node {
             leader.replaced_by = replaces.then_some(owner).or(leader.replaced_by);
         }
         self.notice_begun(&unencoded);
+        if self.programme.list().is_reordered(&places) {
+            self.forget_copies();
+        }
         self.timers.is_due = true;
         self.copying.look_at_once();
         Ok(())

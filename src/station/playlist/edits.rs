@@ -1,11 +1,24 @@
 //! How do people change the order of a list? By songs, not by places: those may have moved meanwhile.
 
+use std::collections::BTreeMap;
+
 use super::{ListedTrack, PlayList};
 use crate::station::hints::Turns;
 use crate::station::random::Random;
 use crate::wire::TrackId;
 
 impl PlayList {
+    /// Where each track stands, from 0 on.
+    pub(in crate::station) fn places(&self) -> BTreeMap<TrackId, usize> {
+        self.tracks.iter().map(|track| track.id).zip(0..).collect()
+    }
+
+    /// Whether a track was moved since it had these places, or put before another one.
+    pub(in crate::station) fn is_reordered(&self, places: &BTreeMap<TrackId, usize>) -> bool {
+        let place = |track: &ListedTrack| places.get(&track.id).copied().unwrap_or(usize::MAX);
+        !self.tracks.is_sorted_by_key(place)
+    }
+
     fn place(&self, id: TrackId) -> Option<usize> {
         let is_it = |track: &ListedTrack| track.id == id && !track.is_removed();
         self.tracks.iter().rposition(is_it)
@@ -25,20 +38,18 @@ impl PlayList {
         let Some(at) = self.place(id) else {
             return false;
         };
-        match &mut self.tracks[at].hints.turns {
-            turns if self.looped && !turns.is_repeated() => *turns = Turns::Over,
-            _ => self.cursor = at + 1,
-        }
+        self.pass(at);
         true
     }
 
     /// A track that was planned has its turn again: the plan was changed before it began.
     pub(in crate::station) fn put_back(&mut self, id: TrackId) {
         let Some(at) = self.place(id) else { return };
-        match &mut self.tracks[at].hints.turns {
-            turns @ Turns::Over if self.looped => *turns = Turns::Once,
-            _ => self.cursor = at,
+        let turns = &mut self.tracks[at].hints.turns;
+        if self.looped && *turns == Turns::Over {
+            *turns = Turns::Once;
         }
+        self.cursor = at;
     }
 
     /// The track that comes before this one. A loop begins with its last one.

@@ -222,3 +222,25 @@ fn what_was_taken_out_of_a_loop_stays_out_when_its_sender_returns() {
     sender.wait_events("stats", seconds + 3);
     assert_eq!(titles(&json(&studio, "queue --json")), ["a*"]);
 }
+
+#[test]
+fn a_loop_plays_added_songs_where_the_queue_shows_them() {
+    let studio = studio_with(&["a", "b", "c", "x", "y", "z"]);
+    let listener = studio.listener("listen --output null --events -");
+    let sender = studio.start("send --loop a.wav b.wav c.wav --events -");
+    sender.wait_event_that("safe", |event| event["title"] == "c");
+    for line in ["add x.wav", "add --at 9 z.wav", "add --next y.wav"] {
+        studio.run(line).exits(0);
+    }
+    assert_eq!(
+        titles(&json(&studio, "queue --json")),
+        ["a*", "y", "b", "x", "c", "z"]
+    );
+    for (title, count) in ["y", "b", "x", "c", "z", "a", "b"].into_iter().zip(2..) {
+        studio.run("next").exits(0);
+        assert_eq!(
+            listener.wait_events("track", count)[count - 1]["title"],
+            title
+        );
+    }
+}
