@@ -554,6 +554,7 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Hush(_)) => "hush",
             Ok(Message::SetVolume(_)) => "set_volume",
             Ok(Message::Loudness(_)) => "loudness",
+            Ok(Message::Held(_)) => "held",
             Err(error) => error.reason(),
         })
         .collect();

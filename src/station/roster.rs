@@ -15,7 +15,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::time::Instant;
-use crate::wire::control::{Heartbeat, Hello};
+use crate::wire::control::{Heartbeat, Held, Hello};
 use crate::wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
 use crate::wire::report::Report;
 use crate::wire::room::{Loudness, Volume};
@@ -63,6 +63,8 @@ pub struct Peer {
     pub suffers: bool,
     /// The last track of the play list up to which it holds all that is still to be played.
     pub held_to: Option<TrackId>,
+    /// The same of this node's own tracks alone, and when it said so.
+    pub own_held_to: Option<(TrackId, Instant)>,
     /// When it was heard last.
     pub heard_at: Instant,
     /// It led and fell silent, and has not been heard since.
@@ -146,9 +148,19 @@ impl Roster {
         }
     }
 
+    /// A node says how far it holds this node's tracks. One that is not known yet says it again.
+    pub fn handle_held(&mut self, held: &Held, from: SocketAddr, now: Instant) {
+        let peer = self.peers.get_mut(&held.node);
+        if let Some(peer) = peer.filter(|peer| peer.addr == from && now >= self.knows_list_at) {
+            peer.own_held_to = Some((held.to, now));
+        }
+    }
+
     /// The list has another order: how far others have copied the old one says nothing of it. From when on they speak of the new one.
     pub fn forget_copies(&mut self, now: Instant) -> Instant {
-        self.peers.values_mut().for_each(|peer| peer.held_to = None);
+        for peer in self.peers.values_mut() {
+            (peer.held_to, peer.own_held_to) = (None, None);
+        }
         self.knows_list_at = now + LEARNS_LIST;
         self.knows_list_at
     }
@@ -250,6 +262,7 @@ impl Roster {
             volume: None,
             suffers: false,
             held_to: None,
+            own_held_to: None,
             heard_at: now,
             confirmed: None,
             heir_since: None,

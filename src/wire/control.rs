@@ -64,6 +64,19 @@ pub enum Message {
     SetVolume(SetVolume),
     /// "It is so loud here".
     Loudness(Loudness),
+    /// "I hold your tracks", to their owner.
+    Held(Held),
+}
+
+/// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Held {
+    /// Of which station.
+    pub station: StationId,
+    /// Who holds them.
+    pub node: NodeId,
+    /// The last one of the owner's in the list, up to which none of the owner's is missing.
+    pub to: TrackId,
 }
 
 /// A leader's sign of life, with all that a joiner needs.
@@ -222,7 +235,7 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 16;
+    const VARIANTS: u32 = 17;
     /// The one that may be longer than the others.
     const REPAIR: u32 = 7;
 
@@ -281,6 +294,7 @@ impl Message {
             }
             Message::Reply(reply) => within(reply.plan.0 < 1 << 24, "plan"),
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
+            Message::Held(_) => Ok(()),
             Message::Loudness(told) => within(told.volume.percent <= MAX_VOLUME, "volume"),
             Message::SetVolume(asked) => match asked.change {
                 VolumeChange::To(percent) => within(percent <= MAX_VOLUME, "volume"),

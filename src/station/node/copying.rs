@@ -40,6 +40,8 @@ pub(super) struct Copying {
     plan: Option<(PlanDigest, Instant)>,
     candidate_plan: Option<(SocketAddr, PlanDigest)>,
     frames: Option<Asked>,
+    /// The track that was asked for last.
+    last: Option<TrackId>,
     /// Nothing is asked for before this.
     frames_at: Option<Instant>,
     /// Nothing was missing: who is awake does not look again before this.
@@ -210,7 +212,13 @@ impl Node {
         let can_be_had = |(track, _, owner): &(TrackId, u64, NodeId)| {
             self.roster.is_alive(*owner, now) || self.may_be_had(*track, *owner)
         };
-        let wanted = self.missing(frames).take(LOOK_AT).find(can_be_had);
+        let wanted = {
+            let mut missing = self.missing(frames).take(LOOK_AT).filter(can_be_had);
+            let first = missing.next();
+            let gives_way = first.filter(|(track, ..)| self.gives_way(*track, frames));
+            let other = gives_way.and_then(|_| missing.find(|(track, ..)| !self.grows(*track)));
+            other.or(first)
+        };
         let ahead = wanted.or_else(|| self.first_missing(frames));
         let ahead = self.missing_cover(frames).or(ahead);
         let Some((track, first, owner)) = ahead.or_else(|| self.missing_behind(frames)) else {
@@ -226,10 +234,25 @@ impl Node {
             track,
             first,
         });
-        self.copying.frames_at = None;
+        (self.copying.frames_at, self.copying.last) = (None, Some(track));
         self.outputs
             .push_back(super::Output::Fetch(Fetch::Frames { from, track, first }));
         Some(now + FETCH_TIMEOUT)
+    }
+
+    /// Whether a track lets a later one be copied. One that grows always lacks something, so it takes turns once the next seconds are here.
+    fn gives_way(&self, track: TrackId, frames: &dyn Frames) -> bool {
+        let next = self.play_position();
+        self.copying.last == Some(track)
+            && self.grows(track)
+            && (self.programme.wishes().paused
+                || self.ready_end(next, ELIGIBLE_FRAMES, frames) >= next.plus(ELIGIBLE_FRAMES))
+    }
+
+    fn grows(&self, track: TrackId) -> bool {
+        self.programme
+            .listed_entry(track)
+            .is_some_and(|track| track.frames.is_none())
     }
 
     /// The first frame that is to be played and is not here, and who encodes its track.

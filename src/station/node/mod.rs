@@ -303,6 +303,9 @@ impl Node {
             Message::Hush(hush) => return self.hear_hush(from, hush),
             Message::SetVolume(asked) if asked.node != me => self.hear_volume(from, asked),
             Message::Loudness(told) if told.node != me => self.hear_loudness(from, told),
+            Message::Held(held) if held.station == self.config.station => {
+                self.roster.handle_held(held, from, self.latest)
+            }
             // Our own, looped back by the kernel, or for others.
             _ => return false,
         }

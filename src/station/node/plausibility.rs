@@ -229,7 +229,7 @@ impl Node {
             Message::Probe(_) | Message::Time(_) => return false,
             // Neither do a command and its answer.
             Message::Command(_) | Message::Done(_) => return false,
-            Message::SetVolume(_) | Message::Loudness(_) => return false,
+            Message::SetVolume(_) | Message::Loudness(_) | Message::Held(_) => return false,
             // That of another term than the followed one is not heeded.
             Message::Hush(_) => return false,
         };

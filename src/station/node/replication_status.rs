@@ -13,6 +13,8 @@ use std::time::Duration;
 use super::roles::Role;
 use super::{Event, Frames, Node};
 use crate::station::frames::parts;
+use crate::station::playlist::ListedTrack;
+use crate::wire::control::{Held, Message};
 use crate::wire::ids::FRAME_MICROS;
 use crate::wire::{NodeId, TrackId};
 
@@ -20,8 +22,8 @@ use crate::wire::{NodeId, TrackId};
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 impl Node {
-    /// The last track of the list up to which nothing is missing here that is still to be played, and whether that is all there is.
-    pub(super) fn held_to(&self, frames: &dyn Frames) -> (Option<TrackId>, bool) {
+    /// The tracks of which something is encoded, in order, each with whether all is here that is still to be played of it.
+    fn holdings(&self, frames: &dyn Frames) -> impl Iterator<Item = (&ListedTrack, bool)> {
         let list = self.programme.list();
         let next = self.play_position();
         let mut to_play = BTreeMap::new();
@@ -30,12 +32,11 @@ impl Node {
             to_play.entry(entry.track).or_insert(entry.from + played);
         }
         let to_come: BTreeSet<TrackId> = list.to_come().map(|track| track.id).collect();
-        let mut held_to = None;
-        for track in list
+        let encoded = list
             .tracks()
             .iter()
-            .filter(|track| !track.hints.is_unencoded)
-        {
+            .filter(|track| !track.hints.is_unencoded);
+        encoded.map(move |track| {
             let is_held = |(id, first, length): (TrackId, u64, Option<u64>)| {
                 let own = track.owner == self.config.node;
                 let held = |length| own || first + frames.held_from(id, first) >= length;
@@ -46,6 +47,15 @@ impl Node {
                 Some(first) => is_held((track.id, *first, track.frames)),
                 None => true, // it is over
             };
+            (track, whole)
+        })
+    }
+
+    /// The last track of the list up to which nothing is missing here that is still to be played, and whether that is all there is.
+    pub(super) fn held_to(&self, frames: &dyn Frames) -> (Option<TrackId>, bool) {
+        let list = self.programme.list();
+        let mut held_to = None;
+        for (track, whole) in self.holdings(frames) {
             if !whole {
                 return (held_to, false);
             }
@@ -74,8 +84,31 @@ impl Node {
             }
             _ => return,
         }
+        self.tell_owners(frames);
         self.count_holders();
         self.keep_departing();
+    }
+
+    /// Tells owners of their tracks that are held behind the first one that is not: hellos cannot say that.
+    fn tell_owners(&mut self, frames: &dyn Frames) {
+        if !self.config.standby || self.latest < self.timers.held_at {
+            return;
+        }
+        let (mut lacking, mut held) = (BTreeSet::new(), BTreeMap::new());
+        for (track, whole) in self.holdings(frames).skip_while(|(_, whole)| *whole) {
+            if !whole {
+                lacking.insert(track.owner);
+            } else if !lacking.contains(&track.owner) {
+                held.insert(track.owner, track.id);
+            }
+        }
+        self.timers.held_at = self.latest + self.roster.hello_every();
+        let (station, node) = (self.config.station, self.config.node);
+        for (owner, to) in held {
+            if let Some(owner) = self.roster.get(owner) {
+                self.send_control(Some(owner.addr), Message::Held(Held { station, node, to }));
+            }
+        }
     }
 
     fn count_holders(&mut self) {
@@ -84,12 +117,21 @@ impl Node {
             return;
         }
         let list = self.programme.list().tracks();
-        let places: BTreeMap<TrackId, usize> = (list.iter().zip(1..))
-            .map(|(track, place)| (track.id, place))
-            .collect();
+        let places = self.programme.list().places();
+        let fresh_for = 3 * self
+            .roster
+            .hello_every()
+            .max(LOOK_EVERY * self.list_weight());
         let reached = |(id, peer): (NodeId, &crate::station::roster::Peer)| {
             let is_here = self.roster.is_alive(id, now) && !peer.fell_silent;
-            let place = places.get(&peer.held_to?).filter(|_| is_here)?;
+            let own = peer
+                .own_held_to
+                .filter(|(_, at)| now.since(*at) <= fresh_for);
+            let named = peer.held_to.into_iter().chain(own.map(|(track, _)| track));
+            let place = named
+                .filter_map(|track| places.get(&track))
+                .max()
+                .filter(|_| is_here)?;
             Some((*place, peer.addr.ip()))
         };
         let mut reached: Vec<(usize, IpAddr)> = self.roster.peers().filter_map(reached).collect();
@@ -100,7 +142,7 @@ impl Node {
             let safety = &mut own.safety;
             // All of it, not what was made of it while this node was thought to be gone.
             let is_whole =
-                |place: &&usize| track.frames.is_some() && list[**place - 1].frames == track.frames;
+                |place: &&usize| track.frames.is_some() && list[**place].frames == track.frames;
             let place = places.get(&track.id).filter(is_whole);
             let holders = place.map_or(&[][..], |place| {
                 let first = reached.partition_point(|(reached, _)| reached < place);

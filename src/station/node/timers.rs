@@ -23,6 +23,8 @@ pub(super) struct Timers {
     pub(super) submit_at: Option<Instant>,
     /// The first turn after this counts who holds its tracks; heartbeats bring ten turns a second.
     pub(super) replication_at: Option<Instant>,
+    /// The same for telling owners which of their tracks are held here.
+    pub(super) held_at: Instant,
     /// When it last judged whether it could take over.
     pub(super) assessed_at: Option<Instant>,
     /// Repetitions of messages that may get lost, the earliest first.
@@ -37,6 +39,7 @@ impl Timers {
             active_at: now,
             listen_until: now,
             hello_at: now,
+            held_at: now,
             submit_at: None,
             replication_at: None,
             assessed_at: None,

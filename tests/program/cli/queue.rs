@@ -244,3 +244,26 @@ fn a_loop_plays_added_songs_where_the_queue_shows_them() {
         );
     }
 }
+
+#[test]
+fn a_song_behind_one_that_is_still_encoded_is_copied_and_known_to_be_safe() {
+    let studio = studio_with(&["x"]);
+    let hiss = (0..2 * 3_600 * 8_000).map(|at| (at % 7 * 100) as i16);
+    std::fs::write(
+        studio.path("hour.wav"),
+        wav(8_000, &hiss.collect::<Vec<_>>(), &[]),
+    )
+    .unwrap();
+    let listener = studio.listener("listen --output null --events -");
+    let sender = studio.start("send hour.wav --events -");
+    listener.wait_event("track");
+    studio.run("add x.wav").exits(0);
+    let added = json(&studio, "queue --json")["songs"][1]["id"].take();
+    listener.wait_event_that("replica", |copy| {
+        copy["track"] == added && copy["complete"] == true
+    });
+    assert!(
+        named(&sender.events(), "safe").is_empty(),
+        "the hour is not encoded yet"
+    );
+}

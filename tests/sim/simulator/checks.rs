@@ -75,6 +75,7 @@ fn kind(message: &Message) -> &'static str {
         Message::Probe(_) | Message::Time(_) => "the time",
         Message::Command(_) | Message::Done(_) | Message::Hush(_) => "commands",
         Message::SetVolume(_) | Message::Loudness(_) => "volumes",
+        Message::Held(_) => "held tracks",
         Message::Stale(_) => "others",
     }
 }
