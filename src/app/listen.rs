@@ -9,11 +9,10 @@ use super::member::{Member, MemberConfig};
 use super::output::OutputConfig;
 use super::participant::{self, Purpose};
 use super::remotes::Remotes;
+pub use super::room::Room;
 use super::session::{CommonConfig, Session};
-use crate::io::room_memory::RoomMemory;
 use crate::io::sockets::Join;
 use crate::playout::player::{BufferChoice, Config};
-use crate::wire::room::{MAX_VOLUME, Volume};
 use crate::wire::{FrameIndex, StationId};
 
 /// What to do about a device that is not there.
@@ -44,28 +43,12 @@ pub struct ListenConfig {
     pub cache_bytes: u64,
 }
 
-/// How loud a room may be, and how loud it is at first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Room {
-    /// In per cent, whoever wants more.
-    pub most: u16,
-    /// Its volume is kept for the next time.
-    pub remembers: bool,
-    /// It begins as the configuration says, however loud it was the last time.
-    pub begins_anew: bool,
-}
-
 /// Runs until Ctrl-C, the end of a programme with `once`, or a failure.
 ///
 /// # Errors
 /// If it cannot begin, if no station was heard in time, or if the output failed on the way.
 pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    let room = Room {
-        most: MAX_VOLUME,
-        remembers: false,
-        begins_anew: true,
-    };
-    in_room(config, room, &Remotes::default(), console)
+    in_room(config, Room::default(), &Remotes::default(), console)
 }
 
 /// The same, controlled by `remotes`, in a room whose volume has limits and is kept for the next time.
@@ -79,32 +62,13 @@ pub fn in_room(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     config.output.check()?;
-    let output = config.output.name().filter(|_| room.remembers);
-    let mut memory = output.map(RoomMemory::of_user);
+    let mut memory = room.memory(&config.output);
     let begun = Session::await_network(&config.common, Join::ALL, config.timeout, console)?;
     let Some(mut session) = begun else {
         return Ok(());
     };
-    let known = memory.as_ref().filter(|_| !room.begins_anew);
-    let volume = known.and_then(RoomMemory::recall).unwrap_or(Volume {
-        percent: config.volume,
-        is_muted: false,
-    });
-    let volume = Volume {
-        percent: volume.percent.min(room.most),
-        ..volume
-    };
-    if let Some(memory) = memory.as_mut().filter(|_| room.begins_anew) {
-        memory.keep(volume);
-    }
-    if volume.is_muted {
-        let name = &session.name;
-        console.note(&format!("muted (lanradio volume {name} unmute)"));
-    }
-    let mut speaker = Loudspeaker::open(&config.output, volume, NO_DEVICE, &session)?;
-    memory
-        .into_iter()
-        .for_each(|memory| speaker.remember(memory));
+    let volume = room.first_volume(config.volume, memory.as_mut(), &session, console);
+    let speaker = Loudspeaker::open(&config.output, (volume, memory), NO_DEVICE, &session)?;
     let (own, shortest) = match config.buffer {
         BufferChoice::Station => (None, None),
         BufferChoice::Fixed(buffer) => (Some(buffer), Some(buffer)),

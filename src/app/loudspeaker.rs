@@ -32,7 +32,7 @@ impl Loudspeaker {
     /// If the output cannot be opened, the system refuses a thread, or the decoder cannot be made.
     pub(super) fn open(
         config: &OutputConfig,
-        volume: Volume,
+        (volume, memory): (Volume, Option<RoomMemory>),
         remedy: &'static str,
         session: &Session,
     ) -> Result<Loudspeaker, AppError> {
@@ -43,13 +43,8 @@ impl Loudspeaker {
             external: ExternalDecoder::new()?,
             output,
             remedy,
-            memory: None,
+            memory,
         })
-    }
-
-    /// From now on its volume is kept for the next time.
-    pub(super) fn remember(&mut self, memory: RoomMemory) {
-        self.memory = Some(memory);
     }
 
     /// Somebody wants it louder, or less loud.

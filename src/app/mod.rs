@@ -41,6 +41,7 @@ pub mod page_address;
 mod participant;
 pub mod queue;
 pub mod remotes;
+mod room;
 pub mod rooms;
 pub mod send;
 pub mod session;

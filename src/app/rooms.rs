@@ -11,7 +11,7 @@ use super::session::{CommonConfig, Session};
 use crate::io::random;
 use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
-use crate::wire::room::{MAX_VOLUME, VolumeChange, together};
+use crate::wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
 
 /// Who has just begun to listen has said by then how loud it is there.
 const TOLD_WITHIN: Duration = Duration::from_millis(1_200);
@@ -87,14 +87,18 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
 
 /// What each room is asked for.
 fn changes(rooms: &[Value], change: VolumeChange) -> Vec<(Value, Value)> {
-    let percent = |room: &Value| {
+    let volume = |room: &Value| {
         let percent = room["volume_percent"].as_u64().unwrap_or_default();
-        percent.min(MAX_VOLUME.into()) as u16
+        Volume {
+            percent: percent.min(MAX_VOLUME.into()) as u16,
+            is_muted: room["muted"] == true,
+        }
     };
-    let percents: Vec<u16> = rooms.iter().map(percent).collect();
-    let changes = together(&percents, change).into_iter();
+    let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
+    let changes = together(&volumes, change).into_iter();
     let about = |change| match change {
         VolumeChange::To(percent) => json!({ "percent": percent }),
+        VolumeChange::MutedAt(percent) => json!({ "percent": percent, "muted": true }),
         VolumeChange::By(by) => json!({ "by": by }),
         VolumeChange::Mute(is_muted) => json!({ "muted": is_muted }),
     };
@@ -130,7 +134,10 @@ mod tests {
             let changes = changes(&all, change).into_iter();
             changes.map(|(_, about)| about).collect::<Vec<_>>()
         };
-        let to_half = [json!({ "by": -40 }), json!({ "by": -20 })];
+        let to_half = [
+            json!({ "percent": 40 }),
+            json!({ "percent": 20, "muted": true }),
+        ];
         assert_eq!(percent(VolumeChange::To(40)), to_half);
         assert_eq!(
             percent(VolumeChange::By(-5)),

@@ -12,19 +12,14 @@ use super::output::OutputConfig;
 pub use super::participant::Place;
 use super::participant::{self, Adding, Purpose};
 use super::remotes::Remotes;
+use super::room::Room;
 use super::session::{CommonConfig, Session};
 use super::song_list::Songs;
 use crate::io::sockets::Join;
 use crate::io::sound::DeviceChoice;
 use crate::media::opus::EncoderConfig;
 use crate::playout::player;
-use crate::wire::room::{MAX_VOLUME, Volume};
 
-/// What is sent is heard as it is.
-const VOLUME: Volume = Volume {
-    percent: 100,
-    is_muted: false,
-};
 /// Memory for encoded music.
 const CACHE_BYTES: u64 = 512 << 20;
 /// What to do about a device that is not there: a sender knows only the default one.
@@ -52,7 +47,7 @@ pub struct SendConfig {
 /// # Errors
 /// If it cannot begin, if another station is on air, or if a file could not be played.
 pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    run_with(config, false, &Remotes::default(), console)
+    run_with(config, false, Room::default(), &Remotes::default(), console)
 }
 
 /// The same, controlled by `remotes`; if it `replaces`, in the place of everything on air that goes on without its sender.
@@ -62,10 +57,11 @@ pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppErro
 pub fn run_with(
     config: &SendConfig,
     replaces: bool,
+    room: Room,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, (replaces, None), remotes, console)
+    start(config, (replaces, None), room, remotes, console)
 }
 
 /// Adds the files to what is on air, and is done when others have copied them. If nothing is on air, they play at those who listen.
@@ -81,12 +77,19 @@ pub(super) fn hand_over(
     adding: Adding,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, (false, Some(adding)), &Remotes::default(), console)
+    start(
+        config,
+        (false, Some(adding)),
+        Room::default(),
+        &Remotes::default(),
+        console,
+    )
 }
 
 fn start(
     config: &SendConfig,
     (replaces, adding): (bool, Option<Adding>),
+    room: Room,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
@@ -97,18 +100,16 @@ fn start(
         name: adding.as_ref().and_then(|adding| adding.name.clone()),
     };
     let source = MusicSource::start(songs, config.encoder, config.looped)?;
+    let device = OutputConfig::Device(DeviceChoice::Default);
+    let mut memory = config.listens.then(|| room.memory(&device)).flatten();
     let begun = Session::await_network(&config.common, Join::ALL, None, console)?;
     let Some(mut session) = begun else {
         return Ok(());
     };
     session.judge_buffer(Some(config.buffer), console);
-    let speaker = match config.listens {
-        true => {
-            let device = OutputConfig::Device(DeviceChoice::Default);
-            Some(Loudspeaker::open(&device, VOLUME, NO_DEVICE, &session)?)
-        }
-        false => None,
-    };
+    let volume = room.first_volume(100, memory.as_mut(), &session, console);
+    let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, &session);
+    let speaker = config.listens.then(open).transpose()?;
     let member = MemberConfig {
         sends: true,
         standby: true,
@@ -130,7 +131,7 @@ fn start(
     let mut member = Member::start(&member, &mut session, console)?;
     member.tell_page(remotes.page, session.sockets.local_addr(), console);
     if speaker.is_some() {
-        member.engine.node.set_volume(VOLUME, MAX_VOLUME);
+        member.engine.node.set_volume(volume, room.most);
     }
     if replaces {
         member.engine.node.replace_lists();

@@ -205,9 +205,6 @@ pub struct ListenArgs {
     /// How loud, 0 to 200 per cent; 100 leaves the sound as it is. Without it, as loud as the last time.
     #[arg(long, env = "LANRADIO_VOLUME", value_name = "PERCENT", default_value = "100", value_parser = values::volume)]
     pub volume: u16,
-    /// The most that anybody can turn it up to, from any computer.
-    #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
-    pub max_volume: u16,
     /// Play this much later than the others, or earlier (-20ms) to make up for a slow amplifier.
     ///
     /// Up to 5s later. Earlier only as far as the buffer allows: 40ms of it have to remain.

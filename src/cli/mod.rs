@@ -91,8 +91,14 @@ pub fn main() -> ExitCode {
     let outcome = match &cli.command {
         Command::Send(args) => {
             let remotes = remotes(&args.remotes);
-            send_config(args, &mut console)
-                .and_then(|config| send::run_with(&config, args.replace, &remotes, &mut console))
+            let room = Room {
+                most: args.remotes.max_volume,
+                remembers: true,
+                begins_anew: false,
+            };
+            send_config(args, &mut console).and_then(|config| {
+                send::run_with(&config, args.replace, room, &remotes, &mut console)
+            })
         }
         Command::Add(args) => {
             let place = match (args.at, args.next) {
@@ -105,7 +111,7 @@ pub fn main() -> ExitCode {
         }
         Command::Listen(args) => {
             let room = Room {
-                most: args.max_volume,
+                most: args.remotes.max_volume,
                 remembers: true,
                 begins_anew: is_given(&matches, "volume"),
             };

@@ -297,7 +297,9 @@ impl Message {
             Message::Held(_) => Ok(()),
             Message::Loudness(told) => within(told.volume.percent <= MAX_VOLUME, "volume"),
             Message::SetVolume(asked) => match asked.change {
-                VolumeChange::To(percent) => within(percent <= MAX_VOLUME, "volume"),
+                VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => {
+                    within(percent <= MAX_VOLUME, "volume")
+                }
                 VolumeChange::By(percent) => within(percent.unsigned_abs() <= MAX_VOLUME, "volume"),
                 VolumeChange::Mute(_) => Ok(()),
             },

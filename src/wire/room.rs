@@ -38,6 +38,8 @@ pub enum VolumeChange {
     By(i16),
     /// Silent, or as loud as before.
     Mute(bool),
+    /// So many per cent, and silent until it is unmuted.
+    MutedAt(u16),
 }
 
 /// "It is so loud here": the answer, and what everybody is told now and then.
@@ -56,21 +58,26 @@ pub struct Loudness {
 }
 
 /// What each of several rooms is asked for, if all together are to be so loud. They keep their proportions: the loudest one is the measure.
-pub fn together(percents: &[u16], change: VolumeChange) -> Vec<VolumeChange> {
-    let loudest = percents.iter().copied().max().unwrap_or_default();
+pub fn together(volumes: &[Volume], change: VolumeChange) -> Vec<VolumeChange> {
+    let loudest = volumes
+        .iter()
+        .map(|volume| volume.percent)
+        .max()
+        .unwrap_or_default();
     let share = |percent: u16, to: u16| {
         let (percent, to, loudest) = (u32::from(percent), u32::from(to), u32::from(loudest));
         let share = (percent * to + loudest / 2).checked_div(loudest);
         share.unwrap_or(to).min(MAX_VOLUME.into()) as u16
     };
-    let change = |percent: &u16| match change {
+    let change = |volume: &Volume| match change {
         // What is muted stays so.
-        VolumeChange::To(to) if percents.len() > 1 => {
-            VolumeChange::By(share(*percent, to).cast_signed() - percent.cast_signed())
+        VolumeChange::To(to) if volume.is_muted && volumes.len() > 1 => {
+            VolumeChange::MutedAt(share(volume.percent, to))
         }
+        VolumeChange::To(to) => VolumeChange::To(share(volume.percent, to)),
         change => change,
     };
-    percents.iter().map(change).collect()
+    volumes.iter().map(change).collect()
 }
 
 #[cfg(test)]
@@ -81,15 +88,20 @@ mod tests {
     fn rooms_that_are_turned_together_keep_their_proportions() {
         use VolumeChange::{By, Mute, To};
         let table: [(&[u16], VolumeChange, &[VolumeChange]); 6] = [
-            (&[80, 40], To(40), &[By(-40), By(-20)]),
+            (&[80, 40], To(40), &[To(40), To(20)]),
             (&[80, 40], By(-5), &[By(-5), By(-5)]),
             (&[80, 40], Mute(true), &[Mute(true), Mute(true)]),
-            (&[0, 0], To(30), &[By(30), By(30)]),
+            (&[0, 0], To(30), &[To(30), To(30)]),
             (&[80], To(10), &[To(10)]),
             (&[], To(10), &[]),
         ];
         for (percents, change, expected) in table {
-            assert_eq!(together(percents, change), expected, "{percents:?}");
+            let volume = |&percent| Volume {
+                percent,
+                is_muted: false,
+            };
+            let volumes: Vec<Volume> = percents.iter().map(volume).collect();
+            assert_eq!(together(&volumes, change), expected, "{percents:?}");
         }
     }
 }

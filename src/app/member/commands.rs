@@ -11,7 +11,7 @@ use crate::app::uploads::Uploads;
 use crate::io::http_question::{Answer, Question, What};
 use crate::io::neighbours::is_neighbour;
 use crate::time::Instant;
-use crate::wire::command::Outcome;
+use crate::wire::command::{Outcome, Refusal};
 
 /// Requests whose answer is under way, by the number of their command.
 pub(super) type Commands = Vec<(u64, Question)>;
@@ -48,7 +48,9 @@ impl Member {
         if !self.may_control(question.from.ip(), own, now) {
             return question.answer(Answer::Refused(403, STRANGER.into()));
         }
-        if self.engine.node.followed_term().is_none() {
+        if matches!(question.what, What::Change { .. })
+            && self.engine.node.followed_term().is_none()
+        {
             let why = "nothing is on air here; see lanradio send";
             return question.answer(Answer::Refused(404, why.into()));
         }
@@ -84,6 +86,7 @@ impl Member {
         for (_, question) in self.commands.extract_if(.., answered) {
             question.answer(match outcome {
                 Ok(()) => content(json!({ "done": true })),
+                Err(refusal @ Refusal::NoAnswer) => Answer::Refused(503, refusal.to_string()),
                 Err(refusal) => Answer::Refused(409, refusal.to_string()),
             });
         }

@@ -14,6 +14,9 @@ pub struct RemoteArgs {
     /// A name of this computer by which browsers may ask for the page, if it has one of the internet's.
     #[arg(long, env = "LANRADIO_HTTP_NAME", value_name = "NAME", value_parser = values::http_name, value_delimiter = ',', hide_short_help = true)]
     pub http_name: Vec<String>,
+    /// The most that anybody can turn up the sound here, from any computer.
+    #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
+    pub max_volume: u16,
     /// Let apps for MPD control the music, such as M.A.L.P. on a phone (default: on port 6600).
     #[arg(long, env = "LANRADIO_MPD", value_name = "ADDR:PORT", value_parser = values::server, num_args = 0..=1, require_equals = true, default_missing_value = "on")]
     pub mpd: Option<ServerAt>,

@@ -82,7 +82,8 @@ fn asked(name: &str, about: About) -> Result<What, String> {
 fn volume(about: &About) -> Result<VolumeChange, String> {
     let most = MAX_VOLUME;
     match (about.percent, about.by, about.muted) {
-        (Some(percent), None, None) if percent <= most => Ok(VolumeChange::To(percent)),
+        (Some(percent), None, Some(true)) if percent <= most => Ok(VolumeChange::MutedAt(percent)),
+        (Some(percent), None, _) if percent <= most => Ok(VolumeChange::To(percent)),
         (None, Some(by), None) if by.unsigned_abs() <= most => Ok(VolumeChange::By(by)),
         (None, None, Some(is_muted)) => Ok(VolumeChange::Mute(is_muted)),
         _ => Err(format!(

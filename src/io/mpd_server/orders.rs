@@ -9,7 +9,7 @@ use super::view::View;
 use crate::io::news::SongState;
 use crate::wire::command::{Change, Repeat};
 use crate::wire::mpd::{Ack, AckCode, Command, Order, Place, Songs};
-use crate::wire::room::{VolumeChange, together};
+use crate::wire::room::{Volume, VolumeChange, together};
 use crate::wire::{NodeId, TrackId};
 
 /// Something that is asked of the station.
@@ -37,12 +37,17 @@ pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
         }
         Command::Turn(change) => {
             let rooms = view.outputs().map(|(_, room)| room);
-            let percents = rooms.clone().filter_map(|room| room.volume_percent);
-            let percents: Vec<u16> = percents.collect();
-            if percents.is_empty() {
+            let volumes = rooms.clone().filter_map(|room| {
+                Some(Volume {
+                    percent: room.volume_percent?,
+                    is_muted: room.muted == Some(true),
+                })
+            });
+            let volumes: Vec<Volume> = volumes.collect();
+            if volumes.is_empty() {
                 return Err(Ack::new(AckCode::System, "nobody listens"));
             }
-            let changes = together(&percents, *change);
+            let changes = together(&volumes, *change);
             rooms.map(|room| room.id).zip(changes).collect()
         }
         Command::Switch(output, is_on) => {

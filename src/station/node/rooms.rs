@@ -51,6 +51,7 @@ impl Node {
         }
         let (percent, is_muted) = match change {
             VolumeChange::To(percent) => (percent, false),
+            VolumeChange::MutedAt(percent) => (percent, true),
             VolumeChange::By(percent) => (
                 before.percent.saturating_add_signed(percent),
                 before.is_muted,
@@ -128,17 +129,18 @@ impl Node {
         }
     }
 
-    /// The node that is called so, or has this id: this one, or another one.
+    /// The node that is called so, or has this id. Nodes of one computer have one name: the one that is heard is meant.
     pub fn room_called(&self, name: &str) -> Option<NodeId> {
-        let me = (self.config.node, self.config.name.as_str());
+        let me = (self.config.node, &self.config.name, self.volume());
         let others = self
             .roster
             .peers()
-            .map(|(id, peer)| (id, peer.name.as_str()));
-        let mut rooms = std::iter::once(me).chain(others);
-        let is_it = |(id, called): &(NodeId, &str)| {
+            .map(|(id, peer)| (id, &peer.name, peer.volume.filter(|_| !peer.fell_silent)));
+        let called = std::iter::once(me).chain(others).filter(|(id, called, _)| {
             id.to_string() == name || called.to_lowercase() == name.to_lowercase()
-        };
-        rooms.find(is_it).map(|(id, _)| id)
+        });
+        called
+            .min_by_key(|(.., volume)| volume.is_none())
+            .map(|(id, ..)| id)
     }
 }

@@ -148,3 +148,17 @@ fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
     assert_eq!(spooled(&studio), 0);
     drop(half);
 }
+
+#[test]
+fn a_room_is_turned_down_before_its_first_song() {
+    let studio = Studio::new();
+    let listener = listener(&studio);
+    let (status, _) = send(
+        api(&studio),
+        "POST /api/v1/volume",
+        br#"{"percent":20,"muted":true}"#,
+    );
+    assert_eq!(status, 200);
+    let told = listener.wait_event("volume");
+    assert!(told["percent"] == 20 && told["muted"] == true, "{told}");
+}

@@ -31,9 +31,9 @@ function turn(id, about, change) {
 /** Turns a room, or all of them in the proportions that they had. */
 function setVolume(room, to) {
   const share = from => room.volume_percent ? Math.round(from * to / room.volume_percent) : to;
-  for (const { id, volume_percent } of room.there ?? [room]) {
+  for (const { id, volume_percent, muted } of room.there ?? [room]) {
     const percent = share(volume_percent);
-    turn(id, { percent }, { volume_percent: percent });
+    turn(id, { percent, muted: muted && !room.muted }, { volume_percent: percent });
   }
 }
 
