@@ -31,7 +31,7 @@ use super::uploads::Uploads;
 use crate::engine::{self, Datagram, Engine, Output};
 use crate::io::event_loop::EventLoop;
 use crate::io::http_client::{Fetched, Fetcher, Job};
-use crate::io::http_question::{NodeHandle, Question, What};
+use crate::io::http_question::{NodeHandle, Question};
 use crate::io::http_server::HttpServer;
 use crate::io::mpd_server::MpdServer;
 use crate::io::random;
@@ -128,6 +128,7 @@ pub struct Member {
     uploads: Option<Uploads>,
     /// What people here have asked for, until the leader has answered.
     commands: commands::Commands,
+    guests_only_add: bool,
     /// The quorum that the user asked for, until it is known whether the station has it.
     quorum: Option<u16>,
 }
@@ -233,6 +234,7 @@ impl Member {
             send_failed: None,
             uploads: None,
             commands: Vec::new(),
+            guests_only_add: config.remotes.guests_only_add,
             quorum: config.quorum,
         })
     }
@@ -266,17 +268,7 @@ impl Member {
             self.take(fetched, session, console);
         }
         while let Ok(question) = self.questions.try_recv() {
-            if let What::Change { .. } | What::Volume { .. } = question.what {
-                self.take_command(question, session);
-                continue;
-            }
-            if let What::Upload(_) = question.what {
-                self.take_upload(question, session);
-                continue;
-            }
-            let own = session.sockets.local_addr();
-            let answer = api::answer(self, &question, own, session.clock.now());
-            question.answer(answer);
+            self.take_question(question, session);
         }
         self.attend_link(session, console);
         let now = session.clock.now();

@@ -11,6 +11,8 @@ pub struct Remotes {
     pub names: Vec<String>,
     /// Where apps for MPD find the station.
     pub mpd: ServerAt,
+    /// Whoever is not at a computer of the station only adds songs.
+    pub guests_only_add: bool,
 }
 
 /// Where people reach this computer for something.

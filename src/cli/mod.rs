@@ -367,6 +367,7 @@ fn remotes(args: &RemoteArgs) -> Remotes {
         page: args.page.unwrap_or(ServerAt::OwnPort),
         names: args.http_name.clone(),
         mpd: args.mpd.unwrap_or_default(),
+        guests_only_add: args.control == "guests",
     }
 }
 

@@ -5,11 +5,12 @@ use std::net::IpAddr;
 use serde_json::json;
 
 use super::Member;
-use crate::app::api::content;
+use crate::app::api::{self, content};
 use crate::app::session::Session;
 use crate::app::uploads::Uploads;
 use crate::io::http_question::{Answer, Question, What};
 use crate::io::neighbours::is_neighbour;
+use crate::io::uploads::Place;
 use crate::time::Instant;
 use crate::wire::command::{Outcome, Refusal};
 
@@ -26,8 +27,31 @@ impl Member {
         self.engine.may_stop(from, own, now) || is_neighbour(from)
     }
 
+    /// Answers a request, or hands it to whoever will.
+    pub(super) fn take_question(&mut self, mut question: Question, session: &Session) {
+        let own = session.sockets.local_addr();
+        let is_guest = self.guests_only_add && !self.engine.may_add(question.from.ip(), own.ip());
+        match &mut question.what {
+            What::Change { .. } | What::Volume { .. } | What::Stop if is_guest => {
+                let why = "guests only add songs here; do this at a computer that sends or listens";
+                question.answer(Answer::Refused(403, why.into()));
+            }
+            What::Change { .. } | What::Volume { .. } => self.take_command(question, session),
+            What::Upload(song) => {
+                if is_guest {
+                    song.place = Place::End;
+                }
+                self.take_upload(question, session);
+            }
+            _ => {
+                let answer = api::answer(self, &question, own, session.clock.now());
+                question.answer(answer);
+            }
+        }
+    }
+
     /// Takes a song. Adding it takes time, and is done elsewhere.
-    pub(super) fn take_upload(&mut self, mut question: Question, session: &Session) {
+    fn take_upload(&mut self, mut question: Question, session: &Session) {
         if self.uploads.is_none() {
             let holds = self.engine.node.config().standby;
             match Uploads::start(session.config_beside(), holds) {
@@ -43,7 +67,7 @@ impl Member {
     }
 
     /// Hands a command to the node: its leader's answer is the one to this request.
-    pub(super) fn take_command(&mut self, question: Question, session: &Session) {
+    fn take_command(&mut self, question: Question, session: &Session) {
         let (own, now) = (session.sockets.local_addr().ip(), session.clock.now());
         if !self.may_control(question.from.ip(), own, now) {
             return question.answer(Answer::Refused(403, STRANGER.into()));
