@@ -28,6 +28,9 @@ fn send(at: SocketAddr, request: &str, file: &[u8]) -> (u16, Vec<Value>) {
     let mut stream = begin(at, request, file, file.len());
     stream.read_to_string(&mut said).unwrap();
     let (head, lines) = said.split_once("\r\n\r\n").unwrap();
+    for rule in ["default-src 'none'", "nosniff", "no-referrer"] {
+        assert!(head.contains(rule), "{head}");
+    }
     let lines = lines
         .lines()
         .map(|line| serde_json::from_str(line).unwrap());
