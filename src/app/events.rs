@@ -116,10 +116,16 @@ impl Events {
     }
 
     /// `track`.
-    pub fn track(&mut self, title: &str, artist: &str, album: Option<&str>, first_frame: u64) {
+    pub fn track(
+        &mut self,
+        title: &str,
+        artist: &str,
+        [album, cover]: [Option<String>; 2],
+        first_frame: u64,
+    ) {
         self.write(
             "track",
-            json!({ "title": title, "artist": artist, "album": album, "first_frame": first_frame }),
+            json!({ "title": title, "artist": artist, "album": album, "cover": cover, "first_frame": first_frame }),
         );
     }
 

@@ -6,7 +6,7 @@
 
 pub(super) mod commands;
 mod copies;
-mod covers;
+pub(super) mod covers;
 mod memory;
 mod multicast_health;
 pub(super) mod news;

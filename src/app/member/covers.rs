@@ -12,6 +12,11 @@ use crate::wire::TrackId;
 /// The covers that this node holds, each with the first song that has it: who looks at all songs of an album fetches one picture.
 pub(super) type Covers = BTreeMap<TrackId, TrackId>;
 
+/// Where the HTTP API has the cover of a song.
+pub(in crate::app) fn cover_path(song: TrackId) -> String {
+    format!("/api/v1/songs/{song}/cover")
+}
+
 impl Member {
     /// Once a second: drops each cover with the last song that has it, and finds those that have come. Watchers hear of all of them at once.
     pub(super) fn look_after_covers(&mut self) {
@@ -32,10 +37,7 @@ impl Member {
     pub(in crate::app) fn labels(&self, hints: &Hints) -> (Option<String>, Option<String>) {
         let album = Some(sanitize(&hints.album)).filter(|album| !album.is_empty());
         let song = hints.cover.and_then(|cover| self.covers.get(&cover.id));
-        (
-            album,
-            song.map(|song| format!("/api/v1/songs/{song}/cover")),
-        )
+        (album, song.copied().map(cover_path))
     }
 
     /// Adds them to what is said of a song.

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::Participant;
 use crate::app::console::{Console, title_of};
+use crate::app::member::covers::cover_path;
 use crate::app::waiting::off_air;
 use crate::engine::Output;
 use crate::io::terminal::sanitize;
@@ -88,9 +89,9 @@ impl Participant {
             Decision::Track(track) => {
                 let (title, artist) = (sanitize(&track.title), sanitize(&track.artist));
                 self.told.title = title_of(&title, &artist);
-                let album = self.album(&track.title, track.first);
+                let labels = self.labels(&track.title, track.first);
                 let events = &mut self.session.events;
-                events.track(&title, &artist, album.as_deref(), track.first.0);
+                events.track(&title, &artist, labels, track.first.0);
                 console.note(&format!("now playing: {}", self.told.title));
             }
             Decision::Leader { term, reason } => {
@@ -112,13 +113,16 @@ impl Participant {
         }
     }
 
-    /// The album of the song that begins with this frame. Only the plan has it: heartbeats are short.
-    fn album(&self, title: &str, first: FrameIndex) -> Option<String> {
+    /// The album of the song that begins with this frame, and the path of its cover. Only the plan has them: heartbeats are short.
+    fn labels(&self, title: &str, first: FrameIndex) -> [Option<String>; 2] {
         let programme = self.member.engine.node.programme();
         let song = programme.songs_from(first).next();
-        let song = song.filter(|song| song.title == title)?;
-        let album = sanitize(&programme.listed(song.track)?.hints.album);
-        Some(album).filter(|album| !album.is_empty())
+        let song = song.filter(|song| song.title == title);
+        let Some(song) = song.and_then(|song| programme.listed(song.track)) else {
+            return [None, None];
+        };
+        let (album, _) = self.member.labels(&song.hints);
+        [album, song.hints.cover.map(|_| cover_path(song.id))]
     }
 
     fn tell_as_listener(&mut self, event: Event, console: &mut dyn Console) {
@@ -149,9 +153,9 @@ impl Participant {
                 artist,
                 first_frame,
             } => {
-                let album = self.album(&title, first_frame);
+                let labels = self.labels(&title, first_frame);
                 let events = &mut self.session.events;
-                events.track(&title, &artist, album.as_deref(), first_frame.0);
+                events.track(&title, &artist, labels, first_frame.0);
                 console.note(&format!("now playing: {}", title_of(&title, &artist)));
             }
             Event::OffAir { reason } => {

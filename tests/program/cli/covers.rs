@@ -65,6 +65,7 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     let told = [&heir, &sender].map(|node| node.wait_event("track")["album"].clone());
     assert_eq!(told, ["Time Out", "Time Out"]);
     let songs = songs_with_covers(api(&studio));
+    assert_eq!(heir.wait_event("track")["cover"], songs[0]["cover"]);
     assert!(songs.iter().all(|song| song["album"] == "Time Out"));
     assert_eq!(songs[0]["cover"], songs[1]["cover"], "they share it");
     assert!(songs[2]["cover"].is_null() && songs[3]["cover"].is_null());
