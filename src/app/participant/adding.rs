@@ -115,7 +115,7 @@ impl Participant {
         let me = node.config().node;
         let list = node.programme().list();
         let is_listed = |id: &TrackId| list.track(*id).is_some();
-        let new: Vec<TrackId> = (node.own_songs().filter(is_listed))
+        let mut new: Vec<TrackId> = (node.own_songs().filter(is_listed))
             .filter(|id| !adding.placed.contains(id))
             .collect();
         if !new.is_empty() && adding.place != Place::End {
@@ -133,12 +133,15 @@ impl Participant {
                 };
                 song.map(|song| song.id)
             });
-            for song in &new {
+            for (at, song) in new.iter().enumerate() {
                 let change = Change::Move {
                     song: *song,
                     before,
                 };
-                node.handle_command(random::node_id()?, change, now);
+                if !node.handle_command(random::node_id()?, change, now) {
+                    new.truncate(at); // too many wait: the rest comes in a second
+                    break;
+                }
             }
         }
         adding.placed.extend(new);

@@ -74,14 +74,11 @@ fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
     let repeat = view.queue().repeat;
     Ok(match order {
         Order::Plain(change) => vec![*change],
-        Order::Play(song, frame) => {
+        Order::Play(song) => vec![Change::Play(songs[one(view, song)?].id)],
+        Order::Seek(song, frame) => {
             let at = one(view, song)?;
-            let seek = (*frame > 0).then_some(Change::Seek(*frame));
-            let play = match seek.is_some() && view.current() == Some(at) {
-                true => None,
-                false => Some(Change::Play(songs[at].id)),
-            };
-            play.into_iter().chain(seek).collect()
+            let play = (view.current() != Some(at)).then_some(Change::Play(songs[at].id));
+            play.into_iter().chain([Change::Seek(*frame)]).collect()
         }
         Order::Remove(removed) => {
             let removed = &songs[some(view, removed)?];

@@ -86,7 +86,9 @@ pub enum Order {
     /// What needs no song to be named.
     Plain(Change),
     /// Play this song, from one of its frames on.
-    Play(Songs, u64),
+    Seek(Songs, u64),
+    /// Play this song from its beginning, also in a pause.
+    Play(Songs),
     /// Take songs out.
     Remove(Songs),
     /// Give songs another place.
@@ -187,11 +189,11 @@ const COMMANDS: &[(&str, Reader)] = &[
         Ok(Command::Songs(Query::read(words, true)?))
     }),
     ("seek", |words| {
-        order(Order::Play(words.position()?, words.time()?))
+        order(Order::Seek(words.position()?, words.time()?))
     }),
     ("seekcur", seek_current),
     ("seekid", |words| {
-        order(Order::Play(words.id()?, words.time()?))
+        order(Order::Seek(words.id()?, words.time()?))
     }),
     ("setvol", |words| {
         turn(percent(words.word()?).map(VolumeChange::To))
@@ -329,7 +331,7 @@ fn play(
         words.skip();
         return plain(Change::Resume);
     }
-    order(Order::Play(song(words)?, 0))
+    order(Order::Play(song(words)?))
 }
 
 fn seek_current(words: &mut Arguments<'_>) -> Result<Command, Ack> {
@@ -456,9 +458,9 @@ mod tests {
             tells_id,
         };
         let orders = [
-            ("play 3", Order::Play(at(3), 0)),
-            ("playid 3", Order::Play(Songs::Id(3), 0)),
-            ("seek 3 41.5", Order::Play(at(3), 2_075)),
+            ("play 3", Order::Play(at(3))),
+            ("playid 3", Order::Play(Songs::Id(3))),
+            ("seek 3 41.5", Order::Seek(at(3), 2_075)),
             ("delete 3:5", Order::Remove(Songs::At(3..5))),
             ("moveid 7 +0", Order::Move(Songs::Id(7), Place::After(0))),
             ("swap 1 2", Order::Swap(at(1), at(2))),
