@@ -13,7 +13,9 @@ use lanradio::station::node::Submission;
 use lanradio::station::playlist::ListedTrack;
 use lanradio::wire::block::Block;
 use lanradio::wire::command::{self, Change, Command, Done, Hush};
-use lanradio::wire::control::{EndReason, Heartbeat, Hello, Message, RunInfo, State, TrackInfo};
+use lanradio::wire::control::{
+    EndReason, Heartbeat, Held, Hello, Message, RunInfo, State, TrackInfo,
+};
 use lanradio::wire::election::{
     Confirm, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
 };
@@ -326,6 +328,12 @@ fn control_seeds() -> Vec<Vec<u8>> {
             suffers: true,
         })
         .to_bytes(),
+        Message::Held(Held {
+            station,
+            node,
+            to: TrackId([7; 16]),
+        })
+        .to_bytes(),
         vec![],
         vec![9, 0, 0],
         vec![1, 77],
@@ -570,6 +578,7 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "control_version",
         "done",
         "heartbeat",
+        "held",
         "hello",
         "hush",
         "loudness",

@@ -203,8 +203,8 @@ mod tests {
         let table = [
             (Wish::Play(2), json!([["play", { "song": "2" }]])),
             (
-                Wish::Remove(vec![1, 4]),
-                json!([["remove", { "song": "1" }], ["remove", { "song": "4" }]]),
+                Wish::Remove(vec![1, 4, 1]),
+                json!([["remove", { "song": "4" }], ["remove", { "song": "1" }]]),
             ),
             (
                 Wish::Move(1, 3),

@@ -19,12 +19,12 @@ pub(super) async fn cover(State(client): State<Client>, Path(song): Path<String>
     }
 }
 
-/// A song never gets another picture, and what claims to be one is not to be taken for anything else.
+/// A song never gets another picture, so browsers may keep it.
 pub(super) fn picture(picture: Picture) -> Response {
     let mut response = content(picture.media_type(), Bytes::from_owner(picture));
-    for (name, value) in [(header::CACHE_CONTROL, "max-age=86400, immutable")] {
-        let value = HeaderValue::from_static(value);
-        response.headers_mut().insert(name, value);
-    }
+    let lasting = HeaderValue::from_static("max-age=86400, immutable");
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, lasting);
     response
 }

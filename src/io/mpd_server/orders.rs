@@ -78,7 +78,8 @@ fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
         Order::Seek(song, frame) => {
             let at = one(view, song)?;
             let play = (view.current() != Some(at)).then_some(Change::Play(songs[at].id));
-            play.into_iter().chain([Change::Seek(*frame)]).collect()
+            let seek = (play.is_none() || *frame > 0).then_some(Change::Seek(*frame));
+            play.into_iter().chain(seek).collect()
         }
         Order::Remove(removed) => {
             let removed = &songs[some(view, removed)?];
@@ -232,9 +233,10 @@ mod tests {
         // Of these, a and b were played, and c plays.
         let view = view("abCde");
         let add = |letter: char, place: &str| format!("add {}.opus {place}", song(letter));
-        let table: [(&str, Vec<Change>); 22] = [
+        let table: [(&str, Vec<Change>); 23] = [
             ("play 3", vec![Change::Play(song('d'))]),
             ("playid 1", vec![Change::Play(song('a'))]),
+            ("seek 2 0", vec![Change::Seek(0)]),
             ("seek 2 10", vec![Change::Seek(500)]),
             (
                 "seek 3 10",
@@ -274,7 +276,7 @@ mod tests {
         let table = [
             (
                 "setvol 40",
-                vec![(bar, VolumeChange::By(-40)), (hall, VolumeChange::By(-20))],
+                vec![(bar, VolumeChange::To(40)), (hall, VolumeChange::To(20))],
             ),
             (
                 "volume +5",

@@ -175,8 +175,8 @@ fn commands_are_asked_of_the_node_one_after_the_other() {
         format!("{:?}", Change::Play(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'd'))),
-        "0000000000000003 By(-40)".into(),
-        "0000000000000004 By(-20)".into(),
+        "0000000000000003 To(40)".into(),
+        "0000000000000004 To(20)".into(),
         "Previous".into(),
     ];
     assert_eq!(asked, expected);

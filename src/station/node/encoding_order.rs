@@ -53,10 +53,10 @@ impl Node {
     pub fn ready_ahead(&self, frames: &dyn Frames) -> u64 {
         let mut ready = 0;
         for (track, ahead) in self.own_to_come(frames) {
-            ready = ahead + track.frames.unwrap_or(frames.end(track.id));
-            if track.frames.is_none() {
-                break;
-            }
+            let Some(length) = track.frames else {
+                return self.ready_to(track.id, frames).unwrap_or(ahead);
+            };
+            ready = ahead + length;
         }
         ready
     }
