@@ -444,6 +444,7 @@ fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
         world.run_for(after_us);
         assert_eq!(world.ask(first.unwrap_or(0), Change::Play(last)), outcome);
         world.run_for(8 * SECOND);
+        assert_eq!(world.leaders().len(), 1, "{}", world.told());
         let leader = &world.hosts[world.leaders()[0]].engine.node;
         assert_eq!(
             leader.current_song().map(|(song, _)| name(song)),

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, PLANNED_FRAMES};
 use crate::station::frames::parts;
-use crate::station::playlist::{ListedTrack, MAX_TRACKS};
+use crate::station::playlist::{ListedTrack, MAX_TRACKS, PlayList};
 use crate::wire::{FrameIndex, NodeId, TrackId};
 
 impl Node {
@@ -34,7 +34,7 @@ impl Node {
 
     /// Nodes that are gone add nothing more to the list, and what they have not encoded yet does not come. One that was only cut off
     /// sends it again. What was taken out of the list is remembered for them, as long as there is enough room.
-    pub(super) fn give_up_lost_owners(&mut self) {
+    pub(super) fn give_up_lost_owners(&mut self, frames: &dyn Frames) {
         let me = self.config.node;
         let is_gone = |owner: NodeId| owner != me && !self.roster.is_alive(owner, self.latest);
         let list = self.programme.list();
@@ -60,21 +60,50 @@ impl Node {
             self.lose();
         }
         self.tell_lost(&lost);
-        let interrupted = self
-            .programme
-            .wishes()
-            .next
-            .and(self.programme.planned_end());
-        let interrupted = interrupted.and_then(|end| self.programme.song_at(end.minus(1)));
+        let was_chosen = self.programme.wishes().next.is_some();
         self.programme.change_list(|list| {
             let closed = gone.iter().filter(|owner| list.close(**owner)).count() > 0;
-            let forgot = list.forget(|track| left.contains(&track));
-            // Somebody has jumped over all that is held, to a song that is lost now: back to what played before.
-            if let Some((song, frame)) = interrupted.filter(|_| list.is_exhausted()) {
-                list.want(song, frame);
-            }
-            forgot || closed
+            list.forget(|track| left.contains(&track)) || closed
         });
+        if was_chosen {
+            self.resume_interrupted(frames);
+        }
+    }
+
+    /// Passes over the next track of the list if nobody has anything of it, nor ever will.
+    pub(super) fn pass_over_lost(&mut self, frames: &dyn Frames) -> bool {
+        let next = self.programme.list().waiting().next();
+        let Some((track, owner, is_known)) =
+            next.map(|track| (track.id, track.owner, track.is_lost()))
+        else {
+            return false;
+        };
+        let from = self.programme.wishes().next.map_or(0, |(_, from)| from);
+        // A loop asks nobody again in each lap: what somebody brings meanwhile is here then.
+        let is_given_up = is_known && !self.roster.is_alive(owner, self.latest);
+        let lost = frames.end(track) <= from && (is_given_up || !self.may_grow(track));
+        if lost {
+            self.lose();
+            let was_chosen = self.programme.wishes().next.is_some();
+            self.programme.change_list(PlayList::pass_over);
+            if was_chosen {
+                self.resume_interrupted(frames);
+            }
+            if !is_known {
+                self.tell_lost(&[track]); // in a loop once, not in every lap
+            }
+        }
+        lost
+    }
+
+    /// Somebody has jumped over all that is held, to a song that is lost now. What played before goes on, rather than nothing.
+    fn resume_interrupted(&mut self, frames: &dyn Frames) {
+        let end = self.known_end();
+        if let Some((song, last)) = end.and_then(|end| self.programme.song_at(end.minus(1)))
+            && frames.held_from(song, last + 1) > 0
+        {
+            self.programme.change_list(|list| list.want(song, last + 1));
+        }
     }
 
     /// How many frames ahead what is lost is given up.

@@ -12,7 +12,6 @@ use super::leader::Phase;
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, Output, PLANNED_FRAMES, StreamPacket};
 use crate::station::pacing::Pacer;
-use crate::station::playlist::PlayList;
 use crate::wire::control::{EndReason, RunInfo};
 use crate::wire::ids::{FRAME_MICROS, ShortTerm};
 use crate::wire::media::{Flags, MAX_PAYLOAD_BYTES, MediaPacket};
@@ -67,7 +66,7 @@ impl Node {
         if self.offer().is_some() || self.programme.wishes().paused {
             return;
         }
-        self.give_up_lost_owners();
+        self.give_up_lost_owners(frames);
         self.cut_lost(next, frames);
         let mut appended = false;
         let mut passed = 0;
@@ -113,28 +112,6 @@ impl Node {
             self.note_planned();
             tracing::trace!(version = self.programme.version(), "planned");
         }
-    }
-
-    /// Passes over the next track of the list if nobody has anything of it, nor ever will.
-    fn pass_over_lost(&mut self, frames: &dyn Frames) -> bool {
-        let next = self.programme.list().waiting().next();
-        let Some((track, owner, is_known)) =
-            next.map(|track| (track.id, track.owner, track.is_lost()))
-        else {
-            return false;
-        };
-        let from = self.programme.wishes().next.map_or(0, |(_, from)| from);
-        // A loop asks nobody again in each lap: what somebody brings meanwhile is here then.
-        let is_given_up = is_known && !self.roster.is_alive(owner, self.latest);
-        let lost = frames.end(track) <= from && (is_given_up || !self.may_grow(track));
-        if lost {
-            self.lose();
-            self.programme.change_list(PlayList::pass_over);
-            if !is_known {
-                self.tell_lost(&[track]); // in a loop once, not in every lap
-            }
-        }
-        lost
     }
 
     /// How long a track is, if that is known.

@@ -97,7 +97,9 @@ impl World {
         }
         for host in self.hosts.iter_mut().filter(|host| host.up) {
             let tracks = host.engine.node.programme().list().tracks().iter();
-            let gone = tracks.filter(|track| track.hints.is_unencoded);
+            // Copies only: a leader's list is a moment behind what their owner has encoded.
+            let me = host.engine.node.config().node;
+            let gone = tracks.filter(|track| track.hints.is_unencoded && track.owner != me);
             gone.for_each(|track| host.shelf.drop_track(track.id));
         }
         self.at(self.now_us + 100_000, What::Encode(errand, most_ready));
