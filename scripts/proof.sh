@@ -6,7 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # CI: what cannot run here fails instead of being skipped.
-export LANRADIO_INTERFACE=lo LANRADIO_PROOF=1 CARGO_TERM_COLOR=never CI=true CARGO_INCREMENTAL=0
+export LANRADIO_INTERFACE=lo LANRADIO_PROOF=1 CARGO_TERM_COLOR=never CI=true
 export FIGURES_RUNS=${FIGURES_RUNS:-3} FIGURES_SECONDS=${FIGURES_SECONDS:-15}
 
 # What the steps print and measure stays here, for a look when one fails.
@@ -123,11 +123,9 @@ build_released() { # build_released COMMIT
     rm -rf "$source" && mkdir -p "$source"
     git archive "$1" | tar -x -C "$source"
     # Where today's is built afterwards: most of their dependencies are the same.
-    (cd "$source" && CARGO_TARGET_DIR=$target cargo build --release --locked) && cp "$release" "$logs/released/lanradio"
+    (cd "$source" && CARGO_TARGET_DIR=$target "${idle[@]}" cargo build --release --locked) && cp "$release" "$logs/released/lanradio"
 }
 
-step released-build build_released 6c19b42
-cargo bench --no-run --locked --quiet --bench figures # and with it the optimised program
 cargo test --no-run --locked --quiet
 # shellcheck disable=SC2046 # a list of words
 step test cargo test --locked --lib --bins --test architecture --test files $(quick_tests)
@@ -138,22 +136,37 @@ fi
 step samples cargo test --locked --test files samples -- --ignored --nocapture
 step doc cargo test --locked --doc
 at_a_time=${at_a_time:-$(tests_at_a_time)}
-# The simulator has a time of its own: it takes what the suites that wait leave of the cores.
-step sim "${idle[@]}" cargo test --locked --test sim &
+# Compilers and the simulator know no real time: they take what the suites that wait leave of the cores.
+{
+    step released-build build_released 6c19b42
+    "${idle[@]}" cargo bench --no-run --locked --quiet --bench figures # and with it the optimised program
+} &
+builds=$!
+{
+    step sim "${idle[@]}" cargo test --locked --test sim -- --skip repaired_in_time
+    "${idle[@]}" scripts/fuzz.sh 0
+} &
 # shellcheck disable=SC2046 # a list of words
 together $(waiting_suites) || failures="$failures suites"
+wait "$builds"
+{
+    step repair-table "${idle[@]}" cargo test --release --locked --test sim repaired_in_time # 75 million frames
+    "${idle[@]}" cargo bench --no-run --locked --quiet
+} &
 program=(cargo test --locked --test program --)
 LANRADIO_RELEASED=$logs/released/lanradio step released "${program[@]}" --ignored lan::released
-wait
-[ -e "$work/sim.passed" ] || failures="$failures sim"
-# From here on milliseconds are judged: each step has the machine to itself.
-LANRADIO_BINARY=$release step insync "${program[@]}" insync::
 measured="random_instants buffer_of_100_ms quiet_station tenth_of_all_packets"
 # shellcheck disable=SC2086 # a list of words
 step takeover-figures "${program[@]}" --test-threads=1 $measured
 # The rest, as repair and tune-in, of the program as it is installed: three minutes are encoded and copied in three seconds.
 # shellcheck disable=SC2046,SC2086 # a list of words
 LANRADIO_BINARY=$release step takeover "${program[@]}" --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured)
+wait
+for name in sim repair-table; do
+    [ -e "$work/$name.passed" ] || failures="$failures $name"
+done
+# From here on CPU time is measured: each step has the machine to itself.
+LANRADIO_BINARY=$release step insync "${program[@]}" insync::
 # What is measured in milliseconds waits until it is alone by itself.
 LANRADIO_BINARY=$release step repair "${program[@]}" --test-threads=4 repair::
 FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
@@ -172,7 +185,7 @@ figures_table >"$work/table"
 The last column makes a single figure.
 
 - CPU is in per cent of one core, over runs on the loopback interface; memory is the peak of what was resident.
-- Takeovers and repairs happen between hosts in network namespaces.
+- Takeovers and repairs happen between hosts in network namespaces. Beside the takeovers, other work runs at idle priority.
 - snapcast and trx have rows of their own. What the remarks say of others was measured in the same way, on another day.
   keepalived (VRRP) and etcd are how one takes over by other means.
 - To wake up and to decode costs more on one machine than on another. The row called *floor* is what no program can beat on this one.
