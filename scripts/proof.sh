@@ -162,7 +162,7 @@ step takeover-figures "${program[@]}" --test-threads=1 $measured
 # shellcheck disable=SC2046,SC2086 # a list of words
 LANRADIO_BINARY=$release step takeover "${program[@]}" --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured)
 wait
-for name in sim repair-table; do
+for name in released-build sim repair-table; do
     [ -e "$work/$name.passed" ] || failures="$failures $name"
 done
 # From here on CPU time is measured: each step has the machine to itself.

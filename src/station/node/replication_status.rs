@@ -89,16 +89,17 @@ impl Node {
         self.keep_departing();
     }
 
-    /// Tells owners of their tracks that are held behind the first one that is not: hellos cannot say that.
+    /// Tells owners of their tracks that are held behind the first one that is not, or as guests of a loop: hellos cannot say that.
     fn tell_owners(&mut self, frames: &dyn Frames) {
         if !self.config.standby || self.latest < self.timers.held_at {
             return;
         }
         let (mut lacking, mut held) = (BTreeSet::new(), BTreeMap::new());
-        for (track, whole) in self.holdings(frames).skip_while(|(_, whole)| *whole) {
+        for (track, whole) in self.holdings(frames) {
+            let is_news = !lacking.is_empty() || self.programme.list().is_guest(track);
             if !whole {
                 lacking.insert(track.owner);
-            } else if !lacking.contains(&track.owner) {
+            } else if is_news && !lacking.contains(&track.owner) {
                 held.insert(track.owner, track.id);
             }
         }
@@ -122,6 +123,11 @@ impl Node {
             .roster
             .hello_every()
             .max(LOOK_EVERY * self.list_weight());
+        // A guest of a loop is put before other tracks. Who names one of those may not have heard of it yet.
+        let is_own = |track: &ListedTrack| track.owner == self.config.node;
+        let has_guests = list
+            .iter()
+            .any(|track| is_own(track) && self.programme.list().is_guest(track));
         let reached = |(id, peer): (NodeId, &crate::station::roster::Peer)| {
             let is_here = self.roster.is_alive(id, now) && !peer.fell_silent;
             let own = peer
@@ -130,6 +136,7 @@ impl Node {
             let named = peer.held_to.into_iter().chain(own.map(|(track, _)| track));
             let place = named
                 .filter_map(|track| places.get(&track))
+                .filter(|place| !has_guests || is_own(&list[**place]))
                 .max()
                 .filter(|_| is_here)?;
             Some((*place, peer.addr.ip()))

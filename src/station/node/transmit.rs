@@ -94,7 +94,9 @@ impl Node {
                 passed += 1;
                 continue;
             }
-            if !self.programme.append_next(frames) {
+            let is_there = |track| frames.end(track) > 0;
+            let waits = far_enough && self.programme.list().awaits_guest(is_there);
+            if waits || !self.programme.append_next(frames) {
                 break;
             }
             // Pruning here, not at the end: a loop of tiny tracks slept through may append millions. What an incomplete

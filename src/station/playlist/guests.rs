@@ -13,10 +13,23 @@ impl ListedTrack {
 }
 
 impl PlayList {
+    /// Whether a track is played once beside the laps of a loop, or was.
+    pub(in crate::station) fn is_guest(&self, track: &ListedTrack) -> bool {
+        self.looped && matches!(track.hints.turns, Turns::Once | Turns::Over)
+    }
+
+    /// Whether the next track is a guest that would lose its place if it were planned now.
+    pub(in crate::station) fn awaits_guest(&self, is_there: impl Fn(TrackId) -> bool) -> bool {
+        let next = self.waiting().next();
+        next.is_some_and(|next| self.is_guest(next) && !is_there(next.id))
+    }
+
     /// Where a new track is put: a guest behind those that wait already, any other at the end.
     pub(super) fn place_for(&self, track: &ListedTrack) -> usize {
-        let is_guest = self.looped && track.hints.turns == Turns::Once;
-        let before = is_guest.then(|| self.lap_from(self.cursor)).flatten();
+        let before = self
+            .is_guest(track)
+            .then(|| self.lap_from(self.cursor))
+            .flatten();
         before.unwrap_or(self.tracks.len())
     }
 

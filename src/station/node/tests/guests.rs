@@ -138,3 +138,16 @@ fn what_was_taken_out_of_a_loop_is_forgotten_when_places_get_scarce() {
         assert_eq!(places, 2 + kept, "of {removed}");
     }
 }
+
+#[test]
+fn a_guest_keeps_its_place_while_there_is_time_to_encode_it() {
+    for (encoded_ms, order) in [(2_500, [0, 1, 5, 0]), (3_500, [0, 1, 0, 5])] {
+        let (mut leader, _) = loop_and_guest(false);
+        leader.node.config.looped = false;
+        leader.add(5);
+        leader.run_until(at_ms(encoded_ms));
+        leader.finish(5, 60);
+        leader.run_until(at_ms(8_000));
+        assert_eq!(tracks(&leader)[..4], order);
+    }
+}
