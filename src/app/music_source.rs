@@ -3,6 +3,8 @@
 //! All songs are listed at once, and encoded one by one: what plays soon, and half an hour after it, at an easy pace as soon as there is no
 //! hurry. So a list may be as long as it likes. What is given to be handed over is encoded at once.
 
+mod pace;
+
 use std::path::Path;
 use std::time::Duration;
 
@@ -20,6 +22,7 @@ use crate::station::hints::Hints;
 use crate::station::playlist::MAX_TRACKS;
 use crate::time::Instant;
 use crate::wire::{FRAME, TrackId};
+use pace::EasyPace;
 
 const MINUTE: u64 = 60 * 50;
 /// A song is begun as long as no more than this is ready of what is sent here, in frames.
@@ -28,8 +31,8 @@ const READY: u64 = 30 * MINUTE;
 const MOST_READY: u64 = 90 * MINUTE;
 /// From here on there is no hurry.
 const ENOUGH: u64 = 2 * MINUTE;
-/// So much faster than it plays music is encoded then: that takes a tenth of a slow core.
-const EASY_PACE: u32 = 10;
+/// The song on air is hurried for so long: should this computer die, it is to be heard to its end.
+const WHOLE_SONG: u64 = 10 * MINUTE;
 /// What is needed so soon is encoded to its end, though it is not known yet what follows it.
 const AT_ONCE: u64 = 75;
 /// Packets taken from an encoder in one wake-up: more than it makes in the time between.
@@ -55,8 +58,7 @@ pub(super) struct MusicSource {
     laps_anew: bool,
     /// Everything is encoded at once: somebody waits for it.
     is_urgent: bool,
-    /// Until when music was encoded at an easy pace.
-    eased_at: Option<Instant>,
+    pace: EasyPace,
     /// Something is still to be encoded.
     is_open: bool,
     /// Songs that were found.
@@ -95,7 +97,7 @@ impl MusicSource {
             laps_anew: false,
             is_urgent: songs.is_new,
             songs,
-            eased_at: None,
+            pace: EasyPace::default(),
             is_open: true,
             tracks: 0,
             skipped: 0,
@@ -152,7 +154,7 @@ impl MusicSource {
         (session, console): (&mut Session, &mut dyn Console),
     ) -> Result<(), AppError> {
         self.list(member, (session, console))?;
-        let easy = self.easy_frames(session.clock.now());
+        let easy = self.pace.frames(session.clock.now()).min(TAKE);
         if member.has_room() {
             for at in 0..self.encoders.len() {
                 self.take_from(at, easy, member, (session, console));
@@ -166,16 +168,6 @@ impl MusicSource {
         let node = &member.engine.node;
         self.is_open = self.found.is_some() || !self.encoders.is_empty() || node.has_to_encode();
         Ok(())
-    }
-
-    /// How many frames are encoded now where there is no hurry.
-    fn easy_frames(&mut self, now: Instant) -> u64 {
-        let since = *self.eased_at.get_or_insert(now);
-        let frames = (now.since(since) * EASY_PACE).as_micros() / FRAME.as_micros();
-        if frames > 0 {
-            self.eased_at = Some(now);
-        }
-        (frames as u64).min(TAKE)
     }
 
     fn list(
@@ -327,6 +319,7 @@ impl MusicSource {
         let (node, track) = (&member.engine.node, working.track);
         let most = match node.ready_to(track, &member.library) {
             _ if self.is_urgent || working.next.is_some() => TAKE,
+            Some(..WHOLE_SONG) if node.current_song().is_some_and(|(on, _)| on == track) => TAKE,
             Some(MOST_READY..) => 0,
             Some(ENOUGH..) => easy,
             Some(_) => TAKE,
