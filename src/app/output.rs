@@ -287,9 +287,9 @@ impl Output {
         }
     }
 
-    /// Whether blocks may come before their time: what reads a pipe plays each of them when it comes.
+    /// Whether blocks may come before their time: what reads a pipe, or a file as it grows, plays each of them when it comes.
     pub fn takes_early(&self) -> bool {
-        !matches!(self.sink, Sink::Pipe(_))
+        matches!(self.sink, Sink::Device(_) | Sink::Null)
     }
 
     /// How long before it is to be heard a block has to be written.
