@@ -226,6 +226,20 @@ impl DeviceFeed {
         }
     }
 
+    /// Fades out at `at`, if what is heard then is in the ring already. The blocks that follow have to be silent from the second one on.
+    pub(super) fn hush(&self, at: Instant) {
+        let health = &self.feed.health;
+        let ahead_us = self.error_us(at, health.missing.load(Ordering::Relaxed));
+        let frames = |us: f64| (us * f64::from(self.feed.rate) / 1e6) as u64;
+        let block_us = FRAME.as_micros() as f64;
+        if let Some(ahead_us) = ahead_us.filter(|us| *us > block_us / 2.0) {
+            let from = self.written + frames(DELAY.as_micros() as f64);
+            health
+                .hush
+                .set(from.saturating_sub(frames(ahead_us))..from + frames(2.0 * block_us));
+        }
+    }
+
     /// Nothing follows for a while: what is left in the resampler is played, unless it is late for that.
     pub(super) fn pause(&mut self) {
         if self.has_run_dry() && self.servo.is_playing() {
@@ -649,5 +663,29 @@ mod tests {
         device.play(5);
         device.take(300);
         assert!(!device.is_loud(0) && device.feed.in_step().is_none());
+    }
+
+    #[test]
+    fn what_is_in_the_ring_fades_out_at_its_instant_or_at_once_if_that_is_over() {
+        for (back_ms, silent_ms) in [(150, 430), (500, 340)] {
+            let mut device = Device::new(48_000);
+            device.write(25, 0);
+            device.take(320);
+            device
+                .feed
+                .hush(device.due - Duration::from_millis(back_ms));
+            (0..5).for_each(|_| device.write_block(&mut [0.0; FRAME_VALUES], 0));
+            device.take(300);
+            let last = device.played.iter().rposition(|x| x.abs() > 1e-4).unwrap();
+            assert!((last / 48).abs_diff(silent_ms) <= 1, "{last}");
+            assert!(
+                device
+                    .played
+                    .windows(2)
+                    .all(|two| (two[1] - two[0]).abs() < SMOOTH)
+            );
+            device.play(10);
+            assert!(device.played.last() > Some(&0.4), "the next song is heard");
+        }
     }
 }

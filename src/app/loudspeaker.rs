@@ -12,6 +12,7 @@ use crate::playout::Statistics;
 use crate::playout::player::Output as Decision;
 use crate::playout::station_selector::StationSelector;
 use crate::time::Instant;
+use crate::wire::FrameIndex;
 use crate::wire::room::Volume;
 
 /// The decoder, and where its sound goes.
@@ -23,6 +24,8 @@ pub(super) struct Loudspeaker {
     remedy: &'static str,
     /// Where its volume is kept for the next time.
     memory: Option<RoomMemory>,
+    /// The hush that the output was last told of.
+    hushed_from: Option<FrameIndex>,
 }
 
 impl Loudspeaker {
@@ -44,6 +47,7 @@ impl Loudspeaker {
             output,
             remedy,
             memory,
+            hushed_from: None,
         })
     }
 
@@ -105,6 +109,13 @@ impl Loudspeaker {
         session: &mut Session,
         console: &mut dyn Console,
     ) {
+        if let Some(player) = selector.player()
+            && let Some(from) = player.hushed_from()
+            && self.hushed_from.replace(from) != Some(from)
+            && let Some(at) = player.sounds_at(from)
+        {
+            self.output.hush(at);
+        }
         match selector.player() {
             Some(player) if player.is_resting() => self.output.pause(),
             Some(player) if player.has_gap() => self.output.interrupt(),

@@ -214,6 +214,13 @@ impl Output {
         }
     }
 
+    /// What a sound device has got for `at` and later is not to be heard.
+    pub(super) fn hush(&self, at: crate::time::Instant) {
+        if let Sink::Device(speaker) = &self.sink {
+            speaker.hush(at);
+        }
+    }
+
     /// What happened to the sound device.
     fn poll_device(&mut self) -> Option<DeviceNews> {
         match &mut self.sink {

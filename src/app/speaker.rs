@@ -178,6 +178,13 @@ impl Speaker {
         }
     }
 
+    /// What was written for `at` and later is not to be heard.
+    pub(super) fn hush(&self, at: Instant) {
+        if let Some(open) = &self.open {
+            open.hush(at);
+        }
+    }
+
     /// What follows comes later than the device has sound for.
     pub fn interrupt(&mut self) {
         if let Some(open) = &mut self.open {

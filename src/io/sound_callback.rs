@@ -1,10 +1,12 @@
-//! What happens on the sound device's own thread? Four things: pop, copy, zero the rest, add to an atomic. What the device says of the
+//! What happens on the sound device's own thread? Four things: pop, copy, zero the rest, add to an atomic; a [`Hush`] scales what is copied.
+//! What the device says of the
 //! time goes into a ring as it is, and is thought about elsewhere.
 //!
 //! No lock, no allocation, no log, no clock, no wait: whoever is late here is heard. [`fill`] is a free function, so that it is
 //! tested (and measured) without a device. Errors come on the same thread and can come a million times a second when a server has
 //! died; [`Trouble`] counts them and brakes.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -31,6 +33,47 @@ pub struct DeviceHealth {
     pub broken: AtomicBool,
     /// The local clock less the device's, in µs; `i64::MIN` while that is not known.
     pub clock_offset_us: AtomicI64,
+    /// What of the ring is not to be heard after all.
+    pub hush: Hush,
+}
+
+/// Frames in the ring that fade out instead of playing: who has written them cannot take them back. They are counted from the ring's first.
+#[derive(Debug, Default)]
+pub struct Hush {
+    from: AtomicU64,
+    until: AtomicU64,
+    /// The device's thread alone counts these: frames that it has popped, and how many of the last ones were hushed.
+    popped: AtomicU64,
+    faded: AtomicU64,
+}
+
+impl Hush {
+    /// Frames from full volume to silence: 20 ms at 48 kHz.
+    const FADE: f32 = 960.0;
+
+    /// These are not to be heard. If the device has some of them already, the fade begins with the next one.
+    pub fn set(&self, frames: Range<u64>) {
+        self.from.store(frames.start, Ordering::Relaxed);
+        self.until.store(frames.end, Ordering::Release);
+    }
+
+    fn apply(&self, pairs: &mut [f32]) {
+        let first = self
+            .popped
+            .fetch_add(pairs.len() as u64 / 2, Ordering::Relaxed);
+        let until = self.until.load(Ordering::Acquire);
+        if first >= until {
+            return self.faded.store(0, Ordering::Relaxed);
+        }
+        let hushed = self.from.load(Ordering::Relaxed)..until;
+        for (pair, frame) in pairs.chunks_exact_mut(2).zip(first..) {
+            if hushed.contains(&frame) {
+                let faded = self.faded.fetch_add(1, Ordering::Relaxed);
+                let gain = (1.0 - faded as f32 / Hush::FADE).max(0.0);
+                pair.iter_mut().for_each(|value| *value *= gain);
+            }
+        }
+    }
 }
 
 impl Default for DeviceHealth {
@@ -40,6 +83,7 @@ impl Default for DeviceHealth {
             missing: AtomicU64::new(0),
             broken: AtomicBool::new(false),
             clock_offset_us: AtomicI64::new(i64::MIN),
+            hush: Hush::default(),
         }
     }
 }
@@ -69,6 +113,7 @@ pub fn fill<T: Sample + FromSample<f32>>(
     loop {
         let wanted = (2 * rest.len()).min(CHUNK);
         let got = ring.pop_slice(&mut chunk[..wanted]);
+        health.hush.apply(&mut chunk[..got]);
         for (pair, frame) in chunk[..got].chunks_exact(2).zip(&mut rest) {
             write_frame(frame, pair[0].clamp(-1.0, 1.0), pair[1].clamp(-1.0, 1.0));
         }

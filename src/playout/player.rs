@@ -313,6 +313,11 @@ impl Player {
         self.hushed.contains(&index)
     }
 
+    /// The first of these frames, if there are any.
+    pub fn hushed_from(&self) -> Option<FrameIndex> {
+        (!self.hushed.is_empty()).then_some(self.hushed.start)
+    }
+
     /// The received frames, also those already played.
     pub fn frames(&self) -> &ReceivedFrames {
         &self.frames

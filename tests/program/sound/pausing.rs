@@ -117,3 +117,34 @@ fn faults_at_the_end() -> Vec<String> {
     let faults = (step >= 0.012).then(|| format!("a step of {step}"));
     faults.into_iter().collect()
 }
+
+#[test]
+fn a_device_falls_silent_where_a_recording_does() {
+    again_after_a_stall(pause_by_command);
+}
+
+fn pause_by_command() {
+    if !has_sound_server() {
+        return;
+    }
+    let (studio, server) = (Studio::new(), Server::start());
+    studio.tone("a.wav", 60_000, 440.0);
+    let _room = start(&studio, &server, 1_000, "listen");
+    let file = studio.listener("listen --once --output file:out.wav --events -");
+    let recorder = server.record("lr");
+    let _sender = studio.start("send a.wav");
+    file.wait_event("track");
+    for command in ["pause", "play"].repeat(4).into_iter().chain(["stop"]) {
+        sleep(Duration::from_millis(1_500));
+        studio.run(command).exits(0);
+    }
+    file.finish().exits(0);
+    let [left, _] = recorder.stop();
+    let written = studio.recording("out.wav").into_iter().step_by(2);
+    let written: Vec<f32> = written.map(|x| f32::from(x) / 32_768.0).collect();
+    let (heard, written) = (parts(&left), parts(&written));
+    let mut apart_ms = [1, 2, 3].map(|n| heard[n].len().abs_diff(written[n].len()) * 1_000 / RATE);
+    apart_ms.sort_unstable();
+    println!("the device's sound ends {apart_ms:?} ms beside the file's");
+    assert!(apart_ms[1] <= 20, "{heard:?} {written:?}");
+}
