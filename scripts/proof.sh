@@ -171,9 +171,14 @@ LANRADIO_BINARY=$release step insync "${program[@]}" insync::
 LANRADIO_BINARY=$release step repair "${program[@]}" --test-threads=4 repair::
 FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
 step bench cargo bench --locked
-step figures-1 cargo bench --locked --bench figures -- steady wav mp3 memory hour
-step figures-2 cargo bench --locked --bench figures -- queue commands
-step figures-3 cargo bench --locked --bench figures -- device trx snapcast
+figures=(cargo bench --locked --bench figures --)
+step figures-1 "${figures[@]}" steady wav mp3 memory
+step figures-2 "${figures[@]}" hour & # waits six minutes for its encoder, and measures when the next one is over
+step figures-3 "${figures[@]}" queue
+wait
+[ -e "$work/figures-2.passed" ] || failures="$failures figures-2"
+step figures-4 "${figures[@]}" commands
+step figures-5 "${figures[@]}" device trx snapcast
 [ -z "$failures" ] || { echo "make proof: failed:$failures (RESUME=1 make proof runs only these again)" >&2; exit 1; }
 
 figures_table >"$work/table"
