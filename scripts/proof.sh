@@ -38,6 +38,18 @@ step() { # step NAME COMMAND...: leaves NAME.log, the figures in NAME.rows, and 
     fi
 }
 
+program_step() { # program_step NAME ARGUMENT...: tests of the real program; of a step that has failed, those that have not passed
+    local name=$1 before=$work/$1.before
+    shift
+    touch "$before.log" "$before.rows"
+    if [ -e "$work/$name.log" ] && [ ! -e "$work/$name.passed" ]; then
+        cat "$work/$name.log" >>"$before.log"
+        cat "$work/$name.rows" >>"$before.rows"
+    fi
+    # shellcheck disable=SC2046 # a list of words
+    step "$name" cargo test --locked --test program -- "$@" $(sed -n 's/^test \(.*\) \.\.\. ok$/--skip \1/p' "$before.log")
+}
+
 tests_table() { # one line for each test binary, from cargo test's own output; those that were run in parts are added up
     echo '| tests | passed | ignored |'
     echo '|---|---:|---:|'
@@ -46,7 +58,7 @@ tests_table() { # one line for each test binary, from cargo test's own output; t
             name = $1 == "Doc-tests" ? "documentation" : ($2 == "unittests" ? "beside the code, " $3 : $2)
             if (!(name in passed)) order[++names] = name
         }
-        /^test result: ok/ { passed[name] += $4; ignored[name] += $8; all_passed += $4; all_ignored += $8 }
+        /^test result:/ { passed[name] += $4; ignored[name] += $8; all_passed += $4; all_ignored += $8 }
         END {
             for (n = 1; n <= names; n++) {
                 name = order[n]
@@ -91,7 +103,8 @@ row() { # row WHAT VALUE UNIT GOAL NOTE BENCH: a figure that a bench prints; "-"
 figures_table() {
     echo '| figure | measured: median (least to most of n) | goal | remarks | made by |'
     echo '|---|---|---|---|---|'
-    cat "$work"/{takeover-figures,insync,repair,sim}.rows "$work"/figures-*.rows
+    # Of a figure that was made twice, the later one.
+    cat "$work"/{takeover-figures,insync,repair}{.before,}.rows "$work"/sim.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
     # The bench encode_ratio prints: 48000 Hz WAV, 60 s: 620 ms, bare libopus 570 ms, ratio 1.088; ...
     local ratio leads stands simulates clock
     ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$work/bench.log" | tail -n 1)
@@ -153,22 +166,22 @@ wait "$builds"
     step repair-table "${idle[@]}" cargo test --release --locked --test sim repaired_in_time # 75 million frames
     "${idle[@]}" cargo bench --no-run --locked --quiet
 } &
-program=(cargo test --locked --test program --)
-LANRADIO_RELEASED=$logs/released/lanradio step released "${program[@]}" --ignored lan::released
+LANRADIO_RELEASED=$logs/released/lanradio program_step released --ignored lan::released
 measured="random_instants buffer_of_100_ms quiet_station tenth_of_all_packets"
 # shellcheck disable=SC2086 # a list of words
-step takeover-figures "${program[@]}" --test-threads=1 $measured
-# The rest, as repair and tune-in, of the program as it is installed: three minutes are encoded and copied in three seconds.
+program_step takeover-figures --test-threads=1 $measured
+# The rest, as repair and tune-in, of the program as it is installed.
 # shellcheck disable=SC2046,SC2086 # a list of words
-LANRADIO_BINARY=$release step takeover "${program[@]}" --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured)
+LANRADIO_BINARY=$release program_step takeover --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured late_standby)
 wait
 for name in released-build sim repair-table; do
     [ -e "$work/$name.passed" ] || failures="$failures $name"
 done
 # From here on CPU time is measured: each step has the machine to itself.
-LANRADIO_BINARY=$release step insync "${program[@]}" insync::
+LANRADIO_BINARY=$release program_step insync insync::
+LANRADIO_BINARY=$release program_step copy late_standby # three minutes are encoded and copied in three seconds
 # What is measured in milliseconds waits until it is alone by itself.
-LANRADIO_BINARY=$release step repair "${program[@]}" --test-threads=4 repair::
+LANRADIO_BINARY=$release program_step repair --test-threads=4 repair::
 FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
 step bench cargo bench --locked
 figures=(cargo bench --locked --bench figures --)
