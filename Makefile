@@ -16,7 +16,7 @@ PREFIX ?= $(HOME)/.local
 
 help:
 	@echo "make demo     hear it work: a sender and three listeners on this machine, about a minute after the build"
-	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (15 minutes)"
+	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (some 25 minutes on two cores)"
 	@echo "make proof    the full counts and figures, written to docs/measurements.md (two hours)"
 	@echo "make bench    the criterion benches"
 	@echo "make soak     random runs of the simulator until one fails or it is stopped; prints the failing seed"
