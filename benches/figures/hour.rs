@@ -10,7 +10,7 @@ use crate::report::{Figure, Goal};
 use crate::scenes::{Stage, lanradio, made_by, random_group};
 
 const HOUR: Duration = Duration::from_secs(3_600);
-/// An hour is encoded ten times as fast as it plays.
+/// A slow core encodes an hour in two minutes.
 const COPIED_WITHIN: Duration = Duration::from_secs(420);
 const MIB: f64 = (1 << 20) as f64;
 
@@ -18,7 +18,12 @@ const MIB: f64 = (1 << 20) as f64;
 pub(crate) fn scene(stage: &Stage) -> Result<Vec<Figure>, String> {
     let music = stage.copied_music("hour.ogg", HOUR)?;
     let group = random_group(0);
-    let _sender = Process::start(lanradio("send", group).arg(&music))?;
+    // Unlike `send`, `add` encodes all of it at once; a listener then sends it.
+    let _sender = Process::start(lanradio("listen", group).args(["--output", "null"]))?;
+    let added = lanradio("add", group).arg(&music).status();
+    if !added.is_ok_and(|status| status.success()) {
+        return Err("the hour could not be added".into());
+    }
     let mut values: [Vec<f64>; 4] = Default::default();
     let mut replica_mib = 0.0;
     for run in 0..stage.fewer_runs() {

@@ -46,7 +46,7 @@ pub(crate) fn scene(stage: &Stage) -> Result<Vec<Figure>, String> {
     sleep(MINUTE);
     let send_cpu = sender.cpu_percent(MINUTE)?;
     // By then the next half hour is there.
-    sleep(2 * MINUTE);
+    sleep(8 * MINUTE);
     let listen_mib = listener.peak_mib()?;
     let closed = listener.cpu_percent(stage.span)?;
     let open: Result<Vec<TcpStream>, String> = (0..PAGES).map(|_| watch(page)).collect();
@@ -65,7 +65,7 @@ pub(crate) fn scene(stage: &Stage) -> Result<Vec<Figure>, String> {
             "while the next half hour is encoded",
         ),
         figure(
-            "`listen --output null` of that list, memory after four minutes",
+            "`listen --output null` of that list, memory after ten minutes",
             "MiB",
             listen_mib,
             Some(64.0),

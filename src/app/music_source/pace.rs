@@ -1,10 +1,14 @@
 //! How much is encoded in a turn when there is no hurry? A fixed multiple of the time that has passed.
 
+use std::time::Duration;
+
 use crate::time::Instant;
 use crate::wire::FRAME;
 
 /// So much faster than it plays music is encoded: that takes a tenth of a slow core.
-const EASY_PACE: u32 = 10;
+const EASY_PACE: u32 = 4;
+/// Frames are granted this seldom: an encoder that wakes for a few of them finds its caches cold each time.
+const BATCH: Duration = Duration::from_millis(500);
 
 /// See the module.
 #[derive(Default)]
@@ -16,11 +20,11 @@ pub(super) struct EasyPace {
 impl EasyPace {
     /// How many frames have become due since the last ones.
     pub(super) fn frames(&mut self, now: Instant) -> u64 {
-        let since = *self.granted_at.get_or_insert(now);
-        let frames = (now.since(since) * EASY_PACE).as_micros() / FRAME.as_micros();
-        if frames > 0 {
-            self.granted_at = Some(now);
+        let passed = now.since(*self.granted_at.get_or_insert(now));
+        if passed < BATCH {
+            return 0;
         }
-        frames as u64
+        self.granted_at = Some(now);
+        ((passed * EASY_PACE).as_micros() / FRAME.as_micros()) as u64
     }
 }
