@@ -16,7 +16,7 @@ use crate::wire::control::Message;
 use crate::wire::{FRAME, FrameIndex, TrackId};
 
 /// So many frames later than what is heard, sound stops that is not wanted any more: loudspeakers have got what is before.
-const HUSHES_AFTER: u64 = 7;
+const HUSHES_AFTER: u64 = 6;
 /// How often that is said, and how soon again: it may be lost.
 const HUSHES: u32 = 3;
 const HUSH_AGAIN: Duration = Duration::from_millis(10);
