@@ -112,12 +112,12 @@ impl Waiter {
         Ready { woken, bits }
     }
 
-    /// Swallows the wake-ups. The flag falls first: a wake that comes while we read sends another byte, or was sent before
-    /// the caller looks at what it is about.
+    /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and lose its byte, and no later one would
+    /// send another. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
     fn clear(&self) {
-        self.waker.shared.pending.store(false, Ordering::SeqCst);
         let mut bytes = [0; 64];
         while matches!((&self.reader).read(&mut bytes), Ok(count) if count == bytes.len()) {}
+        self.waker.shared.pending.store(false, Ordering::SeqCst);
     }
 }
 
@@ -204,6 +204,24 @@ mod tests {
         let thread = crate::io::thread::spawn("waker", move || waker.wake()).unwrap();
         assert!(waiter.wait(NONE, None, &clock).woken);
         thread.join().unwrap();
+    }
+
+    #[test]
+    fn wakes_that_race_with_the_end_of_a_wait_do_not_silence_the_waker() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let (waker, goes_on) = (waiter.waker(), Arc::new(()));
+        let asked = Arc::downgrade(&goes_on);
+        let wake = move || {
+            while asked.strong_count() > 0 {
+                waker.wake();
+                std::thread::yield_now();
+            }
+        };
+        crate::io::thread::spawn("waker", wake).unwrap();
+        for _ in 0..1_000 {
+            let hung = clock.now() + Duration::from_secs(60);
+            assert!(waiter.wait(NONE, Some(hung), &clock).woken);
+        }
     }
 
     #[test]
