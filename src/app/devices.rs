@@ -113,6 +113,8 @@ mod tests {
             multicast: true,
             loopback: name == "lo",
             point_to_point: name == "tun0",
+            virtual_driver: false,
+            wireless: false,
         };
         let mut off = interface("eth1", 5, "192.0.2.9");
         off.up = false;

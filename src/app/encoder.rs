@@ -7,12 +7,12 @@
 //! Packets are handed over one by one through a bounded channel: a full channel is what slows an encoder down, so that whoever keeps the
 //! tracks decides how far ahead it may run.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::error::AppError;
+use crate::io::system::files;
 use crate::io::{terminal, thread};
 use crate::media::opus::EncoderConfig;
 use crate::media::picture::Picture;
@@ -288,7 +288,7 @@ impl Sound {
 pub(super) fn open(file: &Path) -> Result<Source, String> {
     let source = if is_stdin(file) {
         // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
-        let descriptor = stdin_descriptor().map_err(|error| error.to_string())?;
+        let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
         Source::from_reader(Box::new(descriptor), "stdin")
     } else {
         Source::open(file)
@@ -323,11 +323,6 @@ pub(super) fn name(file: &Path) -> String {
         true => "stdin".into(),
         false => terminal::sanitize(&file.display().to_string()),
     }
-}
-
-fn stdin_descriptor() -> std::io::Result<File> {
-    use std::os::fd::AsFd;
-    Ok(File::from(std::io::stdin().as_fd().try_clone_to_owned()?))
 }
 
 /// What is shown of music without tags: its file's name without the ending.

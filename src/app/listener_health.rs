@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use super::console::{Audience, Severity, Trouble};
 use super::events::{counters_json, to_ms};
 use crate::io::terminal::sanitize;
-use crate::io::wireless::is_wireless;
 use crate::station::Node;
 use crate::wire::report::{Lately, Report};
 
@@ -24,14 +23,10 @@ pub fn in_words(report: &Report) -> String {
     }
 }
 
-/// What is wrong at this node itself, which hears the others on `interface`.
-pub(super) fn trouble(report: &Report, interface: &str) -> Option<Trouble> {
+/// What is wrong at this node itself.
+pub(super) fn trouble(report: &Report, is_wireless: bool) -> Option<Trouble> {
     let severity = severity(report)?;
-    let network = if is_wireless(interface) {
-        "Wi-Fi"
-    } else {
-        "the network"
-    };
+    let network = if is_wireless { "Wi-Fi" } else { "the network" };
     let words = match severity {
         Severity::NoSound if is_mute(&report.lately) => "no sound".into(),
         Severity::NoSound => format!("no sound: {network} loses everything"),
@@ -268,7 +263,7 @@ mod tests {
                 said,
                 ("no sound: check its sound device or disk".into(), true)
             );
-            let here = trouble(&report, "lan0").unwrap();
+            let here = trouble(&report, false).unwrap();
             assert_eq!(
                 (here.severity, here.words.as_str()),
                 (Severity::NoSound, "no sound")
@@ -298,7 +293,7 @@ mod tests {
             ),
         ];
         for ((frames, missed, concealed, late), said) in table {
-            let trouble = trouble(&lately(frames, missed, concealed, late), "lan0");
+            let trouble = trouble(&lately(frames, missed, concealed, late), false);
             let told = trouble.as_ref();
             let told = told.map(|trouble| (trouble.severity, trouble.words.as_str()));
             assert_eq!(told, said);

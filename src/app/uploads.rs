@@ -50,7 +50,7 @@ impl Uploads {
 fn add(song: &Upload, common: &CommonConfig, holds: bool) {
     let config = SendConfig {
         common: common.clone(),
-        files: vec![uploads::path_of(&song.file)],
+        files: vec![song.file.path().to_owned()],
         looped: false,
         encoder: EncoderConfig::default(),
         buffer: BUFFER,

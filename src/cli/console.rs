@@ -12,6 +12,7 @@ use super::screen::Screen;
 use crate::app::console::{Audience, Console, Status};
 use crate::io::clock::Clock;
 use crate::io::lines::{Lines, Mark, Marker};
+use crate::io::system::console;
 use crate::io::thread::ThreadError;
 use crate::io::{standard_error, terminal};
 
@@ -55,13 +56,13 @@ impl StderrConsole {
             Color::Auto => AutoStream::choice(&std::io::stderr()),
         };
         let kind = if terminal::stderr_is_terminal() {
-            let is_dumb = std::env::var_os("TERM").is_none_or(|term| term == "dumb");
+            let is_dumb = !console::obeys_escapes();
             Kind::Terminal {
                 screen: Screen::new(choice != ColorChoice::Never && !is_dumb),
                 knows_utf8: standard_error::knows_utf8(),
             }
         } else {
-            let clock = runs_long && !standard_error::is_journal();
+            let clock = runs_long && !console::is_journal();
             Kind::Log {
                 log: Log::default(),
                 clock: clock.then(Clock::new),

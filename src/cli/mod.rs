@@ -27,7 +27,7 @@ use crate::app::remotes::{Remotes, ServerAt};
 use crate::app::send::{Place, SendConfig};
 use crate::app::session::CommonConfig;
 use crate::app::{control, describe, devices, listen, page_address, queue, rooms, send};
-use crate::io::{music_files, random, standard_error, terminal};
+use crate::io::{music_files, random, standard_error, system, terminal};
 use crate::media::opus::EncoderConfig;
 use crate::playout::player::{BufferChoice, LEAST_WAIT};
 use crate::station::random::Random;
@@ -51,7 +51,7 @@ const USAGE: u8 = 2;
 /// The whole program: reads the command line, runs the command, answers with the exit code.
 pub fn main() -> ExitCode {
     let cli = command_line();
-    let words = typed::words(std::env::args_os(), &cli);
+    let words = typed::words(system::console::arguments(), &cli);
     if let Some(answer) = typed::answer(&words, &cli) {
         // Nobody can be told that standard error is gone.
         let _ = write!(std::io::stderr(), "lanradio: {answer}");

@@ -10,6 +10,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 
 use crate::io::music_files;
+use crate::io::system::console;
 use crate::io::terminal::sanitize;
 
 /// What stands behind a number; as a word of its own it belongs to the number before it.
@@ -196,7 +197,7 @@ fn quoted(word: &str) -> String {
     if word.chars().all(is_plain) {
         word.to_owned()
     } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
+        console::quoted(word)
     }
 }
 

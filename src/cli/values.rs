@@ -3,7 +3,6 @@
 use std::ffi::{OsStr, OsString};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use crate::app::output::OutputConfig;
 use crate::app::queue::SeekTo;
 use crate::app::remotes::ServerAt;
 use crate::io::sound::DeviceChoice;
+use crate::io::system::files;
 use crate::wire::control::MAX_NAME_BYTES;
 use crate::wire::room::{MAX_VOLUME, VolumeChange};
 
@@ -23,7 +23,7 @@ const DEFAULT_PORT: u16 = 5004;
 /// # Errors
 /// For an empty name or path, and a device name that is not text.
 pub fn output(text: OsString) -> Result<OutputConfig, String> {
-    match text.as_bytes() {
+    match text.as_encoded_bytes() {
         b"default" => Ok(OutputConfig::Device(DeviceChoice::Default)),
         b"" => Err("nothing is given; write default, null, file:PATH.wav or -".into()),
         b"null" => Ok(OutputConfig::Null),
@@ -31,7 +31,7 @@ pub fn output(text: OsString) -> Result<OutputConfig, String> {
         b"file:" => Err("file: needs a path, such as file:heard.wav".into()),
         bytes => match bytes.strip_prefix(b"file:") {
             // Not every path is UTF-8.
-            Some(path) => Ok(OutputConfig::File(OsStr::from_bytes(path).into())),
+            Some(path) => Ok(OutputConfig::File(files::path_of(path))),
             // People write the path alone, too, and no device is called so.
             None if ends_in(&text, &["wav"]) => Ok(OutputConfig::File(text.into())),
             None if ends_in(&text, OTHER_RECORDINGS) => {

@@ -1,13 +1,11 @@
 //! What time is it here? The only place that reads a clock.
 //!
 //! The clock must count suspend: with `CLOCK_MONOTONIC` on Linux a laptop would wake up with a lease
-//! that ended hours ago. That is `CLOCK_BOOTTIME` on Linux and Android; on macOS `CLOCK_MONOTONIC` counts sleep. Wall time
-//! is never calculated with, except to age the kernel's receive stamps, which come in it.
+//! that ended hours ago. Wall time is never calculated with, except to age the kernel's receive stamps, which come in it.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
-use nix::time::ClockId;
-
+use super::system;
 use crate::time::Instant;
 
 /// A stamp older than this is a wall clock that was set, not a packet that waited.
@@ -15,9 +13,7 @@ const MAX_STAMP_AGE: Duration = Duration::from_secs(1);
 
 /// The local clock. Copies read the same clock.
 #[derive(Clone, Copy, Debug)]
-pub struct Clock {
-    id: ClockId,
-}
+pub struct Clock(());
 
 /// When a datagram arrived, and how we know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,23 +24,14 @@ pub(crate) struct Arrival {
 }
 
 impl Clock {
-    /// The clock that counts suspend, or the monotonic one on a kernel that has no such clock.
+    /// The clock that counts suspend.
     pub fn new() -> Clock {
-        #[cfg(any(target_os = "linux", target_os = "android"))]
-        let preferred = ClockId::CLOCK_BOOTTIME;
-        #[cfg(not(any(target_os = "linux", target_os = "android")))]
-        let preferred = ClockId::CLOCK_MONOTONIC;
-        let id = match read(preferred) {
-            Some(_) => preferred,
-            None => ClockId::CLOCK_MONOTONIC,
-        };
-        Clock { id }
+        Clock(())
     }
 
     /// Now, to the microsecond. Costs no system call where the kernel maps its clock (vDSO).
     pub fn now(&self) -> Instant {
-        let since_boot = read(self.id).unwrap_or_default();
-        Instant::from_micros(since_boot.as_micros() as u64)
+        Instant::from_micros(system::uptime().as_micros() as u64)
     }
 
     /// Wall time for people and logs: RFC 3339, UTC, microseconds.
@@ -68,12 +55,12 @@ impl Clock {
 
     /// The same for programs: seconds since 1970.
     pub fn wall_seconds(&self) -> u64 {
-        read(ClockId::CLOCK_REALTIME).unwrap_or_default().as_secs()
+        since_1970().unwrap_or_default().as_secs()
     }
 
     /// Puts a kernel receive stamp (wall time since 1970) on this clock.
     pub(crate) fn arrival(&self, stamp: Option<Duration>) -> Arrival {
-        let wall = stamp.and_then(|_| read(ClockId::CLOCK_REALTIME));
+        let wall = stamp.and_then(|_| since_1970());
         arrival(self.now(), wall, stamp)
     }
 }
@@ -101,9 +88,8 @@ fn arrival(now: Instant, wall: Option<Duration>, stamp: Option<Duration>) -> Arr
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the clock itself")]
-fn read(id: ClockId) -> Option<Duration> {
-    nix::time::clock_gettime(id).ok().map(Duration::from)
+fn since_1970() -> Option<Duration> {
+    UNIX_EPOCH.elapsed().ok()
 }
 
 #[cfg(test)]

@@ -1,14 +1,15 @@
 //! How fast was a sound device when it was last heard?
 //!
 //! A device's clock keeps its rate for years, to some parts per million, and to learn it takes a minute. So it is remembered: one small
-//! file for each device and rate, in the user's state directory (`$STATE_DIRECTORY` of a systemd unit, `$XDG_STATE_HOME`, or
-//! `~/.local/state`). Nothing depends on it: what cannot be read or written is learned anew the next time.
+//! file for each device and rate, in the user's state directory.
+//! Nothing depends on it: what cannot be read or written is learned anew the next time.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::system::files::state_folder;
 use crate::playout::device_clock::{Learned, MAX_SKEW_PPM};
 
 /// What is known this well, in ppm, is as good as anything that is.
@@ -29,24 +30,6 @@ struct Remembered {
     rate_hz: u32,
     slow_ppm: f64,
     sigma_ppm: f64,
-}
-
-/// The user's state directory, which need not be there yet; none if this user has none.
-pub(super) fn state_folder() -> Option<PathBuf> {
-    let of = |variable: &str| {
-        let value = std::env::var_os(variable).map(PathBuf::from);
-        value.filter(|path| path.is_absolute())
-    };
-    // systemd gives the unit's own folder, or several, of which the first is meant.
-    let unit = std::env::var("STATE_DIRECTORY").ok();
-    let unit = unit.and_then(|paths| paths.split(':').next().map(PathBuf::from));
-    unit.filter(|path| path.is_absolute())
-        .or_else(|| of("XDG_STATE_HOME").map(|path| path.join("lanradio")))
-        // A user without a home (`nobody`) gets none from us.
-        .or_else(|| {
-            let home = of("HOME").filter(|path| path.is_dir());
-            home.map(|path| path.join(".local/state/lanradio"))
-        })
 }
 
 impl DeviceMemory {

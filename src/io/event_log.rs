@@ -6,15 +6,10 @@
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
-use std::os::fd::AsFd;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use nix::errno::Errno;
-use nix::fcntl::OFlag;
-
 use super::Written;
-use super::wait::until_writable;
+use super::system::files::{self, until_writable};
 
 /// An open event log.
 #[derive(Debug)]
@@ -63,15 +58,9 @@ impl EventLog {
     /// If it cannot be opened for appending.
     pub fn open(path: &Path) -> Result<EventLog, EventLogError> {
         let opened = if path == Path::new("-") {
-            io::stdout().as_fd().try_clone_to_owned().map(File::from)
+            files::file_of(io::stdout())
         } else {
-            // Non-blocking matters for a FIFO only: opening must not wait for its reader.
-            let flags = OFlag::O_NONBLOCK | OFlag::O_NOCTTY;
-            File::options()
-                .append(true)
-                .create(true)
-                .custom_flags(flags.bits())
-                .open(path)
+            files::never_waiting().append(true).create(true).open(path)
         };
         let out = opened.map_err(|source| EventLogError::Open {
             path: path.to_owned(),
@@ -143,7 +132,7 @@ fn remedy(path: &Path, source: &io::Error) -> String {
             " (the folder {} does not exist: create it first)",
             folder.display()
         ),
-        None if source.raw_os_error() == Some(Errno::ENXIO as i32) => {
+        None if files::has_no_reader(source) => {
             " (nobody reads this FIFO: start its reader first)".into()
         }
         None => " (see --events)".into(),
@@ -155,7 +144,7 @@ fn write_once(out: &mut File, bytes: &[u8]) -> io::Result<usize> {
         match out.write(bytes) {
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
             // A FIFO, or a pipe that somebody who shares it has made non-blocking.
-            Err(error) if error.kind() == ErrorKind::WouldBlock => until_writable(&*out),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => until_writable(out),
             result => return result,
         }
     }
@@ -163,7 +152,6 @@ fn write_once(out: &mut File, bytes: &[u8]) -> io::Result<usize> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::fd::OwnedFd;
 
     use super::super::wav::tests::Folder;
     use super::*;
@@ -181,6 +169,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
     fn full_disk_is_reported_once() {
         let Ok(full) = File::options().write(true).open("/dev/full") else {
             return;
@@ -195,6 +184,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
     fn a_fifo_whose_reader_sleeps_loses_nothing() {
         const LINES: usize = 2_000; // three times what the kernel keeps
         let folder = Folder::new();
@@ -242,7 +232,7 @@ mod tests {
     fn closed_stdout_is_closed_and_stays_so() {
         let (reader, writer) = io::pipe().unwrap();
         drop(reader);
-        let mut log = EventLog::to(Path::new("-"), OwnedFd::from(writer).into());
+        let mut log = EventLog::to(Path::new("-"), files::file_of(writer).unwrap());
         assert_eq!(log.write_line("x").unwrap(), Written::Closed);
         assert_eq!(log.write_line("x").unwrap(), Written::Closed);
     }

@@ -5,6 +5,8 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
+use super::system::sockets::reuse_port_at_once;
+
 /// Connections that wait to be accepted: as many as there are people in a room who scan the same code.
 const BACKLOG: i32 = 128;
 
@@ -18,7 +20,7 @@ pub(super) fn listen(port: u16) -> io::Result<TcpListener> {
 
 fn on_both(socket: &Socket, port: u16) -> io::Result<()> {
     socket.set_only_v6(false)?;
-    socket.set_reuse_address(true)?;
+    reuse_port_at_once(socket)?;
     socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, port)).into())?;
     socket.listen(BACKLOG)
 }

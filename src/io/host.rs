@@ -1,5 +1,6 @@
 //! What is this machine called? The default of `--name`, and a name by which browsers find it.
 
+use super::system;
 use super::terminal::sanitize;
 use crate::wire::clip;
 
@@ -7,8 +8,7 @@ pub use crate::wire::control::MAX_NAME_BYTES;
 
 /// The host name, fit to be a node's name; `unnamed` if the machine has none.
 pub fn name() -> String {
-    let raw = nix::unistd::gethostname().unwrap_or_default();
-    let name = node_name(&raw.to_string_lossy());
+    let name = node_name(&system::host_name());
     if name.is_empty() {
         "unnamed".to_owned()
     } else {
@@ -18,8 +18,7 @@ pub fn name() -> String {
 
 /// The host name as the machine has it, in lower case; empty if it has none.
 pub fn full_name() -> String {
-    let raw = nix::unistd::gethostname().unwrap_or_default();
-    raw.to_string_lossy().to_lowercase()
+    system::host_name().to_lowercase()
 }
 
 /// `text` without control characters and outer blanks, cut to [`MAX_NAME_BYTES`] at a character.

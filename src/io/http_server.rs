@@ -10,7 +10,6 @@ mod body;
 mod commands;
 mod connection;
 mod cover;
-mod early;
 mod events;
 mod guard;
 mod pace;
@@ -40,6 +39,7 @@ use super::event_loop::{EventLoop, Running};
 use super::everywhere;
 use super::http_question::{Answer, NodeHandle, What};
 use super::sockets::ports;
+use super::system::sockets::listen_early;
 use crate::wire::{PlanDigest, TrackId, at_port};
 use body::Unread;
 use pace::Pace;
@@ -157,7 +157,7 @@ impl HttpServer {
     ) -> Result<HttpServer, HttpError> {
         match std::net::TcpListener::bind(addr) {
             Err(error) if error.kind() == ErrorKind::AddrNotAvailable => {
-                let listener = early::listen(addr).map_err(|_| error);
+                let listener = listen_early(addr).map_err(|_| error);
                 let mut server = HttpServer::serve(event_loop, listener, addr, node, limits)?;
                 server.is_early = true;
                 Ok(server)

@@ -10,9 +10,9 @@ use std::fmt;
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
-use nix::net::if_::{InterfaceFlags, if_nametoindex};
 use socket2::{Domain, Protocol, SockAddr, Socket, Type};
 
+use super::system::interfaces as system;
 use crate::station::multicast_health::Link;
 
 /// Interfaces that lead to containers, virtual machines or a VPN rather than to the neighbours.
@@ -54,6 +54,10 @@ pub struct Interface {
     pub loopback: bool,
     /// A tunnel or dial-up line with one machine at the other end.
     pub point_to_point: bool,
+    /// Its driver is that of a virtual machine or a VPN, whatever it is called.
+    pub virtual_driver: bool,
+    /// Wi-Fi, as far as the system says.
+    pub wireless: bool,
 }
 
 /// The interface to use.
@@ -196,9 +200,10 @@ impl Interface {
     }
 
     fn is_virtual(&self) -> bool {
-        VIRTUAL_PREFIXES
-            .iter()
-            .any(|prefix| self.name.starts_with(prefix))
+        self.virtual_driver
+            || VIRTUAL_PREFIXES
+                .iter()
+                .any(|prefix| self.name.starts_with(prefix))
     }
 }
 
@@ -232,27 +237,7 @@ impl fmt::Display for List {
 
 /// All interfaces of this machine (of this network namespace), by index.
 pub fn list() -> Result<Vec<Interface>, InterfaceError> {
-    let entries = nix::ifaddrs::getifaddrs().map_err(|errno| InterfaceError::List(errno.into()))?;
-    let mut interfaces: Vec<Interface> = Vec::new();
-    for entry in entries {
-        // Linux gives an address with a label as `eth0:label`; it is on eth0.
-        let name = entry
-            .interface_name
-            .split(':')
-            .next()
-            .unwrap_or_default()
-            .to_owned();
-        let known = interfaces
-            .iter()
-            .position(|interface| interface.name == name);
-        let at = known.unwrap_or_else(|| {
-            interfaces.push(described(name, entry.flags));
-            interfaces.len() - 1
-        });
-        interfaces[at]
-            .addresses
-            .extend(entry.address.as_ref().and_then(ip_address));
-    }
+    let mut interfaces = system::list().map_err(InterfaceError::List)?;
     interfaces.sort_by_key(|interface| interface.index);
     Ok(interfaces)
 }
@@ -369,7 +354,7 @@ fn checked(
 
 /// The kernel's route to `group`. It is asked for by connecting a UDP socket, which sends nothing.
 pub fn kernel_route(group: IpAddr) -> Option<Route> {
-    let group = SocketAddr::new(group, 9);
+    let group = SocketAddr::new(system::routed_like(group), 9);
     let socket = Socket::new(Domain::for_address(group), Type::DGRAM, Some(Protocol::UDP)).ok()?;
     socket.connect(&SockAddr::from(group)).ok()?;
     match socket.local_addr().ok()?.as_socket()? {
@@ -382,24 +367,6 @@ pub fn kernel_route(group: IpAddr) -> Option<Route> {
             scope: local.scope_id(),
         }),
     }
-}
-
-fn described(name: String, flags: InterfaceFlags) -> Interface {
-    Interface {
-        index: if_nametoindex(name.as_str()).unwrap_or(0),
-        addresses: Vec::new(),
-        up: flags.contains(InterfaceFlags::IFF_UP),
-        running: flags.contains(InterfaceFlags::IFF_RUNNING),
-        multicast: flags.contains(InterfaceFlags::IFF_MULTICAST),
-        loopback: flags.contains(InterfaceFlags::IFF_LOOPBACK),
-        point_to_point: flags.contains(InterfaceFlags::IFF_POINTOPOINT),
-        name,
-    }
-}
-
-fn ip_address(address: &nix::sys::socket::SockaddrStorage) -> Option<IpAddr> {
-    let v4 = address.as_sockaddr_in().map(|v4| IpAddr::V4(v4.ip()));
-    v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))
 }
 
 /// `169.254.0.0/16` or `fe80::/10`.

@@ -1,9 +1,10 @@
-//! When has something changed about this machine's network interfaces? The kernel says so on a netlink socket, which costs nothing
-//! as long as nothing does: what has changed is then read from the list of interfaces. Where there is no such socket, or it cannot be
-//! read, it is time to look once a second.
+//! When has something changed about this machine's network interfaces? The system says so, and what has changed is then read
+//! from the list of interfaces. Where it cannot, it is time to look once a second.
 
 use std::time::Duration;
 
+use super::system::interfaces::Changes;
+use super::system::wait::Source;
 use crate::time::Instant;
 
 /// From one look to the next, if the kernel has more to say: one change is often many messages.
@@ -14,7 +15,7 @@ const UNTOLD: Duration = Duration::from_secs(1);
 /// Waits for changes.
 #[derive(Debug)]
 pub struct InterfaceWatch {
-    kernel: Option<Kernel>,
+    kernel: Option<Changes>,
     /// When it is time to look.
     look_at: Option<Instant>,
     looked_at: Option<Instant>,
@@ -24,20 +25,20 @@ impl InterfaceWatch {
     /// It is time for a first look.
     pub fn new(now: Instant) -> InterfaceWatch {
         InterfaceWatch {
-            kernel: Kernel::open(),
+            kernel: Changes::open(),
             look_at: Some(now),
             looked_at: None,
         }
     }
 
     /// What to wait for, beside [`InterfaceWatch::poll_timeout`].
-    pub fn poll_fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {
-        self.kernel.as_ref().map(Kernel::fd)
+    pub fn poll_fd(&self) -> Option<Source<'_>> {
+        self.kernel.as_ref().map(Changes::source)
     }
 
     /// The descriptor has something.
     pub fn handle_ready(&mut self, now: Instant) {
-        let news = self.kernel.as_ref().map_or(Ok(false), Kernel::has_news);
+        let news = self.kernel.as_ref().map_or(Ok(false), Changes::has_news);
         if news.is_err() {
             self.kernel = None; // it would end every wait at once
         }
@@ -70,77 +71,6 @@ impl InterfaceWatch {
         self.looked_at = Some(now);
         self.look_at = self.kernel.is_none().then(|| now + UNTOLD);
         true
-    }
-}
-
-#[cfg(any(target_os = "linux", target_os = "android"))]
-use linux::Kernel;
-
-#[cfg(any(target_os = "linux", target_os = "android"))]
-mod linux {
-    use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
-
-    use nix::errno::Errno;
-    use nix::sys::socket::{
-        self, AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType,
-    };
-
-    /// rtnetlink(7): links, IPv4 addresses and routes, IPv6 addresses and routes.
-    const GROUPS: u32 = 0x1 | 0x10 | 0x40 | 0x100 | 0x400;
-    /// Messages read at a time; what is left ends the next wait at once.
-    const AT_A_TIME: usize = 64;
-
-    /// A socket on which the kernel tells of changes.
-    #[derive(Debug)]
-    pub(super) struct Kernel(pub(super) OwnedFd);
-
-    impl Kernel {
-        /// None where it is not allowed.
-        pub(super) fn open() -> Option<Kernel> {
-            let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
-            let protocol = SockProtocol::NetlinkRoute;
-            let fd = socket::socket(AddressFamily::Netlink, SockType::Raw, flags, protocol).ok()?;
-            socket::bind(fd.as_raw_fd(), &NetlinkAddr::new(0, GROUPS)).ok()?;
-            Some(Kernel(fd))
-        }
-
-        pub(super) fn fd(&self) -> BorrowedFd<'_> {
-            self.0.as_fd()
-        }
-
-        /// Whether there was a message, or too many. They are not read: the list of interfaces says the same, and all of it. An error means
-        /// that the socket is of no use.
-        pub(super) fn has_news(&self) -> Result<bool, Errno> {
-            let mut start = [0; 16];
-            for count in 0..AT_A_TIME {
-                match socket::recv(self.0.as_raw_fd(), &mut start, MsgFlags::MSG_DONTWAIT) {
-                    Ok(_) | Err(Errno::ENOBUFS | Errno::EINTR) => {}
-                    Err(Errno::EAGAIN) => return Ok(count > 0),
-                    Err(error) => return Err(error),
-                }
-            }
-            Ok(true)
-        }
-    }
-}
-
-/// Elsewhere nobody says.
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-#[derive(Debug)]
-enum Kernel {}
-
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-impl Kernel {
-    fn open() -> Option<Kernel> {
-        None
-    }
-
-    fn fd(&self) -> std::os::fd::BorrowedFd<'_> {
-        match *self {}
-    }
-
-    fn has_news(&self) -> Result<bool, nix::errno::Errno> {
-        match *self {}
     }
 }
 
@@ -178,11 +108,12 @@ mod tests {
     }
 
     #[test]
+    #[cfg(target_os = "linux")]
     fn a_netlink_that_cannot_be_read_is_given_up() {
         let mut watch = InterfaceWatch::new(at_ms(0));
         assert!(watch.is_time(at_ms(0)));
         let no_socket = std::fs::File::open("/dev/null").unwrap();
-        watch.kernel = Some(Kernel(no_socket.into()));
+        watch.kernel = Some(Changes(no_socket.into()));
         watch.handle_ready(at_ms(10));
         assert!(watch.poll_fd().is_none(), "it is ready for ever");
         assert!(watch.is_time(at_ms(50)));

@@ -17,7 +17,6 @@ pub mod http_question;
 pub mod http_server;
 pub mod interface;
 pub mod interface_watch;
-pub mod keys;
 pub mod lines;
 pub mod mpd_server;
 pub mod music_files;
@@ -36,12 +35,14 @@ pub mod sound;
 pub mod sound_callback;
 pub mod spool;
 pub mod standard_error;
+pub mod system;
 pub mod terminal;
 pub mod thread;
 pub mod uploads;
 pub mod wait;
 pub mod wav;
-pub mod wireless;
+
+pub use system::keys;
 
 /// Samples in one block of sound: 20 ms at 48 kHz, two channels interleaved.
 pub const BLOCK_SAMPLES: usize = 1920;

@@ -4,14 +4,15 @@
 //! folder only music is played, in the order in which people read it: track 2 before track 10, the first disc before the second.
 
 use std::collections::BTreeSet;
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::fs;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
 use walkdir::{DirEntry, WalkDir};
 
 use super::playlists;
+use super::system::console;
+use super::system::files::{is_marked_hidden, path_of};
 use crate::media::text::{code_page, decode};
 
 /// Endings of files with sound in them, also of a kind that cannot be played: whoever has such files is told.
@@ -121,14 +122,25 @@ fn meant(word: &Path) -> Result<PathBuf, MusicError> {
     let text = word.to_string_lossy();
     if let Some(path) = text.strip_prefix("file://") {
         let path = path.strip_prefix("localhost").unwrap_or(path);
-        return Ok(percent_decoded(path).into());
+        // On Windows the slash before a drive is not a part of the path.
+        let on_drive = path.strip_prefix('/').map(percent_decoded);
+        let on_drive = on_drive.filter(|path| path.is_absolute());
+        return Ok(on_drive.unwrap_or_else(|| percent_decoded(path)));
+    }
+    // PowerShell completes a folder to 'My Music\', and hands that over with a quote in place of the backslash.
+    if let Some(folder) = text.strip_suffix('"').map(Path::new)
+        && folder.is_dir()
+    {
+        return Ok(folder.to_owned());
     }
     if is_address(&text) {
         return Err(MusicError::Address(text.into_owned()));
     }
     let mut characters = text.chars();
     match (characters.next(), characters.next(), characters.next()) {
-        (Some(drive), Some(':'), Some('\\' | '/')) if drive.is_ascii_alphabetic() => {
+        (Some(drive), Some(':'), Some('\\' | '/'))
+            if drive.is_ascii_alphabetic() && !word.is_absolute() =>
+        {
             let rest = text[2..].replace('\\', "/");
             let here = format!("/mnt/{}{rest}", drive.to_ascii_lowercase());
             Err(MusicError::Windows(word.to_owned(), here.into()))
@@ -138,8 +150,8 @@ fn meant(word: &Path) -> Result<PathBuf, MusicError> {
 }
 
 /// As addresses write it: `My%20Song.mp3`.
-fn percent_decoded(text: &str) -> OsString {
-    OsString::from_vec(percent_encoding::percent_decode_str(text).collect())
+fn percent_decoded(text: &str) -> PathBuf {
+    path_of(&percent_encoding::percent_decode_str(text).collect::<Vec<_>>())
 }
 
 /// `http://…`, `rtsp://…` and their like.
@@ -152,13 +164,15 @@ fn is_address(text: &str) -> bool {
 
 /// What plays an address, ready to be pasted into a shell.
 fn pipe_of(address: &str) -> String {
-    let quoted = address.replace('\'', r"'\''");
-    format!("ffmpeg -nostdin -v error -i '{quoted}' -f wav - | lanradio send -")
+    let quoted = console::quoted(address);
+    format!("ffmpeg -nostdin -v error -i {quoted} -f wav - | lanradio send -")
 }
 
 /// All music in a folder and in the folders in it.
 fn files_in(folder: &Path) -> Result<Vec<PathBuf>, MusicError> {
-    let is_hidden = |entry: &DirEntry| entry.file_name().as_bytes().starts_with(b".");
+    let is_hidden = |entry: &DirEntry| {
+        entry.file_name().as_encoded_bytes().starts_with(b".") || is_marked_hidden(entry)
+    };
     let walk = WalkDir::new(folder)
         .follow_links(true)
         .max_depth(MAX_DEPTH)
@@ -208,11 +222,11 @@ fn files_of(playlist: &Path) -> Result<(Vec<PathBuf>, Vec<PathBuf>), MusicError>
     // Old programs wrote names in the letters of their country.
     let page = code_page(entries.iter().map(Vec::as_slice));
     let folder = playlist.parent().unwrap_or(Path::new(""));
-    let existing = |name: &OsStr| Some(folder.join(name)).filter(|file| file.exists());
+    let existing = |name: &Path| Some(folder.join(name)).filter(|file| file.exists());
     let (mut files, mut elsewhere) = (Vec::new(), Vec::new());
     for entry in &entries {
         let text = decode(entry, page);
-        let found = existing(OsStr::from_bytes(entry))
+        let found = existing(&path_of(entry))
             .or_else(|| existing(text.as_ref()))
             .or_else(|| existing(text.replace('\\', "/").as_ref()))
             .or_else(|| existing(&percent_decoded(&text)));
@@ -348,6 +362,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
     fn circle_of_links_ends() {
         let shelf = Shelf::with(&["a/1.mp3"]);
         std::os::unix::fs::symlink(shelf.0.join("a"), shelf.0.join("a/again")).unwrap();
@@ -419,6 +434,9 @@ mod tests {
         assert_eq!(shelf.find(&["unicode.m3u"]).unwrap(), listed[1..2]);
         shelf.write("radio.m3u", "http://radio.example/live?a=b&c='d'\n");
         let said = shelf.find(&["radio.m3u"]).unwrap_err();
+        #[cfg(windows)]
+        let pipe = r#"ffmpeg -nostdin -v error -i "http://radio.example/live?a=b&c='d'" -f wav - | lanradio send -"#;
+        #[cfg(unix)]
         let pipe = r"ffmpeg -nostdin -v error -i 'http://radio.example/live?a=b&c='\''d'\''' -f wav - | lanradio send -";
         assert!(said.ends_with(pipe), "{said}");
         shelf.write(
@@ -436,11 +454,18 @@ mod tests {
             address.contains("ffmpeg") && address.contains("| lanradio send -"),
             "{address}"
         );
-        let windows = said(r"C:\Users\Ann\My Song.mp3").unwrap_err();
-        assert!(
-            windows.ends_with("/mnt/c/Users/Ann/My Song.mp3"),
-            "{windows}"
-        );
+        #[cfg(unix)]
+        {
+            let windows = said(r"C:\Users\Ann\My Song.mp3").unwrap_err();
+            assert!(
+                windows.ends_with("/mnt/c/Users/Ann/My Song.mp3"),
+                "{windows}"
+            );
+        }
+        #[cfg(windows)]
+        for word in [r"C:\My Song.mp3", "file:///C:/My%20Song.mp3"] {
+            assert_eq!(said(word).unwrap().files, [Path::new(r"C:\My Song.mp3")]);
+        }
         let local = said("file:///tmp/My%20Song.mp3").unwrap();
         assert_eq!(local.files, [Path::new("/tmp/My Song.mp3")]);
         for plain in ["-", "a:b.mp3", "missing.mp3"] {

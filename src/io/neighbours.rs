@@ -2,19 +2,11 @@
 
 use std::net::IpAddr;
 
-use nix::ifaddrs::getifaddrs;
-use nix::sys::socket::SockaddrStorage;
+use super::system::interfaces::networks;
 
 /// Whether no router lies between this computer and `address`.
 pub fn is_neighbour(address: IpAddr) -> bool {
-    let networks = getifaddrs().into_iter().flatten();
-    let mut networks = networks.filter_map(|one| Some((ip(one.address?)?, ip(one.netmask?)?)));
-    address.is_loopback() || networks.any(|network| is_in(network, address))
-}
-
-fn ip(address: SockaddrStorage) -> Option<IpAddr> {
-    let v4 = address.as_sockaddr_in().map(|address| address.ip().into());
-    v4.or_else(|| address.as_sockaddr_in6().map(|address| address.ip().into()))
+    address.is_loopback() || networks().any(|network| is_in(network, address))
 }
 
 /// Whether an address belongs to the network in which another one has this mask.

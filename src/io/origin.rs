@@ -3,9 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use super::host;
 use crate::station::hints::Origin;
@@ -43,9 +42,11 @@ impl Origins {
 
 fn origin(machine: &str, path: &Path, times: u64) -> Option<Origin> {
     let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
-    let place = [machine.as_bytes(), path.as_os_str().as_bytes()];
-    let changed = [file.mtime(), file.mtime_nsec()].map(i64::to_be_bytes);
-    let state = [&changed[0][..], &changed[1], &file.size().to_be_bytes()];
+    let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
+    let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
+    let changed = changed.unwrap_or_else(|before| before.duration());
+    let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
+    let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
     Some(Origin::new(
         hash(&[&place[..], &[&times.to_be_bytes()]].concat()),
         hash(&state),

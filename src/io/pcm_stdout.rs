@@ -3,9 +3,8 @@
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
-use std::os::fd::AsFd;
 
-use super::wait::until_writable;
+use super::system::files::{self, until_writable};
 use super::{BLOCK_SAMPLES, Written};
 
 /// Stdout as an output for 48 kHz, 16-bit little-endian, stereo samples.
@@ -23,11 +22,9 @@ pub struct PcmError(#[source] io::Error);
 impl PcmStdout {
     /// Stdout, past the standard library's line buffer.
     pub fn open() -> Result<PcmStdout, PcmError> {
-        let out = io::stdout()
-            .as_fd()
-            .try_clone_to_owned()
-            .map_err(PcmError)?;
-        Ok(PcmStdout::to(out.into()))
+        files::file_of(io::stdout())
+            .map(PcmStdout::to)
+            .map_err(PcmError)
     }
 
     fn to(out: File) -> PcmStdout {
@@ -65,7 +62,6 @@ impl PcmStdout {
 #[cfg(test)]
 mod tests {
     use std::io::Read;
-    use std::os::fd::OwnedFd;
 
     use super::*;
 
@@ -75,7 +71,7 @@ mod tests {
         let mut block = [0; BLOCK_SAMPLES];
         block[0] = 0x1234;
         block[BLOCK_SAMPLES - 1] = -2;
-        let mut out = PcmStdout::to(OwnedFd::from(writer).into());
+        let mut out = PcmStdout::to(files::file_of(writer).unwrap());
         assert_eq!(out.write_block(&block).unwrap(), Written::Done);
         let mut bytes = [0; BLOCK_SAMPLES * 2];
         reader.read_exact(&mut bytes).unwrap();
@@ -89,7 +85,7 @@ mod tests {
     fn reader_that_left_is_closed_and_no_error() {
         let (reader, writer) = io::pipe().unwrap();
         drop(reader);
-        let mut out = PcmStdout::to(OwnedFd::from(writer).into());
+        let mut out = PcmStdout::to(files::file_of(writer).unwrap());
         assert_eq!(
             out.write_block(&[0; BLOCK_SAMPLES]).unwrap(),
             Written::Closed
@@ -97,6 +93,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
     fn full_device_is_an_error() {
         let Ok(full) = File::options().write(true).open("/dev/full") else {
             return;

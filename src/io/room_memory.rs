@@ -8,7 +8,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 use serde::{Deserialize, Serialize};
 
-use super::device_memory::state_folder;
+use super::system::files::state_folder;
 use super::thread;
 use crate::wire::room::{MAX_VOLUME, Volume};
 

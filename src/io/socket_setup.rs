@@ -1,17 +1,14 @@
 //! How is each UDP socket made? The order of the options is the contract with the kernel: share the port before bind,
 //! bind before join, and every option of both IP versions in one place.
-//!
-//! Receivers are bound to the *group* address, and have `IP_MULTICAST_ALL` off: otherwise Linux hands a socket what other
-//! sockets of the machine have joined on other interfaces.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 
-use nix::sys::socket::{setsockopt, sockopt};
-use socket2::{Domain, InterfaceIndexOrAddress, Protocol, SockAddr, Socket, Type};
+use socket2::{Domain, Protocol, SockAddr, Socket, Type};
 
 use super::interface::{Interface, is_link_local_v6};
 use super::sockets::{SocketConfig, SocketError, ports};
+use super::system::sockets as system;
 
 /// Receive buffer to ask for: 20 s of a station, or a long stall under a flood.
 pub(crate) const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
@@ -27,14 +24,8 @@ pub(super) fn receiver(group: SocketAddr, interface: &Interface) -> Result<Socke
         source,
     };
     let socket = udp(group).map_err(open)?;
-    socket.set_reuse_address(true).map_err(open)?;
-    // On the BSDs, SO_REUSEADDR alone does not share a port. On Linux SO_REUSEPORT would *split* the packets.
-    #[cfg(not(any(target_os = "linux", target_os = "android")))]
-    socket.set_reuse_port(true).map_err(open)?;
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    only_own_groups(&socket, group).map_err(open)?;
     set_receive_buffer(&socket);
-    let bound = socket.bind(&SockAddr::from(scoped(group, interface)));
+    let bound = system::bind_to_group(&socket, scoped(group, interface));
     bound.map_err(|source| match source.kind() {
         ErrorKind::AddrInUse => SocketError::InUse { address: group },
         _ => SocketError::Bind {
@@ -73,7 +64,7 @@ pub(super) fn send_on(
 ) -> io::Result<()> {
     match source {
         IpAddr::V4(source) => {
-            socket.set_multicast_if_v4(&source)?;
+            system::send_from(socket, source)?;
             socket.set_multicast_ttl_v4(ttl)?;
             socket.set_multicast_loop_v4(true)
         }
@@ -85,16 +76,14 @@ pub(super) fn send_on(
     }
 }
 
-/// Joins `group` on `interface` by its index.
+/// Joins `group` on `interface`.
 pub(super) fn join(
     socket: &Socket,
     group: IpAddr,
     interface: &Interface,
 ) -> Result<(), SocketError> {
     let joined = match group {
-        IpAddr::V4(v4) => {
-            socket.join_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
-        }
+        IpAddr::V4(v4) => socket.join_multicast_v4_n(&v4, &system::member_of(interface)),
         IpAddr::V6(v6) => socket.join_multicast_v6(&v6, interface.index),
     };
     let interface = &interface.name;
@@ -108,21 +97,9 @@ pub(super) fn join(
 /// Leaves `group`; that it was not joined, or that the interface is gone, is no error.
 pub(super) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     let _ = match group {
-        IpAddr::V4(v4) => {
-            socket.leave_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
-        }
+        IpAddr::V4(v4) => socket.leave_multicast_v4_n(&v4, &system::member_of(interface)),
         IpAddr::V6(v6) => socket.leave_multicast_v6(&v6, interface.index),
     };
-}
-
-/// Bytes of receive buffer that `socket` got. Linux says double, for its own book-keeping: this is what can be asked for.
-pub(super) fn receive_buffer_bytes(socket: &Socket) -> usize {
-    let said = socket.recv_buffer_size().unwrap_or(0);
-    if cfg!(any(target_os = "linux", target_os = "android")) {
-        said / 2
-    } else {
-        said
-    }
 }
 
 /// `address` with the interface in it where an IPv6 address has a meaning only there: link-local ones and groups.
@@ -145,37 +122,17 @@ fn udp(address: SocketAddr) -> io::Result<Socket> {
     if address.is_ipv6() {
         socket.set_only_v6(true)?;
     }
-    stamp_arrivals(&socket);
     Ok(socket)
-}
-
-#[cfg(any(target_os = "linux", target_os = "android"))]
-fn only_own_groups(socket: &Socket, group: SocketAddr) -> io::Result<()> {
-    match group {
-        SocketAddr::V4(_) => socket.set_multicast_all_v4(false),
-        // Since Linux 4.20; before, the address that we are bound to has to do.
-        SocketAddr::V6(_) => socket.set_multicast_all_v6(false).or(Ok(())),
-    }
-}
-
-/// Without stamps the time of reading is taken, hence no error. (Linux does so too for what arrives in the first moments
-/// after the machine's first socket asked for stamps.)
-fn stamp_arrivals(socket: &Socket) {
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    let _ = setsockopt(socket, sockopt::ReceiveTimestampns, &true);
-    #[cfg(not(any(target_os = "linux", target_os = "android")))]
-    let _ = setsockopt(socket, sockopt::ReceiveTimestamp, &true);
 }
 
 /// Asks for [`RECEIVE_BUFFER_BYTES`], past the system's limit where we may; what was got is told by the getter.
 fn set_receive_buffer(socket: &Socket) {
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    if setsockopt(socket, sockopt::RcvBufForce, &RECEIVE_BUFFER_BYTES).is_ok() {
+    if system::force_receive_buffer(socket, RECEIVE_BUFFER_BYTES) {
         return;
     }
     let mut bytes = RECEIVE_BUFFER_BYTES;
     // The BSDs refuse what is too much instead of giving what they can.
-    while setsockopt(socket, sockopt::RcvBuf, &bytes).is_err() && bytes > 64 << 10 {
+    while socket.set_recv_buffer_size(bytes).is_err() && bytes > 64 << 10 {
         bytes /= 2;
     }
 }

@@ -4,33 +4,36 @@
 //! One thread owns them all and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a
 //! flood of media cannot starve control; and a socket counts as drained at the first datagram that came after the wait
 //! ended, so that a flood cannot keep the thread from its deadlines either. A socket is read only if the wait said so, or if nobody waited
-//! for it: media that is not needed yet waits in the kernel, with its time stamps, until something is due.
+//! for it: media that is not needed yet waits in the kernel, with its time stamps, until something is due. Where the system
+//! has no stamps, every packet wakes the thread, and time ends a drain.
 
 mod membership;
+mod port;
 pub mod ports;
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
-use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
 
-use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-use socket2::{SockAddr, Socket};
+use socket2::SockAddr;
 
 use super::clock::Clock;
-use super::datagram::{self, Read};
+use super::datagram::Read;
 use super::interface::{Choice, Interface};
 use super::socket_setup::{self as setup, scoped};
+use super::system::sockets as system;
+use super::system::wait::{Source, poll};
 use super::wait::{Ready, Waiter};
 use crate::time::Instant;
 use crate::wire::Channel;
+use port::Port;
 
 /// Longest datagram that is looked at, in bytes; more than any of ours, which fit an Ethernet frame.
 pub const MAX_DATAGRAM: usize = 1_600;
-/// Errors in a row after which a socket is given up until [`StationSockets::rejoin`].
-const MAX_FAILURES: u32 = 16;
 /// Datagrams of one drain when the kernel's stamps cannot end it; more than any receive buffer holds in practice.
 const MAX_UNSTAMPED: u32 = 65_536;
+/// The longest drain where there are no stamps at all.
+const MAX_DRAIN: Duration = Duration::from_millis(2);
 /// Whoever took longer than this since the last wait looks whether more has come.
 const MOMENT: Duration = Duration::from_millis(1);
 /// So many turns in a row what is due waits for what has come; a flood does not keep it longer.
@@ -158,8 +161,7 @@ impl SocketError {
             ErrorKind::NetworkDown,
             ErrorKind::NetworkUnreachable,
         ];
-        let is_gone = source.raw_os_error() == Some(nix::errno::Errno::ENODEV as i32);
-        is_gone || of_network.contains(&source.kind())
+        system::is_interface_gone(source) || of_network.contains(&source.kind())
     }
 }
 
@@ -198,14 +200,6 @@ pub struct StationSockets {
     unstamped: u32,
     /// A `rejoin` has begun and not succeeded.
     half_joined: bool,
-    control_buffer: Vec<u8>,
-}
-
-#[derive(Debug)]
-struct Port {
-    socket: Socket,
-    ready: bool,
-    failures: u32,
 }
 
 impl StationSockets {
@@ -215,9 +209,9 @@ impl StationSockets {
         // A node that returns is another one: it should not be sent what was meant for the one before it.
         let turn = std::process::id() % u32::from(ports::OF_STATION);
         let first = config.group.port().saturating_add(turn as u16);
-        let unicast = Port::new(setup::unicast(config, first)?);
+        let unicast = Port::new(setup::unicast(config, first)?)?;
         let mut sockets = StationSockets {
-            local: local_of(&unicast.socket),
+            local: unicast.address,
             ports: [None, None, None, Some(unicast)],
             targets: targets(config),
             config: config.clone(),
@@ -228,7 +222,6 @@ impl StationSockets {
             behind: 0,
             unstamped: 0,
             half_joined: false,
-            control_buffer: datagram::control_buffer(),
         };
         sockets.open_receivers()?;
         Ok(sockets)
@@ -254,7 +247,7 @@ impl StationSockets {
     pub fn receive_buffer_bytes(&self) -> usize {
         let ports = self.ports.iter().flatten();
         ports
-            .map(|port| setup::receive_buffer_bytes(&port.socket))
+            .map(|port| system::receive_buffer_bytes(&port.socket))
             .min()
             .unwrap_or(0)
     }
@@ -288,14 +281,15 @@ impl StationSockets {
 
     /// Whether a packet on the media port is to end the next waits.
     pub fn set_wakes_for_media(&mut self, wakes: bool) {
-        self.wakes_for_media = wakes;
+        let has_stamps = live(&self.ports).all(|port| port.reader.has_stamps());
+        self.wakes_for_media = wakes || !has_stamps;
     }
 
     /// The descriptors to wait for, for [`StationSockets::mark_ready`]. Sockets that failed are not among them: they
     /// would end every wait at once.
-    pub fn poll_fds(&self) -> impl Iterator<Item = BorrowedFd<'_>> {
+    pub fn poll_fds(&self) -> impl Iterator<Item = Source<'_>> {
         let first = if self.wakes_for_media { MEDIA } else { RTCP };
-        live(&self.ports[first..]).map(|port| port.socket.as_fd())
+        live(&self.ports[first..]).map(Port::source)
     }
 
     /// Tells what a wait over exactly [`StationSockets::poll_fds`] found; [`StationSockets::receive`] reads only those.
@@ -328,10 +322,8 @@ impl StationSockets {
     }
 
     fn has_unread(&self) -> bool {
-        let polled =
-            live(&self.ports).map(|port| PollFd::new(port.socket.as_fd(), PollFlags::POLLIN));
-        let mut polled: Vec<_> = polled.collect();
-        poll(&mut polled, PollTimeout::ZERO).is_ok_and(|count| count > 0)
+        let sources: Vec<_> = live(&self.ports).map(Port::source).collect();
+        poll(&sources, Some(Duration::ZERO)) != 0
     }
 
     /// The next datagram of those that were waiting, taken from the sockets in turn; `None` when all are drained. Give it
@@ -344,9 +336,10 @@ impl StationSockets {
                 .map(|step| (self.turn + step) % PORTS)
                 .find(|&index| self.is_ready(index))?;
             let port = self.ports[index].as_mut()?;
-            match datagram::read(&port.socket, buffer, &mut self.control_buffer) {
+            match port.reader.read(&port.socket, buffer) {
                 Read::Datagram {
                     from,
+                    to,
                     len,
                     truncated,
                     stamp,
@@ -356,9 +349,13 @@ impl StationSockets {
                     self.unstamped += u32::from(!arrival.stamped);
                     // All that was waiting has been read; the rest is for the next wait, which will not wait.
                     let drained = arrival.stamped && arrival.at > self.woke_at
+                        || stamp.is_none() && arrival.at > self.woke_at + MAX_DRAIN
                         || self.unstamped >= MAX_UNSTAMPED;
                     port.ready = !drained;
                     self.turn = (index + 1) % PORTS;
+                    if to.is_some_and(|to| to != self.config.group.ip()) {
+                        continue;
+                    }
                     let channel = CHANNELS[index];
                     return Some(Received {
                         channel,
@@ -403,7 +400,7 @@ impl StationSockets {
             }
             let opened = match usable {
                 Some(port) => setup::join(&port.socket, address.ip(), interface).map(|()| port),
-                None => setup::receiver(address, interface).map(Port::new),
+                None => setup::receiver(address, interface).and_then(Port::new),
             };
             match opened {
                 Ok(port) => self.ports[index] = Some(port),
@@ -435,20 +432,6 @@ impl StationSockets {
     }
 }
 
-impl Port {
-    fn new(socket: Socket) -> Port {
-        Port {
-            socket,
-            ready: false,
-            failures: 0,
-        }
-    }
-
-    fn has_failed(&self) -> bool {
-        self.failures >= MAX_FAILURES
-    }
-}
-
 fn live(ports: &[Option<Port>]) -> impl Iterator<Item = &Port> {
     ports.iter().flatten().filter(|port| !port.has_failed())
 }
@@ -464,14 +447,6 @@ fn targets(config: &SocketConfig) -> [SockAddr; 3] {
     let group = config.group;
     let target = |offset| SocketAddr::new(group.ip(), group.port() + offset);
     [0, 1, 2].map(|offset| SockAddr::from(scoped(target(offset), &config.interface)))
-}
-
-fn local_of(socket: &Socket) -> SocketAddr {
-    let local = socket
-        .local_addr()
-        .ok()
-        .and_then(|address| address.as_socket());
-    local.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 0)))
 }
 
 #[cfg(test)]

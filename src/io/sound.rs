@@ -20,6 +20,7 @@ use ringbuf::{HeapCons, HeapProd, HeapRb};
 use super::clock::Clock;
 use super::device_names::{self, NameError, OutputDevice};
 use super::sound_callback::{DeviceHealth, Stamps, Trouble, fill};
+use super::system;
 
 /// Frames that a device is asked to take at a time, of which ALSA makes two thirds: 43 ms at 48 kHz. Half of it is enough on a
 /// machine that never stalls, and costs a fifth more CPU time.
@@ -222,8 +223,10 @@ fn start_device(
     let failed = |error: cpal::Error| device_error(&name, &error);
     let supported = device.default_output_config().map_err(failed)?;
     let frames = match supported.buffer_size() {
-        SupportedBufferSize::Range { min, max } => BUFFER_FRAMES.clamp(*min, (*max).max(*min)),
-        SupportedBufferSize::Unknown => BUFFER_FRAMES,
+        SupportedBufferSize::Range { min, max } if system::SOUND_BUFFER_IS_LIMITED => {
+            BUFFER_FRAMES.clamp(*min, (*max).max(*min))
+        }
+        _ => BUFFER_FRAMES,
     };
     let mut config = supported.config();
     config.buffer_size = BufferSize::Fixed(frames);
@@ -351,22 +354,12 @@ fn device_error(device: &str, error: &cpal::Error) -> SoundError {
 
 /// Runs `body` without what libasound writes to standard error by itself: a missing device is tried four times a second. What that says of a
 /// failure is worth more than its number: which file, which line, which name is wrong.
-#[cfg(target_os = "linux")]
 fn quietly<T>(body: impl FnOnce() -> Result<T, SoundError>) -> Result<T, SoundError> {
-    // It collects the lines of this thread from now on; a new one drops those of the one before.
-    let lines = alsa::Output::local_error_handler();
-    let result = body();
-    let lines = lines.map_or_else(|_| String::new(), |lines| lines.borrow().to_string());
+    let (result, lines) = system::with_sound_messages(body);
     result.map_err(|error| explained(error, &lines))
 }
 
-#[cfg(not(target_os = "linux"))]
-fn quietly<T>(body: impl FnOnce() -> Result<T, SoundError>) -> Result<T, SoundError> {
-    body()
-}
-
 /// The error with what libasound wrote about it, a line `function: message` for each step that failed, the innermost first.
-#[cfg(target_os = "linux")]
 fn explained(error: SoundError, lines: &str) -> SoundError {
     let messages = || lines.lines().filter_map(|line| line.split_once(": "));
     let mut messages = messages().map(|(_, message)| message);
@@ -396,7 +389,7 @@ fn explained(error: SoundError, lines: &str) -> SoundError {
     SoundError::Device { device, reason }
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests {
     use super::*;
 

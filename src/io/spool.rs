@@ -1,14 +1,12 @@
-//! Where is music that somebody hands over until it is encoded? In a file without a name, so that nothing of it stays behind, however this
+//! Where is music that somebody hands over until it is encoded? In a temporary file, which Linux and Windows remove however this
 //! program ends.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
-
-use nix::sys::statvfs::statvfs;
+use std::path::{Path, PathBuf};
 
 use super::random;
+use super::system::files;
 
 /// So much of a disk is left to others.
 const SPARE_BYTES: u64 = 256 << 20;
@@ -18,6 +16,7 @@ const MIB: u64 = 1 << 20;
 #[derive(Debug)]
 pub struct Spool {
     file: File,
+    path: PathBuf,
     folder: PathBuf,
     length: u64,
     most: u64,
@@ -42,22 +41,13 @@ pub enum SpoolError {
     },
 }
 
-/// The folder for large files: that for small ones may lie in memory.
-fn folder() -> PathBuf {
-    let large = PathBuf::from("/var/tmp");
-    match std::env::var_os("TMPDIR").is_none() && large.is_dir() {
-        true => large,
-        false => std::env::temp_dir(),
-    }
-}
-
 impl Spool {
     /// An empty one, for `length` bytes if that is known, and `most` at most.
     ///
     /// # Errors
     /// If that much is not to be had.
     pub fn new(length: Option<u64>, most: u64) -> Result<Spool, SpoolError> {
-        Spool::within(folder(), length, most)
+        Spool::within(files::spool_folder(), length, most)
     }
 
     fn within(folder: PathBuf, length: Option<u64>, most: u64) -> Result<Spool, SpoolError> {
@@ -67,12 +57,10 @@ impl Spool {
         };
         let number = random::node_id().map_err(|error| failed(io::Error::other(error)))?;
         let path = folder.join(format!("lanradio-{number:016x}"));
-        let mut options = File::options();
-        let options = options.read(true).write(true).create_new(true).mode(0o600);
-        let file = options.open(&path).map_err(failed)?;
-        fs::remove_file(&path).map_err(failed)?;
+        let (file, path) = files::create_temporary(&path).map_err(failed)?;
         let spool = Spool {
             file,
+            path,
             folder,
             length: 0,
             most,
@@ -85,11 +73,7 @@ impl Spool {
         if self.length.saturating_add(bytes) > self.most {
             return Err(SpoolError::TooLong(self.most));
         }
-        let free = statvfs(&self.folder).map(|disk| {
-            // The types differ from machine to machine.
-            u128::from(disk.blocks_available()) * u128::from(disk.fragment_size())
-        });
-        match free {
+        match files::free_bytes(&self.folder) {
             Ok(free) if free < u128::from(bytes) + u128::from(SPARE_BYTES) => {
                 Err(SpoolError::Full(self.folder.clone()))
             }
@@ -117,16 +101,20 @@ impl Spool {
             })
     }
 
-    /// All of it.
-    pub fn into_file(self) -> File {
-        self.file
+    /// Where it can be read, until this is dropped.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+}
+
+impl Drop for Spool {
+    fn drop(&mut self) {
+        let _unless_it_has_no_name = fs::remove_file(&self.path);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::io::{Read, Seek};
-
     use super::*;
 
     #[test]
@@ -137,14 +125,15 @@ mod tests {
         let new = |length| Spool::within(folder.clone(), length, 10);
         assert!(matches!(new(Some(11)), Err(SpoolError::TooLong(10))));
         let mut spool = new(Some(10)).unwrap();
+        #[cfg(target_os = "linux")]
         assert_eq!(fs::read_dir(&folder).unwrap().count(), 0);
         spool.write(b"seven").unwrap();
         spool.write(b"eight").unwrap();
         assert!(matches!(spool.write(b"!"), Err(SpoolError::TooLong(10))));
-        let (mut file, mut text) = (spool.into_file(), String::new());
-        file.rewind().unwrap();
-        file.read_to_string(&mut text).unwrap();
-        assert_eq!(text, "seveneight");
+        for _ in 0..2 {
+            assert_eq!(fs::read(spool.path()).unwrap(), b"seveneight");
+        }
+        drop(spool);
         let missing = Spool::within(folder.join("missing"), None, 10);
         assert!(matches!(missing, Err(SpoolError::Os { .. })));
         fs::remove_dir(folder).unwrap();

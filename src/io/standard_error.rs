@@ -1,13 +1,4 @@
-//! What is at the other end of standard error: a terminal, and which characters does it know? A journal that notes the time itself?
-
-use std::os::fd::AsFd;
-
-/// Whether systemd's journal reads standard error: it knows when each line came.
-pub fn is_journal() -> bool {
-    let journal = std::env::var("JOURNAL_STREAM").unwrap_or_default();
-    let stream = nix::sys::stat::fstat(std::io::stderr().as_fd());
-    stream.is_ok_and(|stream| journal == format!("{}:{}", stream.st_dev, stream.st_ino))
-}
+//! Which characters does the terminal at standard error know?
 
 /// Whether the user's locale says that terminals show UTF-8. (Where there is none, as in containers, they do.)
 pub fn knows_utf8() -> bool {

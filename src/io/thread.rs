@@ -1,12 +1,9 @@
 //! Who starts threads? This file, so that each has a name (in `top -H`, in a panic) and a refusal is an error, not a panic.
-//!
-//! Signals that end the program are the main thread's alone: two that come at once would otherwise be handled side by side, and
-//! neither would see that it is the second one.
 
 use std::io;
 use std::thread::{Builder, JoinHandle};
 
-use nix::sys::signal::{SigSet, SigmaskHow, Signal};
+use super::system::signals;
 
 /// The system refused a thread.
 #[derive(Debug, thiserror::Error)]
@@ -31,14 +28,7 @@ where
         name: name.to_owned(),
         source,
     };
-    // A thread inherits the mask of the one that starts it.
-    let ending = SigSet::from_iter([Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP]);
-    let mask =
-        (ending.thread_swap_mask(SigmaskHow::SIG_BLOCK)).map_err(|error| refused(error.into()))?;
-    let started = Builder::new().name(name.to_owned()).spawn(body);
-    mask.thread_set_mask()
-        .map_err(|error| refused(error.into()))?;
-    started.map_err(refused)
+    signals::masked(|| Builder::new().name(name.to_owned()).spawn(body)).map_err(refused)
 }
 
 #[cfg(test)]

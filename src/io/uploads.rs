@@ -1,13 +1,10 @@
 //! What becomes of music that somebody sends to this node? Whoever waits for that is told in a few words, as soon as each is known.
 
-use std::fs::File;
-use std::os::fd::AsRawFd;
-use std::path::PathBuf;
-
 use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::news::as_text;
+use super::spool::Spool;
 use crate::wire::TrackId;
 
 /// Words that wait to be read: more than there are for one song.
@@ -16,8 +13,8 @@ const MAX_TOLD: usize = 8;
 /// A song on its way into the queue. It has its place among uploads until this is dropped.
 #[derive(Debug)]
 pub struct Upload {
-    /// All of it. No folder has it, so it is gone when this is dropped.
-    pub file: File,
+    /// All of it. It is gone when this is dropped.
+    pub file: Spool,
     /// What it was called where it came from; no path.
     pub name: String,
     /// Where it is to play.
@@ -77,15 +74,10 @@ impl Teller {
     }
 }
 
-/// Where a file that no folder has can be opened again, as long as it is held.
-pub fn path_of(file: &File) -> PathBuf {
-    format!("/dev/fd/{}", file.as_raw_fd()).into()
-}
-
 impl Upload {
     /// A song that was received, and what will be told of it.
     pub fn new(
-        file: File,
+        file: Spool,
         (name, place): (String, Place),
         place_among_uploads: OwnedSemaphorePermit,
     ) -> (Upload, mpsc::Receiver<Told>) {

@@ -1,18 +1,12 @@
-//! How does the one thread that owns the sockets wait? In poll(2), until a socket has something, a deadline comes, or
-//! another thread (or a signal) wakes it.
-//!
-//! A deadline is kept to the nanosecond where `ppoll` exists (Linux, Android); elsewhere `poll` gets milliseconds, rounded
-//! up, as a wait that ends too early would spin. The waker is a socket pair, because a signal handler can write to it too.
+//! How does the one thread that owns the sockets wait? Until a socket has something, a deadline comes, or another thread (or a
+//! signal) wakes it.
 
-use std::io::{self, Read, Write};
-use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
-use std::os::unix::net::UnixStream;
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use nix::poll::{PollFd, PollFlags, PollTimeout};
-
 use super::clock::Clock;
+use super::system::wait::{Event, Source, poll};
 use crate::time::Instant;
 
 /// Most descriptors of one wait, besides the waker's own.
@@ -21,7 +15,6 @@ pub const MAX_FDS: usize = 7;
 /// Waits for descriptors, a deadline or a [`Waker`]. One per thread that waits.
 #[derive(Debug)]
 pub struct Waiter {
-    reader: UnixStream,
     waker: Waker,
 }
 
@@ -33,8 +26,8 @@ pub struct Waker {
 
 #[derive(Debug)]
 struct WakerShared {
-    writer: UnixStream,
-    /// A byte is already on its way, so that a thousand wakes cost one system call.
+    event: Event,
+    /// The event is set already, so that a thousand wakes cost one system call.
     pending: AtomicBool,
 }
 
@@ -59,17 +52,13 @@ impl Ready {
 }
 
 impl Waiter {
-    /// A waiter and its socket pair. Fails when the process has no descriptors left.
+    /// A new one. Fails when the process has no descriptors left.
     pub fn new() -> io::Result<Waiter> {
-        let (reader, writer) = UnixStream::pair()?;
-        reader.set_nonblocking(true)?;
-        writer.set_nonblocking(true)?;
         let shared = WakerShared {
-            writer,
+            event: Event::new()?,
             pending: AtomicBool::new(false),
         };
         Ok(Waiter {
-            reader,
             waker: Waker {
                 shared: Arc::new(shared),
             },
@@ -85,80 +74,45 @@ impl Waiter {
     /// deadline in the past looks once; without a deadline it waits for ever. A signal ends it with nothing ready.
     pub fn wait<'fd>(
         &'fd self,
-        fds: impl IntoIterator<Item = BorrowedFd<'fd>>,
+        fds: impl IntoIterator<Item = Source<'fd>>,
         until: Option<Instant>,
         clock: &Clock,
     ) -> Ready {
-        let mut polled: [PollFd<'fd>; MAX_FDS + 1] =
-            std::array::from_fn(|_| PollFd::new(self.reader.as_fd(), PollFlags::POLLIN));
+        let mut sources = [self.waker.event().source(); MAX_FDS + 1];
         let mut count = 1;
-        for (slot, fd) in polled[1..].iter_mut().zip(fds) {
-            *slot = PollFd::new(fd, PollFlags::POLLIN);
+        for (slot, fd) in sources[1..].iter_mut().zip(fds) {
+            *slot = fd;
             count += 1;
         }
-        let polled = &mut polled[..count];
-        // An error is EINTR, or memory pressure: either way the caller looks at its deadlines and comes back.
-        if poll_until(polled, until, clock).is_err() {
-            return Ready::default();
-        }
-        let woken = is_ready(&polled[0]);
+        let timeout = until.map(|until| until.since(clock.now()));
+        let ready = poll(&sources[..count], timeout);
+        let (woken, bits) = (ready & 1 == 1, ready >> 1);
         if woken {
             self.clear();
         }
-        let bits = polled[1..]
-            .iter()
-            .enumerate()
-            .fold(0, |bits, (i, fd)| bits | u8::from(is_ready(fd)) << i);
         Ready { woken, bits }
     }
 
-    /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and lose its byte, and no later one would
-    /// send another. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
+    /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and be swallowed, and no later one would
+    /// set the event. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
     fn clear(&self) {
-        let mut bytes = [0; 64];
-        while matches!((&self.reader).read(&mut bytes), Ok(count) if count == bytes.len()) {}
+        self.waker.event().reset();
         self.waker.shared.pending.store(false, Ordering::SeqCst);
     }
 }
 
 impl Waker {
-    /// Wakes the waiter. Never blocks and never fails: a full pair means that a wake-up is already waiting.
+    /// Wakes the waiter. Never blocks and never fails.
     pub fn wake(&self) {
         if !self.shared.pending.swap(true, Ordering::SeqCst) {
-            let _ = (&self.shared.writer).write(&[1]);
+            self.event().set();
         }
     }
 
-    /// A descriptor that wakes when a byte is written to it, for a signal handler.
-    pub(crate) fn writer(&self) -> io::Result<OwnedFd> {
-        Ok(self.shared.writer.try_clone()?.into())
+    /// What wakes the waiter when it is set, for a signal handler.
+    pub(super) fn event(&self) -> &Event {
+        &self.shared.event
     }
-}
-
-/// Waits until something can be written, or will never be: for threads that do nothing but write.
-pub(super) fn until_writable(out: impl AsFd) {
-    let mut polled = [PollFd::new(out.as_fd(), PollFlags::POLLOUT)];
-    let _ = nix::poll::poll(&mut polled, PollTimeout::NONE);
-}
-
-/// Unknown flags count: whatever happened, a read will tell.
-fn is_ready(fd: &PollFd<'_>) -> bool {
-    fd.any().unwrap_or(true)
-}
-
-#[cfg(any(target_os = "linux", target_os = "android"))]
-fn poll_until(fds: &mut [PollFd<'_>], until: Option<Instant>, clock: &Clock) -> nix::Result<()> {
-    let timeout = until.map(|until| nix::sys::time::TimeSpec::from(until.since(clock.now())));
-    nix::poll::ppoll(fds, timeout, None).map(drop)
-}
-
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-fn poll_until(fds: &mut [PollFd<'_>], until: Option<Instant>, clock: &Clock) -> nix::Result<()> {
-    let timeout = until.map_or(PollTimeout::NONE, |until| {
-        let ms = until.since(clock.now()).as_micros().div_ceil(1_000);
-        PollTimeout::try_from(ms).unwrap_or(PollTimeout::MAX)
-    });
-    nix::poll::poll(fds, timeout).map(drop)
 }
 
 #[cfg(test)]
@@ -167,7 +121,7 @@ mod tests {
 
     use super::*;
 
-    const NONE: [BorrowedFd<'static>; 0] = [];
+    const NONE: [Source<'static>; 0] = [];
 
     #[test]
     fn deadline_ends_the_wait_and_not_early() {
@@ -227,10 +181,9 @@ mod tests {
     #[test]
     fn only_the_readable_descriptor_is_reported() {
         let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
-        let (quiet, _keep) = UnixStream::pair().unwrap();
-        let (loud, mut other) = UnixStream::pair().unwrap();
-        other.write_all(b"x").unwrap();
-        let ready = waiter.wait([quiet.as_fd(), loud.as_fd()], None, &clock);
+        let (quiet, loud) = (Event::new().unwrap(), Event::new().unwrap());
+        loud.set();
+        let ready = waiter.wait([quiet.source(), loud.source()], None, &clock);
         assert!(!ready.woken && ready.any_readable());
         assert_eq!(
             (

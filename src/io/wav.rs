@@ -7,12 +7,10 @@
 
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use nix::fcntl::OFlag;
-
 use super::BLOCK_SAMPLES;
+use super::system::files;
 
 /// Size of the header in bytes.
 pub const HEADER_BYTES: u64 = 44;
@@ -96,7 +94,7 @@ type Opener = fn(&Path) -> Result<Box<dyn Store>, WavError>;
 
 impl Store for File {
     fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        FileExt::write_all_at(self, bytes, offset)
+        files::write_all_at(self, bytes, offset)
     }
 
     fn truncate(&mut self, length: u64) -> io::Result<()> {
@@ -253,12 +251,10 @@ fn open_file(path: &Path) -> Result<Box<dyn Store>, WavError> {
     };
     check(path)?;
     // Non-blocking: a FIFO that took the name since must not hang us.
-    let flags = OFlag::O_NONBLOCK | OFlag::O_NOCTTY;
-    let file = File::options()
+    let file = files::never_waiting()
         .write(true)
         .create(true)
         .truncate(false)
-        .custom_flags(flags.bits())
         .open(path)
         .map_err(create)?;
     refuse_special(path, &file.metadata().map_err(create)?)?;
@@ -449,10 +445,13 @@ pub(super) mod tests {
         };
         assert!(error(&folder.path("no/a.wav")).contains("does not exist"));
         assert!(error(&folder.path("")).contains("a folder has this name"));
-        assert!(error(Path::new("/dev/null")).contains("a FIFO or device"));
-        let fifo = folder.path("fifo.wav");
-        nix::unistd::mkfifo(&fifo, nix::sys::stat::Mode::S_IRWXU).unwrap();
-        assert!(error(&fifo).contains("a FIFO or device"));
+        #[cfg(unix)]
+        {
+            assert!(error(Path::new("/dev/null")).contains("a FIFO or device"));
+            let fifo = folder.path("fifo.wav");
+            nix::unistd::mkfifo(&fifo, nix::sys::stat::Mode::S_IRWXU).unwrap();
+            assert!(error(&fifo).contains("a FIFO or device"));
+        }
     }
 
     /// A real file on a disk that has room for `ROOM` bytes.
@@ -465,7 +464,7 @@ pub(super) mod tests {
                 .load(Ordering::SeqCst)
                 .saturating_sub(offset)
                 .min(bytes.len() as u64);
-            FileExt::write_all_at(&self.0, &bytes[..fits as usize], offset)?;
+            files::write_all_at(&self.0, &bytes[..fits as usize], offset)?;
             if fits < bytes.len() as u64 {
                 Err(io::ErrorKind::StorageFull.into())
             } else {

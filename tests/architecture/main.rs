@@ -72,6 +72,19 @@ const IMPURE_NAMES: &[&str] = &[
     "RandomState",
 ];
 
+/// Conditions, modules and crates that only `io::system` may name.
+const OF_ONE_SYSTEM: &[&str] = &[
+    "unix",
+    "windows",
+    "target_os",
+    "target_family",
+    "nix",
+    "alsa",
+    "signal_hook",
+    "windows_sys",
+    "unsafe",
+];
+
 /// Lines of a file without its test module.
 const MAX_LINES: usize = 500;
 
@@ -115,6 +128,23 @@ fn files_stay_under_500_lines_without_their_tests() {
 #[test]
 fn only_become_functions_assign_a_role() {
     report("roles changed outside of become_*", role_changes);
+}
+
+#[test]
+fn only_io_system_knows_which_system_this_is() {
+    report("what is true of one system only", |file| {
+        if file.path.with_extension("").starts_with("io/system") {
+            return Vec::new();
+        }
+        let tokens = without_tests(tokens(&file.text));
+        let named = tokens.windows(2).filter(|pair| {
+            // After a dot, `windows` is a method of slices.
+            pair[0].text != "." && OF_ONE_SYSTEM.contains(&pair[1].text.as_str())
+        });
+        named
+            .map(|pair| format!("line {}: {}", pair[1].line, pair[1].text))
+            .collect()
+    });
 }
 
 #[test]

@@ -233,7 +233,7 @@ impl Participant {
             length: playing.duration,
             leader: &sanitize(node.leader_name()),
             next: node.next_title().unwrap_or_default(),
-            trouble: trouble(&node.report(), self.session.interface()),
+            trouble: trouble(&node.report(), self.session.sockets.interface().wireless),
             audience: audience(node),
             kind: Kind::Send {
                 sent: node.frames_sent(),
@@ -248,7 +248,10 @@ impl Participant {
     fn show_sound(&mut self, console: &mut dyn Console) {
         let engine = &self.member.engine;
         let (statistics, adapts) = (engine.statistics(), engine.selector.adapts());
-        let trouble = trouble(&engine.node.report(), self.session.interface());
+        let trouble = trouble(
+            &engine.node.report(),
+            self.session.sockets.interface().wireless,
+        );
         let said = (&statistics, trouble.clone());
         if (self.speaker.as_ref())
             .is_some_and(|speaker| speaker.show_external(&engine.selector, said, console))

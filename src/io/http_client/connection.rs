@@ -16,6 +16,7 @@ use ureq::unversioned::transport::{
 };
 
 use super::super::sockets::ports;
+use super::super::system::sockets::reuse_port_at_once;
 use super::Home;
 use crate::wire::at_port;
 
@@ -56,7 +57,7 @@ impl Way {
             Some(Protocol::TCP),
         )?;
         if let Some(own) = own {
-            socket.set_reuse_address(true)?;
+            reuse_port_at_once(&socket)?;
             socket.bind(&SockAddr::from(own))?;
         }
         socket.connect_timeout(&SockAddr::from(self.to), CONNECT)?;
@@ -127,10 +128,10 @@ impl Transport for Connection {
     }
 }
 
-/// A socket whose time is over says "temporarily unavailable".
+/// On Unix a socket whose time is over says "temporarily unavailable".
 fn named(error: std::io::Error, timeout: NextTimeout) -> ureq::Error {
     match error.kind() {
-        ErrorKind::WouldBlock => ureq::Error::Timeout(timeout.reason),
+        ErrorKind::WouldBlock | ErrorKind::TimedOut => ureq::Error::Timeout(timeout.reason),
         _ => error.into(),
     }
 }

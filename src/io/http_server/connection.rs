@@ -23,6 +23,7 @@ use tokio_io_timeout::TimeoutStream;
 
 use super::places::{Place, Visitor};
 use super::{JSON, Limits, Refusals, error_json};
+use crate::io::system::sockets::give_up_after;
 
 /// How long a client that was refused may go on sending, and how many bytes, before the connection is closed: closed at once, it might
 /// never read why.
@@ -38,8 +39,7 @@ pub(super) async fn handle(
     (limits, refusals): (Limits, &Refusals),
 ) {
     // Who has left without a word takes no place for longer than who does not read.
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    let _only_slower = SockRef::from(&stream).set_tcp_user_timeout(Some(limits.idle));
+    give_up_after(&SockRef::from(&stream), limits.idle);
     let mut stream = TimeoutStream::new(stream);
     stream.set_write_timeout(Some(limits.idle));
     let mut stream = Box::pin(stream);

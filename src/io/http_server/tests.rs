@@ -1,6 +1,6 @@
 //! A server that a test answers for, and clients that behave and do not.
 
-use std::io::{Read, Seek, Write};
+use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use super::*;
@@ -528,9 +528,7 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
     };
     let server = serve(Limits::default(), move |what| {
         if let What::Upload(upload) = what {
-            let (mut file, mut bytes) = (&upload.file, Vec::new());
-            file.rewind().unwrap();
-            file.read_to_end(&mut bytes).unwrap();
+            let bytes = std::fs::read(upload.file.path()).unwrap();
             if bytes != [7; 1_000_000] {
                 let error = format!("{} bytes", bytes.len());
                 upload.tell(Told::Failed { error });

@@ -4,7 +4,6 @@
 //! others, too; so threads of the runtime do it.
 
 use std::convert::Infallible;
-use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -142,7 +141,7 @@ async fn receive(
     pieces: &mut BodyDataStream,
     length: Option<u64>,
     limits: Limits,
-) -> Result<File, Refusal> {
+) -> Result<Spool, Refusal> {
     let most = limits.file_bytes;
     let mut spool = off_thread(move || Spool::new(length, most)).await?;
     let (mut waiting, mut is_empty) = (Vec::new(), true);
@@ -170,7 +169,7 @@ async fn receive(
         }
         match (is_over, is_empty) {
             (true, true) => return Err((400, "there is nothing in it; send a music file".into())),
-            (true, false) => return Ok(spool.into_file()),
+            (true, false) => return Ok(spool),
             (false, _) => {}
         }
     }

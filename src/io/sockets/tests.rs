@@ -3,6 +3,9 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use socket2::Socket;
+
+use super::port::MAX_FAILURES;
 use super::*;
 use crate::io::{interface, random};
 
@@ -108,6 +111,7 @@ fn rtcp_goes_beside_the_media_port() {
 /// Linux stamps at the time of reading what came before stamping was on, and switches it on, for the first socket of the
 /// machine that asks, a moment after that socket asked: hence a few tries.
 #[test]
+#[cfg(unix)]
 fn arrival_lies_between_send_and_the_moment_after_it() {
     let (mut node, clock) = (open(&config()), Clock::new());
     let tries: Vec<String> = (0..20)
@@ -154,7 +158,12 @@ fn media_flood_does_not_starve_control() {
         let mut node = open(&config());
         (0..200).for_each(|_| node.send_media(b"media").unwrap());
         (0..3).for_each(|_| node.send_control(b"control").unwrap());
-        Some(drain(&mut node)).filter(|order| order.len() == 203)
+        let mut order = drain(&mut node);
+        // Without stamps it takes several drains.
+        while cfg!(windows) && node.has_unread() {
+            order.extend(drain(&mut node));
+        }
+        Some(order).filter(|order| order.len() == 203)
     };
     let order = (0..50).find_map(all_at_once);
     let order = order.expect("nothing is lost on the way");
@@ -269,6 +278,7 @@ fn rejoin_without_the_interface_is_an_error_and_can_be_repeated() {
     let lo = here(&node);
     let mut gone = lo.clone();
     (gone.interface.name, gone.interface.index) = ("gone0".to_owned(), 99_999);
+    gone.interface.addresses = vec![[192, 0, 2, 99].into()];
     let error = node.rejoin(&gone).unwrap_err().to_string();
     assert!(error.contains("gone0"), "{error}");
     assert!(node.needs_rejoin() && !node.is_on(&lo));
@@ -302,7 +312,8 @@ fn send_to_a_closed_port_harms_nobody() {
 fn port_that_is_not_shared_is_named() {
     let config = config();
     let holder = Socket::new(socket2::Domain::IPV4, socket2::Type::DGRAM, None).unwrap();
-    holder.bind(&SockAddr::from(config.group)).unwrap();
+    let port = SocketAddr::from((Ipv4Addr::UNSPECIFIED, config.group.port()));
+    holder.bind(&port.into()).unwrap();
     let error = StationSockets::open(&config).unwrap_err().to_string();
     let group = config.group;
     assert!(error.starts_with("address in use: "), "{error}");

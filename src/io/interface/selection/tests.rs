@@ -26,6 +26,8 @@ fn interface(index: u32, name: &str, address: &str) -> Interface {
         multicast: name != "lo",
         loopback: name == "lo",
         point_to_point: false,
+        virtual_driver: false,
+        wireless: false,
     }
 }
 

@@ -19,9 +19,9 @@ use nix::unistd::{getpgrp, tcgetpgrp};
 use signal_hook::consts::{SIGCONT, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
-use super::signals::Signals;
-use super::wait::Waker;
-use super::{terminal, thread};
+use crate::io::signals::Signals;
+use crate::io::wait::Waker;
+use crate::io::{terminal, thread};
 
 /// Keys that wait to be obeyed. Nobody means more.
 const MAX_TYPED: usize = 16;

@@ -1,0 +1,90 @@
+//! What does a system do that lacks Linux's extras? What works everywhere. Windows and macOS share it.
+
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use socket2::{InterfaceIndexOrAddress, Socket};
+
+use super::interfaces::list;
+use super::wait::{Event, Source};
+use crate::io::interface::Interface;
+use crate::io::thread;
+
+/// How often the interfaces are listed.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Tells that the interfaces have changed. A thread compares their lists, since to make one can take longer than a frame.
+#[derive(Debug)]
+pub(crate) struct Changes(Arc<Event>);
+
+impl Changes {
+    /// None if the system has no event or thread for it.
+    pub(crate) fn open() -> Option<Changes> {
+        let changed = Arc::new(Event::new().ok()?);
+        let (tell, first) = (Arc::downgrade(&changed), list().ok());
+        thread::spawn("interfaces", move || compare(first, &tell)).ok()?;
+        Some(Changes(changed))
+    }
+
+    pub(crate) fn source(&self) -> Source<'_> {
+        self.0.source()
+    }
+
+    /// Whether there was a change since the last time.
+    pub(crate) fn has_news(&self) -> io::Result<bool> {
+        let has_news = super::wait::poll(&[self.source()], Some(Duration::ZERO)) != 0;
+        if has_news {
+            self.0.reset();
+        }
+        Ok(has_news)
+    }
+}
+
+fn compare(mut before: Option<Vec<Interface>>, tell: &Weak<Event>) {
+    let looks = crossbeam_channel::tick(LOOK);
+    for changed in looks.iter().map_while(|_| tell.upgrade()) {
+        let now = list().ok();
+        if now != before {
+            changed.set();
+        }
+        before = now;
+    }
+}
+
+/// Sends the socket's multicast on the interface that has this address.
+pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
+    socket.set_multicast_if_v4(&source)
+}
+
+/// How an interface is named to join an IPv4 group on it: by its address.
+pub(crate) fn member_of(interface: &Interface) -> InterfaceIndexOrAddress {
+    match interface.source_for(Ipv4Addr::UNSPECIFIED.into()) {
+        Some(IpAddr::V4(address)) => InterfaceIndexOrAddress::Address(address),
+        _ => InterfaceIndexOrAddress::Index(interface.index),
+    }
+}
+
+/// Whether switches would be told if this node left a group for a moment. The system does not say, so that is assumed.
+pub(crate) fn announces_leaving(_: IpAddr, _: &Interface) -> bool {
+    true
+}
+
+/// Nobody gets more than everybody may ask for.
+pub(crate) fn force_receive_buffer(_: &Socket, _bytes: usize) -> bool {
+    false
+}
+
+/// Bytes of receive buffer that `socket` got.
+pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
+    socket.recv_buffer_size().unwrap_or(0)
+}
+
+/// A peer that has left without a word is given up when TCP's own retries end.
+pub(crate) fn give_up_after(_: &Socket, _: Duration) {}
+
+/// No socket can wait for an address that the machine does not have yet.
+pub(crate) fn listen_early(_: SocketAddr) -> io::Result<TcpListener> {
+    Err(io::ErrorKind::Unsupported.into())
+}

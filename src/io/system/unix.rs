@@ -1,0 +1,37 @@
+//! What do Linux and macOS have in common? POSIX. The rest is in `kernel`.
+
+pub(crate) mod console;
+pub(crate) mod files;
+pub(crate) mod interfaces;
+pub mod keys;
+pub(crate) mod signals;
+pub(crate) mod sockets;
+pub mod wait;
+
+#[cfg(target_os = "linux")]
+mod linux;
+#[cfg(target_os = "linux")]
+use linux as kernel;
+#[cfg(target_os = "macos")]
+mod macos;
+#[cfg(target_os = "macos")]
+use macos as kernel;
+
+use std::time::Duration;
+
+pub(crate) use kernel::with_sound_messages;
+
+/// A sound device refuses a buffer outside of the range that it names.
+pub(crate) const SOUND_BUFFER_IS_LIMITED: bool = true;
+
+/// The time since the machine was started, sleep included.
+#[expect(clippy::disallowed_methods, reason = "the clock itself")]
+pub(crate) fn uptime() -> Duration {
+    nix::time::clock_gettime(kernel::UPTIME).map_or(Duration::ZERO, Duration::from)
+}
+
+/// The machine's name; empty if it has none.
+pub(crate) fn host_name() -> String {
+    let name = nix::unistd::gethostname().unwrap_or_default();
+    name.to_string_lossy().into_owned()
+}

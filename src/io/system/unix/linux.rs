@@ -1,0 +1,110 @@
+//! What does Linux have beyond POSIX?
+
+mod igmp;
+mod netlink;
+
+use std::fs::{self, File};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use nix::errno::Errno;
+use nix::poll::PollFd;
+use nix::sys::socket::{setsockopt, sockopt};
+use nix::time::ClockId;
+use socket2::{Domain, InterfaceIndexOrAddress, Protocol, Socket, Type};
+
+use crate::io::interface::Interface;
+pub(crate) use igmp::announces_leaving;
+pub(crate) use netlink::Changes;
+
+/// `CLOCK_MONOTONIC` stands still while the machine sleeps.
+pub(super) const UPTIME: ClockId = ClockId::CLOCK_BOOTTIME;
+/// Connections that wait to be accepted.
+const BACKLOG: i32 = 128;
+
+/// poll(2), to the nanosecond.
+pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
+    nix::poll::ppoll(fds, timeout.map(Into::into), None)
+}
+
+/// Takes an open file out of its folder, and says where it can be opened now.
+pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
+    fs::remove_file(path)?;
+    Ok(format!("/dev/fd/{}", file.as_raw_fd()).into())
+}
+
+/// Whether the interface called `name` is Wi-Fi.
+pub(super) fn is_wireless(name: &str) -> bool {
+    // Older drivers have the first, newer ones the second.
+    let interface = Path::new("/sys/class/net").join(name);
+    ["wireless", "phy80211"]
+        .iter()
+        .any(|of_wifi| interface.join(of_wifi).exists())
+}
+
+/// Keeps from a receiver what other sockets of the machine have joined on other interfaces. Where that cannot be had (IPv6 before Linux
+/// 4.20), the address that it is bound to has to do.
+pub(super) fn share_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
+    if_known(match group {
+        SocketAddr::V4(_) => socket.set_multicast_all_v4(false),
+        SocketAddr::V6(_) => socket.set_multicast_all_v6(false),
+    })
+}
+
+/// Sends the socket's multicast on the interface that has this address. Being bound to it does that, too.
+pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
+    if_known(socket.set_multicast_if_v4(&source))
+}
+
+/// For options that one can do without: old kernels and emulators do not know them all.
+fn if_known(set: io::Result<()>) -> io::Result<()> {
+    match set {
+        Err(error) if error.raw_os_error() == Some(Errno::ENOPROTOOPT as i32) => Ok(()),
+        set => set,
+    }
+}
+
+/// How an interface is named to join an IPv4 group on it: by its index, which outlasts its addresses.
+pub(crate) fn member_of(interface: &Interface) -> InterfaceIndexOrAddress {
+    InterfaceIndexOrAddress::Index(interface.index)
+}
+
+/// Sets the receive buffer past the system's limit; false if this user may not.
+pub(crate) fn force_receive_buffer(socket: &Socket, bytes: usize) -> bool {
+    setsockopt(socket, sockopt::RcvBufForce, &bytes).is_ok()
+}
+
+/// Bytes of receive buffer that `socket` got. Linux says double, for its own book-keeping.
+pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
+    socket.recv_buffer_size().unwrap_or(0) / 2
+}
+
+/// Ends a connection whose peer has not acknowledged what was sent for so long.
+pub(crate) fn give_up_after(socket: &Socket, silence: Duration) {
+    let _only_slower = socket.set_tcp_user_timeout(Some(silence));
+}
+
+/// Listens on `addr` as soon as this machine has it: after a power cut that is seconds after its programs were started.
+pub(crate) fn listen_early(addr: SocketAddr) -> io::Result<TcpListener> {
+    let socket = Socket::new(Domain::for_address(addr), Type::STREAM, Some(Protocol::TCP))?;
+    match addr {
+        SocketAddr::V4(_) => socket.set_freebind_v4(true)?,
+        SocketAddr::V6(_) => socket.set_freebind_v6(true)?,
+    }
+    socket.set_reuse_address(true)?;
+    socket.bind(&addr.into())?;
+    socket.listen(BACKLOG)?;
+    Ok(socket.into())
+}
+
+/// Runs `body`, and returns with its result what libasound would have written to standard error meanwhile.
+pub(crate) fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
+    // It collects the lines of this thread from now on; a new one drops those of the one before.
+    let lines = alsa::Output::local_error_handler();
+    let result = body();
+    let lines = lines.map_or_else(|_| String::new(), |lines| lines.borrow().to_string());
+    (result, lines)
+}

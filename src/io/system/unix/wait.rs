@@ -1,0 +1,64 @@
+//! How does a thread sleep until something happens? In poll(2).
+
+use std::io::{self, Read, Write};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
+
+use nix::poll::{PollFd, PollFlags};
+
+use super::kernel;
+
+/// Something to wait for.
+pub type Source<'a> = BorrowedFd<'a>;
+
+/// Ready from when it is set until it is reset. A socket pair, because a signal handler can write to that.
+#[derive(Debug)]
+pub(crate) struct Event {
+    reader: UnixStream,
+    writer: UnixStream,
+}
+
+impl Event {
+    pub(crate) fn new() -> io::Result<Event> {
+        let (reader, writer) = UnixStream::pair()?;
+        reader.set_nonblocking(true)?;
+        writer.set_nonblocking(true)?;
+        Ok(Event { reader, writer })
+    }
+
+    pub(crate) fn set(&self) {
+        let _full_if_it_is_set = (&self.writer).write(&[1]);
+    }
+
+    pub(crate) fn reset(&self) {
+        let mut bytes = [0; 64];
+        while matches!((&self.reader).read(&mut bytes), Ok(count) if count == bytes.len()) {}
+    }
+
+    pub(crate) fn source(&self) -> Source<'_> {
+        self.reader.as_fd()
+    }
+
+    /// A descriptor that sets it when a byte is written.
+    pub(super) fn writer(&self) -> io::Result<OwnedFd> {
+        Ok(self.writer.try_clone()?.into())
+    }
+}
+
+/// Waits for eight `sources` at most, and returns a bit for each that is ready: none after `timeout`, or a signal.
+pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u8 {
+    let Some(first) = sources.first() else {
+        return 0;
+    };
+    let to_poll = |at| PollFd::new(*sources.get(at).unwrap_or(first), PollFlags::POLLIN);
+    let mut polled: [_; u8::BITS as usize] = std::array::from_fn(to_poll);
+    let polled = &mut polled[..sources.len()];
+    // An error is EINTR, or memory pressure: either way the caller looks at its deadlines and comes back.
+    if kernel::poll(polled, timeout).is_err() {
+        return 0;
+    }
+    // Unknown flags count: whatever happened, a read will tell.
+    let ready = polled.iter().map(|fd| fd.any().unwrap_or(true));
+    ready.rfold(0, |bits, is_ready| bits << 1 | u8::from(is_ready))
+}

@@ -1,0 +1,79 @@
+//! Where are files kept, how are they named, and which ones are no ordinary files?
+
+pub(crate) use std::env::temp_dir as spool_folder;
+use std::fs::{File, OpenOptions};
+use std::io::{self, Seek, SeekFrom, Write};
+use std::os::windows::ffi::OsStrExt;
+use std::os::windows::fs::{MetadataExt, OpenOptionsExt};
+use std::os::windows::io::AsHandle;
+use std::path::{Path, PathBuf};
+use std::ptr::null_mut;
+
+use walkdir::DirEntry;
+use windows_sys::Win32::Storage::FileSystem::{
+    FILE_ATTRIBUTE_HIDDEN, FILE_FLAG_DELETE_ON_CLOSE, GetDiskFreeSpaceExW,
+};
+
+use super::succeeded;
+
+/// The user's state directory, which need not be there yet; none if this user has none.
+pub(crate) fn state_folder() -> Option<PathBuf> {
+    folder_in("LOCALAPPDATA").map(|path| path.join("lanradio"))
+}
+
+fn folder_in(variable: &str) -> Option<PathBuf> {
+    let value = std::env::var_os(variable).map(PathBuf::from);
+    value.filter(|path| path.is_absolute())
+}
+
+/// The path that has these bytes. Names are Unicode here: what is not UTF-8 names no file.
+pub(crate) fn path_of(bytes: &[u8]) -> PathBuf {
+    String::from_utf8_lossy(bytes).into_owned().into()
+}
+
+/// Whether the Explorer hides it, as it does the recycle bin.
+pub(crate) fn is_marked_hidden(entry: &DirEntry) -> bool {
+    let metadata = entry.metadata();
+    metadata.is_ok_and(|file| file.file_attributes() & FILE_ATTRIBUTE_HIDDEN != 0)
+}
+
+/// A standard stream or a pipe as a file, past the standard library's buffers.
+pub(crate) fn file_of(stream: impl AsHandle) -> io::Result<File> {
+    Ok(stream.as_handle().try_clone_to_owned()?.into())
+}
+
+/// Opening a file never waits for a reader here.
+pub(crate) fn never_waiting() -> OpenOptions {
+    File::options()
+}
+
+/// A named pipe without a reader does not exist.
+pub(crate) fn has_no_reader(_: &io::Error) -> bool {
+    false
+}
+
+/// A write to a full pipe waits by itself.
+pub(crate) fn until_writable(_: &File) {}
+
+/// Writes `bytes` at `offset`.
+pub(crate) fn write_all_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    file.seek(SeekFrom::Start(offset))?;
+    file.write_all(bytes)
+}
+
+/// A new file that goes with its last handle, and the path by which it can be opened again while it is held.
+pub(crate) fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
+    let mut options = File::options();
+    options.write(true).create_new(true);
+    let file = options.custom_flags(FILE_FLAG_DELETE_ON_CLOSE).open(path)?;
+    Ok((file, path.to_owned()))
+}
+
+/// The bytes that this user may still write to the disk of `folder`.
+pub(crate) fn free_bytes(folder: &Path) -> io::Result<u128> {
+    let name: Vec<u16> = folder.as_os_str().encode_wide().chain([0]).collect();
+    let mut free = 0;
+    // SAFETY: the name ends with a zero, and the last two may be null.
+    succeeded(unsafe { GetDiskFreeSpaceExW(name.as_ptr(), &mut free, null_mut(), null_mut()) })?;
+    Ok(free.into())
+}

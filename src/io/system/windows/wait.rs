@@ -1,0 +1,101 @@
+//! How does a thread sleep until something happens? On events, and a high-resolution timer among them.
+//!
+//! The timeout of a wait, `WSAPoll`'s too, ends at the system's next tick, and those are 15.6 ms apart. `timeBeginPeriod` shortens them, but
+//! since Windows 11 not for a program whose window is hidden.
+
+use std::io;
+use std::os::windows::io::{AsHandle, AsRawHandle, BorrowedHandle, HandleOrNull, OwnedHandle};
+use std::ptr::null;
+use std::time::Duration;
+
+use windows_sys::Win32::Foundation::WAIT_OBJECT_0;
+use windows_sys::Win32::System::Threading::{
+    CREATE_WAITABLE_TIMER_HIGH_RESOLUTION, CreateEventW, CreateWaitableTimerExW, INFINITE,
+    ResetEvent, SetEvent, SetWaitableTimer, TIMER_ALL_ACCESS, WaitForMultipleObjects,
+};
+
+/// Something to wait for.
+pub type Source<'a> = BorrowedHandle<'a>;
+
+/// Ready from when it is set until it is reset.
+#[derive(Debug)]
+pub(crate) struct Event(OwnedHandle);
+
+impl Event {
+    pub(crate) fn new() -> io::Result<Event> {
+        // SAFETY: it needs neither attributes nor a name, and nobody else has the handle.
+        let event = unsafe { HandleOrNull::from_raw_handle(CreateEventW(null(), 1, 0, null())) };
+        event
+            .try_into()
+            .map(Event)
+            .map_err(|_| io::Error::last_os_error())
+    }
+
+    pub(crate) fn set(&self) {
+        // SAFETY: the handle is open.
+        unsafe { SetEvent(self.0.as_raw_handle()) };
+    }
+
+    pub(crate) fn reset(&self) {
+        // SAFETY: the handle is open.
+        unsafe { ResetEvent(self.0.as_raw_handle()) };
+    }
+
+    pub(crate) fn source(&self) -> Source<'_> {
+        self.0.as_handle()
+    }
+}
+
+/// Waits for eight `sources` at most, and returns a bit for each that is ready: none after `timeout`.
+pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u8 {
+    thread_local!(static TIMER: Option<Timer> = Timer::new());
+    let mut next = TIMER.with(|timer| match (timer, timeout) {
+        (Some(timer), Some(time)) if !time.is_zero() && timer.set(time) => {
+            first_ready(&[sources, &[timer.0.as_handle()]].concat(), None)
+        }
+        _ => first_ready(sources, timeout),
+    });
+    let mut bits = 0;
+    while let Some(at) = next.filter(|at| *at < sources.len()) {
+        bits |= 1 << at;
+        next =
+            first_ready(&sources[at + 1..], Some(Duration::ZERO)).map(|further| at + 1 + further);
+    }
+    bits
+}
+
+/// The lowest place of a source that is ready within `timeout`.
+fn first_ready(sources: &[Source<'_>], timeout: Option<Duration>) -> Option<usize> {
+    let ms = timeout.and_then(|time| time.as_micros().div_ceil(1_000).try_into().ok());
+    let (count, handles) = (sources.len() as u32, sources.as_ptr().cast());
+    // SAFETY: a `BorrowedHandle` is open, and has the layout of a handle. With none the call fails.
+    let answer = unsafe { WaitForMultipleObjects(count, handles, 0, ms.unwrap_or(INFINITE)) };
+    Some((answer - WAIT_OBJECT_0) as usize).filter(|at| *at < sources.len())
+}
+
+struct Timer(OwnedHandle);
+
+impl Timer {
+    /// None before Windows 10 of April 2018.
+    fn new() -> Option<Timer> {
+        let flags = CREATE_WAITABLE_TIMER_HIGH_RESOLUTION;
+        // SAFETY: it needs neither attributes nor a name, and nobody else has the handle.
+        let timer = unsafe {
+            HandleOrNull::from_raw_handle(CreateWaitableTimerExW(
+                null(),
+                null(),
+                flags,
+                TIMER_ALL_ACCESS,
+            ))
+        };
+        timer.try_into().ok().map(Timer)
+    }
+
+    /// Makes it ready after `time`, and no sooner; false if the system refuses.
+    fn set(&self, time: Duration) -> bool {
+        // In units of 100 ns; a negative time counts from now.
+        let due = -i64::try_from(time.as_nanos().div_ceil(100)).unwrap_or(i64::MAX);
+        // SAFETY: the handle is open, and there is no routine to call.
+        unsafe { SetWaitableTimer(self.0.as_raw_handle(), &due, 0, None, null(), 0) != 0 }
+    }
+}
