@@ -1,6 +1,6 @@
 //! What can a user say? The command line, with its help.
 //!
-//! Every flag has an environment variable `LANRADIO_…`; flag before variable before default is clap's own order.
+//! Every flag has an environment variable `LANRADIO_…`, and can be set in a file (`settings`).
 
 mod remotes;
 

@@ -1,45 +1,44 @@
 //! What users say and what they are told: flags ([`args`], [`values`]), the lines on standard error ([`console`]), exit codes.
 
 pub mod args;
+mod conflicts;
 pub mod console;
 mod live_line;
 mod qr;
 mod screen;
+mod settings;
 mod typed;
 pub mod values;
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::io::{IsTerminal, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
-use clap::parser::ValueSource;
-use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use clap::{CommandFactory, FromArgMatches};
 
 use crate::app::console::Console;
 use crate::app::control::Form;
 use crate::app::error::AppError;
 use crate::app::listen::{ListenConfig, Room};
-use crate::app::output::OutputConfig;
 use crate::app::remotes::{Remotes, ServerAt};
 use crate::app::send::{Place, SendConfig};
 use crate::app::session::CommonConfig;
 use crate::app::{control, describe, devices, listen, page_address, queue, rooms, send};
-use crate::io::{music_files, random, standard_error, system, terminal};
+use crate::io::{music_files, random, settings_files, standard_error, system};
 use crate::media::opus::EncoderConfig;
-use crate::playout::player::{BufferChoice, LEAST_WAIT};
+use crate::playout::player::BufferChoice;
 use crate::station::random::Random;
 use args::{AddArgs, Cli, Command, CommonArgs, EncoderArgs, ListenArgs, RemoteArgs, SendArgs};
+use conflicts::{buffer_limits, check, check_buffer, error_of, loudness};
 use console::StderrConsole;
+use settings::{Settings, Source};
 use values::Buffer;
 
 /// A station's buffer, unless its founder chooses another.
 const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
-/// The limits of `--buffer auto`, unless the listener chooses others.
-const MIN_BUFFER: Duration = Duration::from_millis(60);
-const MAX_BUFFER: Duration = Duration::from_secs(2);
 
 /// Flags of every command that matter to `send` and `listen` only.
 const OF_PLAYING: [&str; 3] = ["buffer", "quorum", "http"];
@@ -57,15 +56,21 @@ pub fn main() -> ExitCode {
         let _ = write!(std::io::stderr(), "lanradio: {answer}");
         return ExitCode::from(USAGE);
     }
-    let matches = cli
-        .try_get_matches_from(words)
-        .unwrap_or_else(|error| refuse(error));
+    let (matches, settings) = match parse(cli, words) {
+        Ok(parsed) => parsed,
+        Err(mistake) => {
+            let _ = writeln!(std::io::stderr(), "lanradio: {mistake}");
+            return ExitCode::from(USAGE);
+        }
+    };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let name = matches.subcommand_name().unwrap_or_default();
     if let Err(error) =
-        check(name, &cli.command).and_then(|()| check_buffer(&matches, &cli.command))
+        check(name, &cli.command).and_then(|()| check_buffer(&matches, &settings, &cli.command))
     {
-        error.exit();
+        let _ = error.print();
+        let _ = write!(std::io::stderr(), "{}", settings.in_use(&matches));
+        return ExitCode::from(USAGE);
     }
     let volume = match &cli.command {
         Command::Volume(args) => match values::room_volume(&args.words) {
@@ -75,7 +80,8 @@ pub fn main() -> ExitCode {
         _ => None,
     };
     let common = cli.command.common();
-    let (quiet, verbose) = loudness(&matches, common).unwrap_or_else(|error| error.exit());
+    let (quiet, verbose) =
+        loudness(&matches, &settings, common).unwrap_or_else(|error| error.exit());
     let runs_long = matches!(
         cli.command,
         Command::Send(_) | Command::Add(_) | Command::Listen(_)
@@ -113,7 +119,7 @@ pub fn main() -> ExitCode {
             let room = Room {
                 most: args.remotes.max_volume,
                 remembers: true,
-                begins_anew: is_given(&matches, "volume"),
+                begins_anew: settings.source(&matches, "volume") > Source::Default,
             };
             let remotes = remotes(&args.remotes);
             listen::in_room(&listen_config(args), room, &remotes, &mut console)
@@ -183,6 +189,15 @@ fn command_line() -> clap::Command {
     })
 }
 
+/// What the words say, with the settings from files as defaults. A mistake in a file keeps nobody from the help.
+fn parse(cli: clap::Command, words: Vec<OsString>) -> Result<(clap::ArgMatches, Settings), String> {
+    let files = settings_files::read().map_err(|error| error.to_string());
+    let settings = files.and_then(|files| Settings::parse(&files, &cli));
+    let cli = settings.as_ref().unwrap_or(&Settings::default()).apply(cli);
+    let matches = cli.try_get_matches_from(words);
+    Ok((matches.unwrap_or_else(|error| refuse(error)), settings?))
+}
+
 /// Ends with clap's error, and with what was probably meant. If a variable is to blame, says which: the error names a flag that nobody
 /// typed.
 fn refuse(mut error: Error) -> ! {
@@ -215,139 +230,6 @@ fn refuse(mut error: Error) -> ! {
         }
     }
     std::process::exit(error.exit_code());
-}
-
-/// An error of one command: its usage, and its own help.
-fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
-    let mut cli = Cli::command();
-    cli.build();
-    match cli.find_subcommand_mut(command) {
-        Some(command) => command.error(kind, text),
-        None => cli.error(kind, text),
-    }
-}
-
-/// Whether a flag stands on the command line; otherwise its value is a variable's, or the default.
-fn is_typed(matches: &ArgMatches, flag: &str) -> bool {
-    let command = matches.subcommand();
-    let source = command.and_then(|(_, command)| command.value_source(flag));
-    source == Some(ValueSource::CommandLine)
-}
-
-/// Whether a flag or its variable has a value; otherwise that is the default.
-fn is_given(matches: &ArgMatches, flag: &str) -> bool {
-    let command = matches.subcommand();
-    let source = command.and_then(|(_, command)| command.value_source(flag));
-    source.is_some_and(|source| source != ValueSource::DefaultValue)
-}
-
-/// `-q` and `-v` exclude each other; a flag beats the variable of its opposite.
-fn loudness(matches: &ArgMatches, common: &CommonArgs) -> Result<(bool, bool), Error> {
-    let typed = |flag: &str| is_typed(matches, flag);
-    match (
-        common.quiet && typed("quiet"),
-        common.verbose && typed("verbose"),
-    ) {
-        (true, true) => Err(error_of(
-            matches.subcommand_name().unwrap_or_default(),
-            ErrorKind::ArgumentConflict,
-            "--quiet and --verbose cannot be used together",
-        )),
-        (true, false) => Ok((true, false)),
-        (false, true) => Ok((false, true)),
-        (false, false) => Ok((common.quiet, common.verbose)),
-    }
-}
-
-/// What is wrong with the command line beyond single values: exit code 2.
-fn check(name: &str, command: &Command) -> Result<(), Error> {
-    let usage = |text: &str| Err(error_of(name, ErrorKind::ValueValidation, text));
-    let is_stdout = |path: &Path| path.as_os_str() == "-";
-    match command {
-        Command::Send(SendArgs { files, .. }) | Command::Add(AddArgs { files, .. }) => {
-            match files.iter().filter(|file| is_stdout(file)).count() {
-                0 => Ok(()),
-                1 if terminal::stdin_is_terminal() => usage(
-                    "- plays music from a pipe, and standard input is a terminal; write PROGRAM | lanradio send -",
-                ),
-                1 => Ok(()),
-                _ => usage("a pipe can be played only once; write - only once"),
-            }
-        }
-        Command::Listen(args) => {
-            let events = args.common.events.as_deref().is_some_and(is_stdout);
-            match &args.output {
-                OutputConfig::Stdout if events => usage(
-                    "--output - and --events - both write to standard output (stdout); send one of them to a file",
-                ),
-                _ => Ok(()),
-            }
-        }
-        Command::Sdp(_) | Command::Status(_) | Command::Queue(_)
-            if (command.common().events.as_deref()).is_some_and(is_stdout) =>
-        {
-            usage(&format!(
-                "{name} and --events - both write to standard output (stdout); send the events to a file"
-            ))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// `auto` is a listener's, and its limits mean something with it only. A buffer that is typed beats limits that come from variables.
-fn check_buffer(matches: &ArgMatches, command: &Command) -> Result<(), Error> {
-    let refuse = |command, text: &str| Err(error_of(command, ErrorKind::ValueValidation, text));
-    let args = match command {
-        Command::Send(_) | Command::Add(_) if command.common().buffer == Some(Buffer::Auto) => {
-            return refuse(
-                matches.subcommand_name().unwrap_or_default(),
-                "--buffer auto is for listen; send sets one buffer for everybody: write a duration from 40ms to 5s",
-            );
-        }
-        Command::Listen(args) => args,
-        _ => return Ok(()),
-    };
-    let typed = |flag: &str| is_typed(matches, flag);
-    if let (Some(Buffer::Fixed(buffer)), Some(delay_us)) = (args.common.buffer, args.delay)
-        && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
-    {
-        return refuse(
-            "listen",
-            &format!(
-                "--delay can be as early as 40ms short of the buffer: with --buffer {buffer:?}, that is -{:?}",
-                buffer.saturating_sub(LEAST_WAIT)
-            ),
-        );
-    }
-    let (min, max) = (args.min_buffer, args.max_buffer);
-    if args.common.buffer == Some(Buffer::Auto) {
-        let (min, max) = buffer_limits(args);
-        return match min <= max {
-            true => Ok(()),
-            false => refuse(
-                "listen",
-                &format!("--min-buffer {min:?} is longer than --max-buffer {max:?}; give both"),
-            ),
-        };
-    }
-    let beaten = typed("buffer") && !typed("min_buffer") && !typed("max_buffer");
-    if beaten || min.is_none() && max.is_none() {
-        return Ok(());
-    }
-    let flag = if min.is_some() {
-        "--min-buffer"
-    } else {
-        "--max-buffer"
-    };
-    refuse("listen", &format!("{flag} needs --buffer auto"))
-}
-
-/// The limits of `--buffer auto`.
-fn buffer_limits(args: &ListenArgs) -> (Duration, Duration) {
-    (
-        args.min_buffer.unwrap_or(MIN_BUFFER),
-        args.max_buffer.unwrap_or(MAX_BUFFER),
-    )
 }
 
 fn common_config(args: &CommonArgs) -> CommonConfig {

@@ -330,8 +330,8 @@ pub fn name(text: &str) -> Result<String, String> {
 /// For anything else.
 pub fn server(text: &str) -> Result<ServerAt, String> {
     match text.parse() {
-        _ if text == "off" => Ok(ServerAt::Off),
-        _ if text == "on" => Ok(ServerAt::OwnPort),
+        _ if matches!(text, "off" | "no" | "false") => Ok(ServerAt::Off),
+        _ if matches!(text, "on" | "yes" | "true") => Ok(ServerAt::OwnPort),
         Ok(addr) => Ok(ServerAt::Address(addr)),
         Err(_) => Err(format!(
             "'{text}' is not an address with a port; write it like 0.0.0.0:8080, or on, or off"

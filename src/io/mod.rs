@@ -28,6 +28,7 @@ mod playlists;
 pub mod qr_code;
 pub mod random;
 pub mod room_memory;
+pub mod settings_files;
 pub mod signals;
 mod socket_setup;
 pub mod sockets;

@@ -25,6 +25,7 @@ mod queue;
 mod remedies;
 mod remotes;
 mod sdp;
+mod settings;
 mod signals;
 mod slow_readers;
 pub(crate) mod sound;

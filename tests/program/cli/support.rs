@@ -88,6 +88,7 @@ impl Studio {
             .args(args)
             .env("LANRADIO_INTERFACE", "lo")
             .env("LANRADIO_GROUP", self.group())
+            .env("XDG_CONFIG_HOME", &self.dir)
             .env("TERM", "xterm")
             .env("LC_ALL", "C.UTF-8")
             .current_dir(&self.dir)

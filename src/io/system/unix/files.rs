@@ -38,6 +38,15 @@ pub(crate) fn spool_folder() -> PathBuf {
     }
 }
 
+/// The folders of the machine's settings and of the user's.
+pub(crate) fn settings_folders() -> [Option<PathBuf>; 2] {
+    let at_home = || folder_in("HOME").map(|home| home.join(".config"));
+    [
+        Some("/etc".into()),
+        folder_in("XDG_CONFIG_HOME").or_else(at_home),
+    ]
+}
+
 fn folder_in(variable: &str) -> Option<PathBuf> {
     let value = std::env::var_os(variable).map(PathBuf::from);
     value.filter(|path| path.is_absolute())

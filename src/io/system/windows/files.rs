@@ -21,6 +21,11 @@ pub(crate) fn state_folder() -> Option<PathBuf> {
     folder_in("LOCALAPPDATA").map(|path| path.join("lanradio"))
 }
 
+/// The folders of the machine's settings and of the user's.
+pub(crate) fn settings_folders() -> [Option<PathBuf>; 2] {
+    ["PROGRAMDATA", "APPDATA"].map(folder_in)
+}
+
 fn folder_in(variable: &str) -> Option<PathBuf> {
     let value = std::env::var_os(variable).map(PathBuf::from);
     value.filter(|path| path.is_absolute())

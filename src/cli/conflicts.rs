@@ -1,0 +1,142 @@
+//! Which values are good alone, and wrong together? They end the program with exit code 2, as clap's own errors do.
+
+use std::path::Path;
+use std::time::Duration;
+
+use clap::error::{Error, ErrorKind};
+use clap::{ArgMatches, CommandFactory};
+
+use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
+use super::settings::{Settings, Source};
+use super::values::Buffer;
+use crate::app::output::OutputConfig;
+use crate::io::terminal;
+use crate::playout::player::LEAST_WAIT;
+
+/// The limits of `--buffer auto`, unless the listener chooses others.
+const MIN_BUFFER: Duration = Duration::from_millis(60);
+const MAX_BUFFER: Duration = Duration::from_secs(2);
+
+/// An error of one command: its usage, and its own help.
+pub(super) fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
+    let mut cli = Cli::command();
+    cli.build();
+    match cli.find_subcommand_mut(command) {
+        Some(command) => command.error(kind, text),
+        None => cli.error(kind, text),
+    }
+}
+
+/// Whether to be quiet, and whether verbose. They exclude each other: a flag beats the variable of its opposite, and that a file.
+pub(super) fn loudness(
+    matches: &ArgMatches,
+    settings: &Settings,
+    common: &CommonArgs,
+) -> Result<(bool, bool), Error> {
+    if !(common.quiet && common.verbose) {
+        return Ok((common.quiet, common.verbose));
+    }
+    match ["quiet", "verbose"].map(|flag| settings.source(matches, flag)) {
+        [Source::Typed, Source::Typed] => Err(error_of(
+            matches.subcommand_name().unwrap_or_default(),
+            ErrorKind::ArgumentConflict,
+            "--quiet and --verbose cannot be used together",
+        )),
+        [quiet, verbose] => Ok((quiet >= verbose, verbose >= quiet)),
+    }
+}
+
+/// What is wrong with the command line beyond single values: exit code 2.
+pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
+    let usage = |text: &str| Err(error_of(name, ErrorKind::ValueValidation, text));
+    let is_stdout = |path: &Path| path.as_os_str() == "-";
+    match command {
+        Command::Send(SendArgs { files, .. }) | Command::Add(AddArgs { files, .. }) => {
+            match files.iter().filter(|file| is_stdout(file)).count() {
+                0 => Ok(()),
+                1 if terminal::stdin_is_terminal() => usage(
+                    "- plays music from a pipe, and standard input is a terminal; write PROGRAM | lanradio send -",
+                ),
+                1 => Ok(()),
+                _ => usage("a pipe can be played only once; write - only once"),
+            }
+        }
+        Command::Listen(args) => {
+            let events = args.common.events.as_deref().is_some_and(is_stdout);
+            match &args.output {
+                OutputConfig::Stdout if events => usage(
+                    "--output - and --events - both write to standard output (stdout); send one of them to a file",
+                ),
+                _ => Ok(()),
+            }
+        }
+        Command::Sdp(_) | Command::Status(_) | Command::Queue(_)
+            if (command.common().events.as_deref()).is_some_and(is_stdout) =>
+        {
+            usage(&format!(
+                "{name} and --events - both write to standard output (stdout); send the events to a file"
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// `auto` is a listener's, and its limits mean something with it only. A buffer beats limits from a weaker source.
+pub(super) fn check_buffer(
+    matches: &ArgMatches,
+    settings: &Settings,
+    command: &Command,
+) -> Result<(), Error> {
+    let refuse = |command, text: &str| Err(error_of(command, ErrorKind::ValueValidation, text));
+    let args = match command {
+        Command::Send(_) | Command::Add(_) if command.common().buffer == Some(Buffer::Auto) => {
+            return refuse(
+                matches.subcommand_name().unwrap_or_default(),
+                "--buffer auto is for listen; send sets one buffer for everybody: write a duration from 40ms to 5s",
+            );
+        }
+        Command::Listen(args) => args,
+        _ => return Ok(()),
+    };
+    let source = |flag| settings.source(matches, flag);
+    if let (Some(Buffer::Fixed(buffer)), Some(delay_us)) = (args.common.buffer, args.delay)
+        && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
+    {
+        return refuse(
+            "listen",
+            &format!(
+                "--delay can be as early as 40ms short of the buffer: with --buffer {buffer:?}, that is -{:?}",
+                buffer.saturating_sub(LEAST_WAIT)
+            ),
+        );
+    }
+    let (min, max) = (args.min_buffer, args.max_buffer);
+    if args.common.buffer == Some(Buffer::Auto) {
+        let (min, max) = buffer_limits(args);
+        return match min <= max {
+            true => Ok(()),
+            false => refuse(
+                "listen",
+                &format!("--min-buffer {min:?} is longer than --max-buffer {max:?}; give both"),
+            ),
+        };
+    }
+    let beaten = source("buffer") > source("min_buffer").max(source("max_buffer"));
+    if beaten || min.is_none() && max.is_none() {
+        return Ok(());
+    }
+    let flag = if min.is_some() {
+        "--min-buffer"
+    } else {
+        "--max-buffer"
+    };
+    refuse("listen", &format!("{flag} needs --buffer auto"))
+}
+
+/// The limits of `--buffer auto`.
+pub(super) fn buffer_limits(args: &ListenArgs) -> (Duration, Duration) {
+    (
+        args.min_buffer.unwrap_or(MIN_BUFFER),
+        args.max_buffer.unwrap_or(MAX_BUFFER),
+    )
+}

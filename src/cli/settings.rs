@@ -1,0 +1,319 @@
+//! What do the files with settings say? Each line is a flag by its name, and becomes that flag's default.
+//!
+//! So clap's own order does the rest (flag, variable, default), a new flag is a new setting, and the help shows what holds here.
+
+use std::path::PathBuf;
+
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command};
+
+use crate::io::terminal::{cut, sanitize};
+
+/// From this Jaro similarity on, a name is offered for a wrong one. clap has the same.
+const SIMILAR: f64 = 0.7;
+/// Of a wrong word, so many columns are shown.
+const SHOWN: usize = 40;
+
+/// The lines of all files. A later one beats an earlier one.
+#[derive(Debug, Default)]
+pub(super) struct Settings(Vec<Setting>);
+
+#[derive(Debug)]
+struct Setting {
+    /// The heading above it; without one it is for all commands that have the flag.
+    command: Option<String>,
+    flag: clap::Id,
+    /// Empty for the flag's own default.
+    value: String,
+    /// File and line, for people.
+    place: String,
+}
+
+/// Where a flag has its value from; the greater one wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    Default,
+    /// With its place in [`Settings`].
+    File(usize),
+    Variable,
+    Typed,
+}
+
+impl Settings {
+    /// Reads the texts of `files`, the weakest first.
+    ///
+    /// # Errors
+    /// Names the first line that is no flag of `cli` with a good value, and what was probably meant.
+    pub(super) fn parse(files: &[(PathBuf, String)], cli: &Command) -> Result<Settings, String> {
+        let mut settings = Vec::new();
+        for (path, text) in files {
+            let mut section = None;
+            for (line, number) in text.lines().map(without_comment).zip(1..) {
+                let place = format!("{}, line {number}", path.display());
+                let wrong = |what| sanitize(&format!("{place}: {what}"));
+                if let Some(name) = line.strip_prefix('[') {
+                    section =
+                        Some(command_named(name.trim_end_matches(']').trim(), cli).map_err(wrong)?);
+                } else if !line.is_empty() {
+                    let (key, value) = split(line);
+                    let flag = flag_named(key, section, cli).map_err(wrong)?;
+                    settings.push(Setting {
+                        command: section.map(|command| command.get_name().to_owned()),
+                        flag: flag.get_id().clone(),
+                        value: checked(flag, key, value).map_err(wrong)?.to_owned(),
+                        place,
+                    });
+                }
+            }
+        }
+        Ok(Settings(settings))
+    }
+
+    /// `cli` with these as its defaults.
+    pub(super) fn apply(&self, cli: Command) -> Command {
+        cli.mut_subcommands(|command| {
+            let name = command.get_name().to_owned();
+            command.mut_args(|flag| match self.find(&name, flag.get_id().as_str()) {
+                Some(at) => flag.default_value(&self.0[at].value),
+                None => flag,
+            })
+        })
+    }
+
+    /// Where the flag with this id has its value from.
+    pub(super) fn source(&self, matches: &ArgMatches, flag: &str) -> Source {
+        let Some((command, matches)) = matches.subcommand() else {
+            return Source::Default;
+        };
+        match matches.value_source(flag) {
+            Some(ValueSource::CommandLine) => Source::Typed,
+            Some(ValueSource::EnvVariable) => Source::Variable,
+            _ => self
+                .find(command, flag)
+                .map_or(Source::Default, Source::File),
+        }
+    }
+
+    /// A line for each value that comes from a file: an error may name a flag that nobody typed.
+    pub(super) fn in_use(&self, matches: &ArgMatches) -> String {
+        let flags = matches
+            .subcommand()
+            .into_iter()
+            .flat_map(|(_, all)| all.ids());
+        let line = |flag: &clap::Id| match self.source(matches, flag.as_str()) {
+            Source::File(at) => Some(format!(
+                "--{} comes from {}.\n",
+                flag.as_str().replace('_', "-"),
+                self.0[at].place
+            )),
+            _ => None,
+        };
+        flags.filter_map(line).collect()
+    }
+
+    fn find(&self, command: &str, flag: &str) -> Option<usize> {
+        let holds = |one: &Setting| {
+            one.flag == flag && one.command.as_ref().is_none_or(|only| only == command)
+        };
+        let last = self.0.iter().rposition(holds);
+        last.filter(|at| !self.0[*at].value.is_empty())
+    }
+}
+
+/// After a value a comment needs blanks around its `#`, and none begins between quotes: `Room #2` is a name.
+fn without_comment(line: &str) -> &str {
+    let line = line.trim();
+    let begins_comment = |at: &usize| {
+        let (before, after) = (&line[..*at], &line[at + 1..]);
+        let stands_alone = before.ends_with(char::is_whitespace)
+            && after.chars().next().is_none_or(char::is_whitespace);
+        before.is_empty() || stands_alone && before.matches('"').count().is_multiple_of(2)
+    };
+    let mut marks = line.match_indices(['#', ';']).map(|(at, _)| at);
+    marks
+        .find(begins_comment)
+        .map_or(line, |at| line[..at].trim_end())
+}
+
+/// `name = "Bar"`, `name: Bar` and `--name Bar` say the same; a key may stand alone.
+fn split(line: &str) -> (&str, Option<&str>) {
+    let Some(end) = line.find(|c: char| matches!(c, '=' | ':') || c.is_whitespace()) else {
+        return (line, None);
+    };
+    let rest = line[end..].trim_start();
+    let value = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
+    let within = |(open, close)| value.strip_prefix(open)?.strip_suffix(close);
+    let mut quotes = [('"', '"'), ('\'', '\''), ('“', '”')].into_iter();
+    (&line[..end], Some(quotes.find_map(within).unwrap_or(value)))
+}
+
+fn command_named<'a>(name: &str, cli: &'a Command) -> Result<&'a Command, String> {
+    cli.find_subcommand(name.to_lowercase()).ok_or_else(|| {
+        let remedy = meant(name, cli.get_subcommands().map(Command::get_name));
+        let remedy = remedy.unwrap_or("a heading names one, as in [listen]".into());
+        format!("there is no command '{}'; {remedy}", cut(name, SHOWN))
+    })
+}
+
+fn flag_named<'a>(
+    key: &str,
+    section: Option<&'a Command>,
+    cli: &'a Command,
+) -> Result<&'a Arg, String> {
+    let name = key.to_lowercase().replace('_', "-");
+    let name = name.trim_start_matches('-').trim_start_matches("lanradio-");
+    let all = || cli.get_subcommands().flat_map(Command::get_arguments);
+    let is_it = |flag: &&Arg| flag.get_long() == Some(name);
+    let Some(flag) = all().find(is_it) else {
+        let remedy = meant(name, all().filter_map(Arg::get_long));
+        let remedy =
+            remedy.unwrap_or("settings are named like flags, see lanradio help listen".into());
+        return Err(format!(
+            "there is no setting '{}'; {remedy}",
+            cut(key, SHOWN)
+        ));
+    };
+    section.map_or(Ok(flag), |command| {
+        let elsewhere =
+            || format!("{command} has no setting '{key}'; write it above the first heading");
+        command.get_arguments().find(is_it).ok_or_else(elsewhere)
+    })
+}
+
+fn meant<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+    let rated = names.map(|name| (strsim::jaro(wrong, name), name));
+    let (similarity, name) = rated.max_by(|a, b| a.0.total_cmp(&b.0))?;
+    (similarity > SIMILAR).then(|| format!("did you mean '{name}'?"))
+}
+
+/// The value, if the flag's own parser takes it. A key alone switches on what a flag alone does.
+fn checked<'a>(flag: &Arg, key: &str, value: Option<&'a str>) -> Result<&'a str, String> {
+    let is_switch = flag
+        .get_num_args()
+        .is_some_and(|count| count.min_values() == 0);
+    let value = value.or(is_switch.then_some("on"));
+    let value = value.ok_or_else(|| format!("{key} needs a value; write {key} = VALUE"))?;
+    let alone = Arg::new("value")
+        .value_parser(flag.get_value_parser().clone())
+        .value_delimiter(flag.get_value_delimiter());
+    match Command::new("")
+        .arg(alone)
+        .try_get_matches_from(["", "--", value])
+    {
+        Err(error) if !value.is_empty() => {
+            let names: Vec<_> = flag
+                .get_possible_values()
+                .iter()
+                .map(|one| one.get_name().to_owned())
+                .collect();
+            let remedy = match std::error::Error::source(&error) {
+                _ if !flag.get_action().takes_values() => "write yes or no".into(),
+                Some(why) => why.to_string(),
+                None => format!("write {}", names.join(" or ")),
+            };
+            Err(format!("{key} cannot be '{}': {remedy}", cut(value, SHOWN)))
+        }
+        _ => Ok(value),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::super::args::Cli;
+    use super::*;
+
+    /// The values of the flag with this id, with these files and this command line.
+    fn value(texts: &[&str], line: &str, flag: &str) -> Result<String, String> {
+        let files: Vec<_> = texts
+            .iter()
+            .map(|text| ("a.conf".into(), text.to_string()))
+            .collect();
+        let cli = Settings::parse(&files, &Cli::command())?.apply(Cli::command());
+        let matches = cli
+            .no_binary_name(true)
+            .try_get_matches_from(line.split(' '))
+            .unwrap();
+        let values = matches
+            .subcommand()
+            .unwrap()
+            .1
+            .get_raw(flag)
+            .unwrap_or_default();
+        let values: Vec<_> = values.map(|value| value.to_string_lossy()).collect();
+        Ok(values.join("|"))
+    }
+
+    #[test]
+    fn lines_are_read_as_people_write_them() {
+        for (text, flag, expected) in [
+            ("name=Bar", "name", "Bar"),
+            ("  Name : 'Ann's bar'\t# upstairs", "name", "Ann's bar"),
+            ("--name Room #2", "name", "Room #2"),
+            ("name = \"a # b\" # c", "name", "a # b"),
+            ("#name = Bar\n; name = Bar\n\n", "name", ""),
+            ("LANRADIO_MAX_VOLUME=80 %", "max_volume", "80 %"),
+            ("delay = -20ms", "delay", "-20ms"),
+            ("group = [ff15::1]:6000", "group", "[ff15::1]:6000"),
+            (r"events = C:\new\log", "events", r"C:\new\log"),
+            (
+                "http-name = a.example,b.example",
+                "http_name",
+                "a.example|b.example",
+            ),
+            ("no-standby", "no_standby", "on"),
+            ("mpd", "mpd", "on"),
+            ("mpd = yes", "mpd", "yes"),
+            ("mpd = false", "mpd", "false"),
+            ("loop = yes\nonce = no", "once", "no"),
+        ] {
+            assert_eq!(
+                value(&[text], "listen", flag).as_deref(),
+                Ok(expected),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn flag_beats_later_file_beats_section_beats_top() {
+        let first = "ttl = 2\n[listen]\nttl = 3";
+        for (second, line, expected) in [
+            ("", "sdp", "2"),
+            ("", "listen", "3"),
+            ("ttl = 4", "listen", "4"),
+            ("ttl = 4", "sdp", "4"),
+            ("ttl =", "listen", "1"),
+            ("ttl = 4", "listen --ttl 5", "5"),
+        ] {
+            assert_eq!(value(&[first, second], line, "ttl").unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn a_mistake_is_named_with_its_line_and_the_remedy() {
+        for (text, said) in [
+            (
+                "\n# x\nvolmue = 5",
+                "line 3: there is no setting 'volmue'; did you mean 'volume'?",
+            ),
+            (
+                "\x1b[2Jzzz",
+                "line 1: there is no setting 'zzz'; settings are named like flags",
+            ),
+            ("[lisen]", "did you mean 'listen'?"),
+            ("[send]\nvolume = 5", "line 2: send has no setting 'volume'"),
+            ("volume", "volume needs a value"),
+            ("volume = 900", "200"),
+            ("loop = maybe", "loop cannot be 'maybe': write yes or no"),
+            ("color = red", "write auto or always or never"),
+        ] {
+            let error = value(&[text], "sdp", "ttl").unwrap_err();
+            assert!(
+                error.starts_with("a.conf, line ") && error.contains(said),
+                "{error}"
+            );
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Does the user's `lanradio.conf` count, below flags and variables? (The machine's is tried with the packages.)
+
+use crate::cli::support::Studio;
+
+fn studio_with(settings: &str) -> Studio {
+    let studio = Studio::new();
+    std::fs::write(studio.path("lanradio.conf"), settings).unwrap();
+    studio
+}
+
+#[test]
+fn flag_beats_variable_beats_file() {
+    let studio = studio_with("ttl = 7\n");
+    for (variable, line, ttl) in [("", "sdp", 7), ("8", "sdp", 8), ("8", "sdp --ttl 9", 9)] {
+        let finished = studio
+            .start_with(&[("LANRADIO_TTL", variable)], line)
+            .finish();
+        let sdp = String::from_utf8(finished.exits(0).stdout).unwrap();
+        assert!(sdp.contains(&format!("{}/{ttl}\r\n", studio.ip)), "{sdp}");
+    }
+}
+
+#[test]
+fn one_file_serves_a_sender_and_a_listener() {
+    let studio =
+        studio_with("bitrate = 64\n[listen]\noutput = heard.wav\nonce\n[send]\nquiet = yes\n");
+    let samples = studio.tone("a.wav", 1_000, 440.0);
+    let listener = studio.listener("listen");
+    assert_eq!(studio.run("send a.wav").exits(0).stderr, "");
+    listener.finish().exits(0);
+    assert!(studio.recording("heard.wav").len() >= samples);
+}
+
+#[test]
+fn a_variable_beats_what_a_file_says_against_it() {
+    let studio = studio_with("quiet\nbuffer = auto\nmin-buffer = 100ms\n");
+    let variables = [("LANRADIO_VERBOSE", "1"), ("LANRADIO_BUFFER", "1s")];
+    let listener = studio.start_with(&variables, "listen -o null --timeout 200ms");
+    listener.finish().exits(3).says(&["KiB"]);
+    studio
+        .run("send a.wav")
+        .exits(2)
+        .says(&["--buffer comes from", "lanradio.conf, line 2"]);
+}
+
+#[test]
+fn an_unknown_key_ends_a_command_but_not_its_help() {
+    let studio = studio_with("# the bar\nvolme = 40\n");
+    studio
+        .run("listen")
+        .exits(2)
+        .says(&["lanradio.conf, line 2", "'volme'", "'volume'"]);
+    studio.run("listen --help").exits(0);
+}
