@@ -304,6 +304,7 @@ mod tests {
         ];
         for (words, said) in table {
             let answer = answer(words).unwrap();
+            let said = said.replace('\'', &console::quoted("")[..1]);
             assert!(answer.ends_with(&format!("{said}\n")), "{answer}");
         }
     }

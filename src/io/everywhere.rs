@@ -18,6 +18,14 @@ pub(super) fn listen(port: u16) -> io::Result<TcpListener> {
     }
 }
 
+/// Listens on `addr`. `[::]` means IPv4, too, whatever the system's default is.
+pub(super) fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
+    match addr.ip() == Ipv6Addr::UNSPECIFIED {
+        true => listen(addr.port()),
+        false => TcpListener::bind(addr),
+    }
+}
+
 fn on_both(socket: &Socket, port: u16) -> io::Result<()> {
     socket.set_only_v6(false)?;
     reuse_port_at_once(socket)?;

@@ -155,7 +155,7 @@ impl HttpServer {
         node: NodeHandle,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
-        match std::net::TcpListener::bind(addr) {
+        match everywhere::listen_at(addr) {
             Err(error) if error.kind() == ErrorKind::AddrNotAvailable => {
                 let listener = listen_early(addr).map_err(|_| error);
                 let mut server = HttpServer::serve(event_loop, listener, addr, node, limits)?;

@@ -67,7 +67,7 @@ impl MpdServer {
         addr: SocketAddr,
         node: NodeHandle,
     ) -> Result<MpdServer, MpdError> {
-        MpdServer::serve(event_loop, TcpListener::bind(addr), addr, node)
+        MpdServer::serve(event_loop, everywhere::listen_at(addr), addr, node)
     }
 
     /// The same on the port where apps look: on all networks, or only for this computer.

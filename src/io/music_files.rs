@@ -278,7 +278,12 @@ mod tests {
             let words: Vec<_> = words.iter().map(|word| self.0.join(word)).collect();
             let found = find(&words).map_err(|error| error.to_string())?;
             let short = |path: &PathBuf| path.strip_prefix(&self.0).unwrap().display().to_string();
-            Ok(found.files.iter().map(short).collect())
+            Ok(found
+                .files
+                .iter()
+                .map(short)
+                .map(|path| path.replace(std::path::MAIN_SEPARATOR, "/"))
+                .collect())
         }
     }
 

@@ -78,7 +78,8 @@ impl Client {
     pub(super) async fn serve(mut self) -> io::Result<()> {
         let asks = TcpKeepalive::new().with_time(ASKED_AFTER);
         let asks = asks.with_interval(ASKED_AGAIN).with_retries(ASKED_TIMES);
-        SockRef::from(&self.stream).set_tcp_keepalive(&asks)?;
+        // Not every system lets one count the questions; it then asks as often as it likes.
+        let _as_far_as_known = SockRef::from(&self.stream).set_tcp_keepalive(&asks);
         self.stream.set_nodelay(true)?;
         self.send().await?;
         if let Ok(Some(news)) = timeout(NEWS_WITHIN, self.news.next()).await {

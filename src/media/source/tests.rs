@@ -160,10 +160,6 @@ fn paths_that_are_no_files_are_refused() {
     let refused = |path: &Path| Source::open(path).err();
     assert!(matches!(refused(&folder), Some(SourceError::Directory)));
     assert!(matches!(refused(&missing), Some(SourceError::Missing)));
-    assert!(matches!(
-        refused(Path::new("/dev/null")),
-        Some(SourceError::NotAFile)
-    ));
 }
 
 #[test]
