@@ -12,12 +12,14 @@ export LANRADIO_INTERFACE := lo
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 
-.PHONY: help demo test proof bench fuzz soak music install clean
+.PHONY: help demo test check-systems proof packages bench fuzz soak music install clean
 
 help:
 	@echo "make demo     hear it work: a sender and three listeners on this machine, about a minute after the build"
 	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (some 25 minutes on two cores)"
-	@echo "make proof    the full counts and figures, written to docs/measurements.md (two hours)"
+	@echo "make proof    the full counts and figures, written to docs/measurements.md (three hours)"
+	@echo "make packages .deb, .tar.gz and the .zip for Windows, in dist/; SYSTEMS='arm64 windows' for some of them"
+	@echo "make check-systems  type-check and lint the code for Windows and macOS"
 	@echo "make bench    the criterion benches"
 	@echo "make soak     random runs of the simulator until one fails or it is stopped; prints the failing seed"
 	@echo "make fuzz     each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
@@ -32,6 +34,15 @@ demo:
 test:
 	@scripts/setup.sh test
 	@scripts/test.sh
+
+check-systems:
+	@scripts/setup.sh check-systems
+	scripts/cross.sh windows clippy --lib --bins --profile test -- -D warnings
+	scripts/cross.sh macos clippy --lib --bins --profile test -- -D warnings
+
+packages:
+	@scripts/setup.sh packages
+	@scripts/packages.sh $(SYSTEMS)
 
 proof:
 	@scripts/setup.sh proof
@@ -62,4 +73,4 @@ install:
 
 clean:
 	cargo clean
-	rm -rf demo-out fuzz/target fuzz/artifacts
+	rm -rf dist demo-out fuzz/target fuzz/artifacts

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a program of another system, under wine or qemu-user, as this very process: signals reach it.
 #
-#   scripts/emulate.sh windows|arm64|armhf PROGRAM [ARGUMENT...]
+#   scripts/emulate.sh windows|amd64|arm64|armhf PROGRAM [ARGUMENT...]
 #
 # All programs of one WINEPREFIX have the network of the first one, in which wine's server runs.
 set -euo pipefail
@@ -12,6 +12,7 @@ cd "$OLDPWD"
 system=$1 gnu=$(gnu_of "$1")
 shift
 
+[ "$system" != amd64 ] || exec qemu-x86_64 "$@"
 [ "$system" = windows ] || exec "qemu-${gnu%%-*}" -L "/usr/$gnu" -E "LD_LIBRARY_PATH=$cross/alsa-$system/usr/lib/$gnu" "$@"
 
 # Without Mono and Gecko wine downloads nothing.

@@ -1,16 +1,18 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|proof
+#   scripts/setup.sh build|test|check-systems|packages|proof
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
 set -eu
+# shellcheck source=scripts/systems.sh
+. "$(dirname "$0")/systems.sh"
 
 oldest_minor=88 # rust-version of Cargo.toml is 1.88
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
-case $level in build | test | proof) ;; *) echo "usage: $0 build|test|proof" >&2; exit 2 ;; esac
+case $level in build | test | check-systems | packages | proof) ;; *) echo "usage: $0 build|test|check-systems|packages|proof" >&2; exit 2 ;; esac
 
 say() { echo "lanradio set-up: $*" >&2; }
 stop() { say "$*"; exit 1; }
@@ -63,6 +65,28 @@ has_python_mpd() { # the library of Home Assistant; a distribution's package is 
     python3 -c 'import mpd.asyncio' 2>/dev/null || /usr/bin/python3 -c 'import mpd.asyncio' 2>/dev/null
 }
 
+look_for_std() { # look_for_std SYSTEM...: Debian has a toolchain that builds it from source, beside the user's; elsewhere rustup fetches it
+    for system; do
+        has_std "$system" && continue
+        if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
+            { [ -x /usr/bin/cargo-clippy ] && [ -d /usr/lib/rustlib/src/rust/library ]; } ||
+                need "Rust's standard library for other systems" "rustc-web cargo-web rust-web-clippy rust-web-src" - - -
+            return
+        fi
+        rustup target add "$(triple_of "$system")" >&2 || stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"
+    done
+}
+
+look_for_cross_tools() {
+    has apt-get || stop "packages are built on Debian 12, in a container if need be"
+    look_for_std windows arm64 armhf
+    has "$(gnu_of windows)-gcc" || need "a C compiler for Windows" gcc-mingw-w64-x86-64-posix - - -
+    for system in arm64 armhf; do
+        links c "$(gnu_of $system)-gcc" || need "a C compiler for $system" "gcc-$(gnu_of $system) libc6-dev-$system-cross" - - -
+    done
+    has zip || need zip zip - - -
+}
+
 look() {
     what= apt= dnf= pacman= brew=
     if ! has cc || ! links c cc; then need "a C compiler" "gcc libc6-dev" "gcc glibc-devel" gcc -; fi
@@ -72,7 +96,11 @@ look() {
         has pkg-config || need pkg-config pkg-config pkgconf-pkg-config pkgconf -
         pkg-config --exists alsa 2>/dev/null || need "ALSA's headers" libasound2-dev alsa-lib-devel alsa-lib -
     fi
-    [ "$level" = build ] && return
+    case $level in
+    check-systems) look_for_std windows macos ;;
+    packages | proof) look_for_cross_tools ;;
+    esac
+    case $level in test | proof) ;; *) return ;; esac
     # The fuzz targets link libFuzzer, which is C++; the LAN tests make one network and time namespace for each host.
     if ! has c++ || ! links c++ c++; then need "a C++ compiler" g++ gcc-c++ gcc -; fi
     { has ffmpeg && has ffplay; } || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg
@@ -98,10 +126,13 @@ look() {
         { [ -e "$1" ] || [ -e "${2:-}" ] || [ -e "${3:-}" ]; } || need "ALSA's pulse plugin" libasound2-plugins alsa-plugins-pulseaudio alsa-plugins -
     fi
     [ "$level" = test ] && return
-    # The figures run trx beside us. Only Debian and Ubuntu have a package.
-    if [ "$(uname -s)" = Linux ] && has apt-get; then
-        { has trx-tx && has trx-rx; } || need trx trx - - -
-    fi
+    { has trx-tx && has trx-rx; } || need trx trx - - - # the figures run it beside us
+    # The packages are run, and installed on fresh systems.
+    has wine || need wine "wine wine64" - - -
+    has qemu-aarch64 || need qemu-user qemu-user - - -
+    has unzip || need unzip unzip - - -
+    { has debootstrap && has zstd; } || need debootstrap "debootstrap zstd" - - -
+    has systemd-nspawn || need systemd-nspawn systemd-container - - -
 }
 
 install_with_apt() { # true if apt-get could be run and did its work

@@ -15,7 +15,7 @@ quick_tests() {
 }
 # The suites of tests/program wait for it, but for those in which `make proof` judges milliseconds.
 waiting_suites() {
-    basename -a tests/program/*/ | grep -vxE 'takeover|insync|repair'
+    basename -a tests/program/*/ | grep -vxE 'takeover|insync|repair|systems'
 }
 
 # Runs a command on what others leave of the cores.

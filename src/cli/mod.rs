@@ -3,6 +3,7 @@
 pub mod args;
 mod conflicts;
 pub mod console;
+mod generate;
 mod live_line;
 mod qr;
 mod screen;
@@ -46,22 +47,28 @@ const OF_PLAYING: [&str; 3] = ["buffer", "quorum", "http"];
 const NAMED: usize = 3;
 /// The exit code for what cannot be understood.
 const USAGE: u8 = 2;
+/// That for what the system refuses.
+const FAILED: u8 = 1;
 
 /// The whole program: reads the command line, runs the command, answers with the exit code.
 pub fn main() -> ExitCode {
     let cli = command_line();
     let words = typed::words(system::console::arguments(), &cli);
+    // For whoever makes packages, so the help leaves it out.
+    if let [_, flag, share] = &words[..]
+        && flag == "--generate"
+    {
+        return match generate::write(&cli, share.as_ref()) {
+            Ok(()) => ExitCode::SUCCESS,
+            Err(error) => fail(format!("writing to {}: {error}", share.display()), FAILED),
+        };
+    }
     if let Some(answer) = typed::answer(&words, &cli) {
-        // Nobody can be told that standard error is gone.
-        let _ = write!(std::io::stderr(), "lanradio: {answer}");
-        return ExitCode::from(USAGE);
+        return fail(answer.trim_end(), USAGE);
     }
     let (matches, settings) = match parse(cli, words) {
         Ok(parsed) => parsed,
-        Err(mistake) => {
-            let _ = writeln!(std::io::stderr(), "lanradio: {mistake}");
-            return ExitCode::from(USAGE);
-        }
+        Err(mistake) => return fail(mistake, USAGE),
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let name = matches.subcommand_name().unwrap_or_default();
@@ -89,10 +96,7 @@ pub fn main() -> ExitCode {
     let console = StderrConsole::new(common.color, quiet, verbose, runs_long);
     let mut console = match console {
         Ok(console) => console,
-        Err(error) => {
-            let _ = writeln!(std::io::stderr(), "lanradio: {error}");
-            return ExitCode::FAILURE;
-        }
+        Err(error) => return fail(error, FAILED),
     };
     let outcome = match &cli.command {
         Command::Send(args) => {
@@ -168,6 +172,13 @@ pub fn main() -> ExitCode {
             ExitCode::from(error.exit_code())
         }
     }
+}
+
+/// Says why the program ends before there is a console.
+fn fail(why: impl std::fmt::Display, code: u8) -> ExitCode {
+    // Nobody can be told that standard error is gone.
+    let _ = writeln!(std::io::stderr(), "lanradio: {why}");
+    ExitCode::from(code)
 }
 
 /// The command line, in which a variable that is set to nothing counts as not set: unit and compose files are full of them. The short help

@@ -159,3 +159,23 @@ fn help_needs_no_terminal_and_survives_a_closed_pipe() {
         .exits(0)
         .says_not(&["panic", "broken pipe"]);
 }
+
+#[test]
+fn man_pages_and_completions_know_every_flag_of_the_help() {
+    let studio = Studio::new();
+    studio.run("--generate share").exits(0);
+    let read = |file| std::fs::read_to_string(studio.path("share").join(file)).unwrap();
+    let page = read("man/man1/lanradio-listen.1").replace(r"\-", "-");
+    let bash = read("bash-completion/completions/lanradio");
+    let help = String::from_utf8(studio.run("listen -h").exits(0).stdout).unwrap();
+    let words = help.split(|c: char| c != '-' && !c.is_ascii_lowercase());
+    let flags: Vec<_> = words.filter(|word| word.starts_with("--")).collect();
+    assert!(flags.len() > 10, "{help}");
+    for flag in flags {
+        assert!(page.contains(flag) && bash.contains(flag), "{flag}");
+    }
+    studio
+        .run("--generate /dev/null")
+        .exits(1)
+        .says(&["/dev/null"]);
+}

@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# Builds the packages into dist/, with their checksums. On Debian 12 for amd64, so that they run on all that came after it.
+#
+#   scripts/packages.sh [amd64] [arm64] [armhf] [windows]     without a name, all of them
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/systems.sh
+. scripts/systems.sh
+umask 022
+[ "$(uname -m)" = x86_64 ] || { echo "$0: packages are built on amd64; for this computer alone there is make install" >&2; exit 1; }
+[ $# -gt 0 ] || set -- amd64 arm64 armhf windows
+
+field() { sed -n "s/^$1 = \"\(.*\)\"/\1/p" Cargo.toml | head -n 1; }
+version=$(field version) dist=$PWD/dist work=$target/packages
+SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
+maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>' 2>/dev/null || echo 'lanradio <root@localhost>')}
+
+licences() { # licences TRIPLE: ours, and those of all that is linked in; each text once
+    local crates name number
+    crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio ' | sort -u)
+    printf 'lanradio is under the MIT licence or Apache-2.0, at your choice. It contains:\n\n%s\n\n' "$crates"
+    {
+        sha256sum LICENSE-*
+        while read -r name number _; do
+            find "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${number#v}" -maxdepth 2 -type f \
+                \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec sha256sum {} +
+        done <<<"$crates"
+    } | awk '!seen[$1]++' | while read -r _ name; do printf '\n==== %s\n\n' "${name#*/registry/src/*/}" && cat "$name"; done
+}
+
+linux() { # linux ARCHITECTURE: a .deb, and a .tar.gz of the same files
+    local root=$work/$1 gnu glibc alsa='libasound2t64 | libasound2'
+    gnu=$(gnu_of "$1")
+    install -D -s --strip-program="$gnu-strip" "$(program_of "$1")" "$root/usr/bin/lanradio"
+    cp -r "$work/share" "$root/usr/"
+    install -D -m 644 -t "$root/usr/lib/systemd/system" packaging/*.service
+    install -D -m 644 -t "$root/usr/lib/systemd/user" packaging/user/*.service
+    # On armhf, libasound2t64 has another time_t than the one that this is built with.
+    [ "$1" != armhf ] || alsa=libasound2
+    glibc=$("$gnu-objdump" -p "$root/usr/bin/lanradio" | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -n 1)
+    install -D -t "$root/DEBIAN" packaging/debian/*
+    (cd "$root" && find usr -type f -exec md5sum {} + | sort -k 2 >DEBIAN/md5sums)
+    cat >"$root/DEBIAN/control" <<END
+Package: lanradio
+Version: $version
+Architecture: $1
+Maintainer: $maintainer
+Installed-Size: $(du -sk "$root/usr" | cut -f 1)
+Depends: libc6 (>= $glibc), libgcc-s1, $alsa
+Section: sound
+Priority: optional
+Description: radio station on the local network
+ Plays music in every room, in step. When the computer with the music drops
+ out, another one goes on with the same note.
+END
+    SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH dpkg-deb --root-owner-group -Zxz --build "$root" "$dist/lanradio_${version}_$1.deb" >/dev/null
+    sed -i 's|/usr/bin/|/usr/local/bin/|' "$root"/usr/lib/systemd/*/*.service
+    tar -C "$root" --sort=name --owner=0 --group=0 --mtime="@$SOURCE_DATE_EPOCH" --transform "s/^usr/lanradio-$version/" \
+        -czf "$dist/lanradio-$version-linux-$1.tar.gz" usr
+}
+
+windows() {
+    local root=$work/windows
+    install -D -s --strip-program="$(gnu_of windows)-strip" "$(program_of windows)" "$root/lanradio.exe"
+    cp packaging/windows/* "$root/"
+    licences "$(triple_of windows)" >"$root/LICENSES.txt"
+    sed -i 's/\r\?$/\r/' "$root"/*.{txt,cmd}
+    zip -q -9 -X -j "$dist/lanradio-$version-windows-amd64.zip" "$root"/*
+}
+
+cargo build --release --locked # whatever is asked for: it writes the man pages
+rm -rf "$work" "$dist" && mkdir -p "$dist"
+env -i "$(program_of amd64)" --generate "$work/share"
+gzip -9n "$work"/share/man/man1/*
+install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md
+install -D -m 644 -t "$work/share/doc/lanradio/docs" docs/*.md
+licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/copyright"
+for system; do
+    [ "$system" = amd64 ] || scripts/cross.sh "$system" build --release
+    if [ "$system" = windows ]; then windows; else linux "$system"; fi
+done
+cd "$dist" && sha256sum lanradio* >SHA256SUMS && ls -lh

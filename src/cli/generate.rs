@@ -1,0 +1,37 @@
+//! What do packages hold beside the program? Man pages and completions, made from the flags, so that they cannot fall behind.
+
+use std::path::Path;
+use std::{fs, io};
+
+use clap::Command;
+use clap_complete::Shell;
+
+/// Where each shell looks, below `share`.
+const COMPLETIONS: [(Shell, &str, &str); 3] = [
+    (Shell::Bash, "bash-completion/completions", "lanradio"),
+    (Shell::Fish, "fish/vendor_completions.d", "lanradio.fish"),
+    (Shell::Zsh, "zsh/vendor-completions", "_lanradio"),
+];
+
+const FILES: &str = "Every flag can be set by its name in /etc/lanradio.conf or ~/.config/lanradio.conf, as in: name = Kitchen";
+
+/// Writes them into `share`, laid out as `/usr/share` is.
+///
+/// # Errors
+/// If a folder or a file cannot be written.
+pub(super) fn write(cli: &Command, share: &Path) -> io::Result<()> {
+    let made = |folder| fs::create_dir_all(share.join(folder)).map(|()| share.join(folder));
+    for (shell, folder, file) in COMPLETIONS {
+        let mut script = Vec::new();
+        clap_complete::generate(shell, &mut cli.clone(), cli.get_name(), &mut script);
+        fs::write(made(folder)?.join(file), script)?;
+    }
+    let pages = with_examples(cli.clone()).mut_subcommands(with_examples);
+    clap_mangen::generate_to(pages, made("man/man1")?)
+}
+
+/// The help begins with its examples; a man page shows only what ends it.
+fn with_examples(command: Command) -> Command {
+    let examples = command.get_before_help().cloned().unwrap_or_default();
+    command.after_help(format!("{examples}\n{FILES}"))
+}
