@@ -3,6 +3,7 @@
 //! * `cli`, `page`: what people and scripts see, on the loopback interface
 //! * `lan`, `takeover`, `repair`, `interop`: what is on the wire, between network namespaces
 //! * `sound`, `insync`: what leaves a sound device
+//! * `systems`: the programs for Windows and the Raspberry Pi, emulated
 //!
 //! One suite: `cargo test --test program takeover::`.
 #![allow(
@@ -21,6 +22,7 @@ mod repair;
 #[path = "../../benches/figures/report.rs"]
 mod report;
 mod sound;
+mod systems;
 mod takeover;
 
 /// Whether the full counts and the figures were asked for (`make proof`). CPU, memory and milliseconds are judged there only: a test has

@@ -8,16 +8,16 @@
 //! All tests judge one run. Needs what the LAN and the sound tests need. `LANRADIO_PROOF=1` kills ten leaders instead of two, and
 //! writes figures (also to the file that FIGURES_OUT names); the table of what was measured is printed with `cargo test --test program -- --nocapture insync::`.
 
-mod bus;
+pub(crate) mod bus;
 mod bus_tests;
 mod figures;
-mod follow;
+pub(crate) mod follow;
 mod follow_tests;
 mod grid;
 mod judge;
 mod judge_tests;
 mod lines;
-mod programme;
+pub(crate) mod programme;
 mod run;
 mod scene;
 

@@ -26,4 +26,4 @@ mod released;
 mod starting;
 mod stations;
 mod suffering;
-mod timing;
+pub(crate) mod timing;

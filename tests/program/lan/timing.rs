@@ -11,7 +11,7 @@ use crate::lan::{measure, music, reference, wav};
 use crate::takeover::stalls::again_after_a_stall;
 
 /// How far each arrival is off the 20 ms grid, in ms, by index; the grid's phase is the median.
-fn deviations_ms(frames: &[capture::Frame]) -> Vec<f64> {
+pub(crate) fn deviations_ms(frames: &[capture::Frame]) -> Vec<f64> {
     let offsets = reference::offsets(frames);
     let first = frames[0].at_ns;
     let late = |(frame, offset): (&capture::Frame, &i64)| {

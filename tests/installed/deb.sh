@@ -1,0 +1,128 @@
+#!/usr/bin/env bash
+# Does the .deb of `make packages` make a fresh system play, after every power cut, and leave nothing behind? Needs root.
+#
+#   tests/installed/deb.sh debian|ubuntu
+#
+# The system boots its own systemd in a container, with a network of two namespaces. It has no sound device, so it plays into a file.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+# shellcheck source=tests/installed/support.sh
+. tests/installed/support.sh
+case ${1:-} in
+debian) release=bookworm script=sid mirror=http://deb.debian.org/debian name='Debian 12' ;;
+ubuntu) release=noble script=gutsy mirror=https://archive.ubuntu.com/ubuntu name='Ubuntu 24.04' ;; # by TLS: Debian lacks its key
+*) fail "which one: debian or ubuntu?" ;;
+esac
+fresh=$target/installed/$release.tar work=$(mktemp -d) box=lr-$$-box laptop=lr-$$-laptop container= init=
+root=$work/root heard=$work/root/var/lib/private/lanradio/heard.wav
+unset LANRADIO_INTERFACE
+
+inside() { nsenter --all --target "$init" env -i PATH=/usr/sbin:/usr/bin HOME=/root "$@"; }
+on() { nsenter "--net=/run/netns/$1" "${@:2}"; }
+on_laptop() { on "$laptop" "$(program_of amd64)" "$@"; }
+has_booted() { init=$(pgrep -P "$container" -x systemd) && inside systemctl is-active multi-user.target; }
+boot() {
+    systemd-nspawn --quiet --boot --directory "$root" --machine "$box" --register=no --keep-unit --link-journal=no --console=passive \
+        --resolv-conf=off "--network-namespace-path=/run/netns/$box" </dev/null &
+    container=$!
+    await systemd has_booted
+}
+cut_power() {
+    [ -n "$container" ] || return 0
+    kill -KILL "${init:-$container}" || true
+    wait "$container" || true
+    container= init=
+}
+plug_in() {
+    ip link add lan0 netns "$box" type veth peer name lan0 netns "$laptop"
+    on "$box" ip address add 10.77.0.1/24 dev lan0
+    on "$laptop" ip address add 10.77.0.2/24 dev lan0
+    for space in "$box" "$laptop"; do on "$space" ip link set lan0 up; done
+}
+says() { "${@:2}" | grep -F -- "$1" >/dev/null; }
+finish() {
+    [ $? = 0 ] || [ -z "$init" ] || inside journalctl --no-pager -n 30 -u 'lanradio*' >&2 || true
+    cut_power
+    for space in "$box" "$laptop"; do
+        ip netns pids "$space" | xargs -r kill -KILL && ip netns delete "$space" || true
+    done
+    rm -rf --one-file-system "$work"
+}
+trap finish EXIT
+for space in "$box" "$laptop"; do ip netns add "$space" && on "$space" ip link set lo up; done
+
+mkdir -p "$root" "${fresh%/*}"
+if [ -e "$fresh" ]; then
+    tar -C "$root" -xf "$fresh"
+else
+    unshare --mount debootstrap --variant=minbase --include=systemd "$release" "$root" "$mirror" "$script" >/dev/null
+    tar -C "$root" -cf "$fresh.part" . && mv "$fresh.part" "$fresh"
+fi
+sed -i s/https:/http:/ "$root/etc/apt/sources.list" # it has its own key by now
+cp -L --remove-destination /etc/{hosts,resolv.conf} "$root/etc/"
+apt-config dump Acquire::http >"$root/etc/apt/apt.conf.d/proxy"
+chroot "$root" apt-get -qq update
+(cd dist && sha256sum --check --quiet SHA256SUMS)
+cp dist/lanradio_*_amd64.deb "$root/opt/package.deb"
+printf 'name = Kitchen\nttl = 2\n[listen]\noutput = /var/lib/lanradio/heard.wav\n' >"$root/etc/lanradio.conf"
+boot
+plug_in
+on_laptop send --quiet --loop assets/demo.ogg &
+
+echo "two commands, and it plays"
+began=$(date +%s%3N)
+# With this machine's network, for what the package depends on.
+nsenter --mount --pid --target "$init" env -i PATH=/usr/sbin:/usr/bin apt-get -qq install /opt/package.deb >/dev/null
+inside systemctl enable --now lanradio-listen
+await music has_music "$heard"
+took=$(($(date +%s%3N) - began))
+! inside sh -c 'command -v cc' || fail "it has a compiler"
+complaints=$(inside systemd-analyze verify --man=no lanradio-listen.service lanradio-send@srv.service 2>&1)
+[ -z "$complaints" ] || fail "$complaints"
+
+echo "the user's file beats the machine's"
+says 77.77/2 inside lanradio sdp || fail "/etc/lanradio.conf is not read"
+install -D /dev/stdin "$root/root/.config/lanradio.conf" <<<'ttl = 3'
+says 77.77/3 inside lanradio sdp || fail "the user's file is not read"
+
+echo "after a power cut it plays as loud as before, though network and station come late"
+on_laptop volume Kitchen 55
+await "the volume on disk" compgen -G "${heard%/*}/volume-*.json"
+on_laptop stop
+cut_power
+on "$box" ip link delete lan0
+rm "$heard"
+boot
+await "the listener" test -e "$heard"
+plug_in
+on_laptop send --quiet --loop assets/demo.ogg &
+await music has_music "$heard"
+await "the volume of before" says 55 on_laptop volume
+on_laptop stop
+
+echo "it sends a folder in a closed home that comes late, and again after a power cut"
+install -d -m 700 "$root/home/ann"
+inside systemctl enable --now 'lanradio-send@/home/ann/My Music'
+await "a second try" says restart inside journalctl -u 'lanradio-send*'
+install -D -m 644 -t "$root/home/ann/My Music" assets/demo.ogg
+await "its station" says Kitchen on_laptop status
+cut_power
+sed -i /^output/d "$root/etc/lanradio.conf"
+boot
+on_laptop listen --quiet --output "$work/laptop.wav" &
+await "its music" has_music "$work/laptop.wav"
+
+echo "without a sound device it waits for one"
+await "its complaint" says 'sound device' inside journalctl --boot -u lanradio-listen
+says NRestarts=0 inside systemctl show lanradio-listen || fail "it has ended"
+
+echo "removing it leaves what the user wrote"
+rm "$heard"
+inside apt-get -qq remove lanradio >/dev/null
+! pgrep --ns "$init" --nslist pid -x lanradio || fail "it still runs"
+left=$(cd "$root" && find . -iname '*lanradio*' ! -path './var/lib/dpkg/*' | sort | xargs)
+[ "$left" = "./etc/lanradio.conf ./root/.config/lanradio.conf" ] || fail "left behind: $left"
+! grep lanradio "$root"/etc/{passwd,group} || fail "its user is left behind"
+
+echo "| a fresh $name: from \`apt install\` to a second of music | **$((took / 1000)).$((took % 1000 / 100)) s** | – |" \
+    "systemd in a container, ALSA from a near mirror, sound to a file | \`tests/installed/deb.sh $1\` |" | tee -a "${FIGURES_OUT:-/dev/null}"

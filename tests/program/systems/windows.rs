@@ -1,0 +1,195 @@
+//! Does the program for Windows keep time, repair, hand over, serve its page, and sound in step?
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::process::Command;
+
+use nix::sys::signal::Signal;
+
+use super::{await_sound, figure, program, start};
+use crate::insync::bus::{self, Bus};
+use crate::insync::follow::{self, Heard, WINDOW};
+use crate::insync::programme::{self, NOISE};
+use crate::lan::capture::{self, Capture};
+use crate::lan::measure::percentile;
+use crate::lan::net::{Lan, run};
+use crate::lan::process::wait_until;
+use crate::lan::timing::deviations_ms;
+use crate::lan::{music, reference, wav};
+use crate::takeover::stalls::again_after_a_stall;
+
+const WINDOWS: (&str, usize) = ("windows", 0);
+
+#[test]
+#[ignore = "needs make packages"]
+fn it_needs_no_library_that_windows_lacks() {
+    const OF_WINDOWS: &str = "advapi32 api-ms-win- bcrypt combase iphlpapi kernel32 mmdevapi msvcrt ntdll ole32 oleaut32 propsys rpcrt4 user32 userenv ws2_32";
+    let headers = run(Command::new("x86_64-w64-mingw32-objdump")
+        .arg("-p")
+        .arg(program("windows")));
+    let headers = String::from_utf8_lossy(&headers.stdout).to_lowercase();
+    let names: Vec<_> = headers
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("dll name: "))
+        .collect();
+    let is_there = |name: &&str| OF_WINDOWS.split(' ').any(|known| name.starts_with(known));
+    assert!(!names.is_empty() && names.iter().all(is_there), "{names:?}");
+}
+
+#[test]
+#[ignore = "needs make packages"]
+fn frames_leave_on_time_and_ctrl_c_hands_over() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::alone(2) else { return };
+        fs::create_dir(lan.dir.join("Meine Stücke")).unwrap();
+        music::piece(48_000, 2, 40.0).save(&lan.dir.join("Meine Stücke/Пётр.wav"), &[]);
+        let capture = Capture::start(&lan);
+        let mut listener = lan.listen(1, "linux", &["--once"]);
+        let mut sender = start(&lan, WINDOWS, &["send", r"Meine?Stücke\*.wav"], |_| {});
+        assert_eq!(listener.await_event("track", 1)["title"], "Пётр");
+        await_sound(&lan.wav("linux"), 35);
+        sender.signal(Signal::SIGINT);
+        sender.wait_for_code(0);
+        listener.await_event("took_over", 1);
+        listener.wait_for_code(0);
+        assert_eq!(listener.last_stat("concealed"), 0);
+        assert_eq!(
+            wav::read_blocks(&lan.wav("linux")).len(),
+            reference::frames_of(40 * 48_000)
+        );
+        let frames = capture::media_from(&capture.stop(), lan.hosts[0].ip);
+        let off_ms = deviations_ms(&frames);
+        // No frame leaves before it is due, so the earliest shows when that is.
+        let p99_us = 1e3 * (percentile(&off_ms, 99.0) - percentile(&off_ms, 0.0));
+        figure(
+            "Windows, under wine: how late a frame leaves, 99th percentile",
+            (p99_us, "µs"),
+            Some(5_000.0),
+            "35 s, by the stamps at the switch",
+        );
+        assert!(p99_us <= 5_000.0);
+    });
+}
+
+#[test]
+#[ignore = "needs make packages"]
+fn what_is_lost_is_repaired_beside_another_station_on_the_port() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::alone(3) else { return };
+        music::piece(48_000, 2, 15.0).save(&lan.dir.join("song.wav"), &[]);
+        programme::of(5).save(&lan.dir.join("other.wav"), &[]);
+        let _other = lan.start(
+            0,
+            "other",
+            &[
+                "send",
+                "--loop",
+                "-g",
+                "239.255.1.2",
+                &lan.path("other.wav"),
+            ],
+        );
+        let mut windows = start(
+            &lan,
+            WINDOWS,
+            &["listen", "--once", "--no-standby", "-o", r".\windows.wav"],
+            |_| {},
+        );
+        windows.await_joined();
+        let mut linux = lan.listen(1, "linux", &["--once"]);
+        let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
+        windows.await_event("tuned_in", 1);
+        lan.hosts[0].start_loss(100);
+        windows.wait_for_code(0);
+        linux.wait_for_code(0);
+        assert!(windows.last_stat("repaired") > 20);
+        let [heard, expected] = ["windows", "linux"].map(|name| wav::read_blocks(&lan.wav(name)));
+        reference::assert_same(&heard, &expected, "windows");
+    });
+}
+
+#[test]
+#[ignore = "needs make packages"]
+fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page() {
+    let Some(lan) = Lan::alone(2) else { return };
+    lan.hosts[0].pull_out();
+    let unnamed = |command: &mut Command| _ = command.env_remove("LANRADIO_INTERFACE");
+    let mut windows = start(&lan, WINDOWS, &["listen", "-o", "null"], unnamed);
+    windows.await_joined();
+    lan.hosts[0].plug_in();
+    wait_until("the network", || windows.stderr().contains("lan0"));
+    let mut linux = lan.listen(1, "linux", &["--once"]);
+    let page = (lan.hosts[0].ip, 7777);
+    let ask = |request: &str, body: &[u8]| {
+        let mut stream = lan.hosts[1]
+            .enter(move || TcpStream::connect(page))
+            .unwrap();
+        let head = format!(
+            "{request} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+            page.0,
+            body.len()
+        );
+        stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).unwrap();
+        assert!(answer.starts_with("HTTP/1.1 20"), "{answer}");
+        answer
+    };
+    assert!(ask("GET /", &[]).contains("<script"));
+    let answer = ask(
+        "PUT /Waltz.wav",
+        &wav::bytes(48_000, &programme::of(6).channels),
+    );
+    assert!(answer.contains("safe_on"), "{answer}");
+    linux.wait_for_code(0);
+    assert_eq!(linux.await_event("track", 1)["title"], "Waltz");
+    assert!(wav::read_blocks(&lan.wav("linux")).len() >= 300);
+}
+
+#[test]
+#[ignore = "needs make packages"]
+fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
+    again_after_a_stall(|| {
+        let Some(lan) = bus::require().and_then(|()| Lan::alone(3)) else {
+            return;
+        };
+        let programme = programme::of(78);
+        programme.save(&lan.dir.join("song.wav"), &[]);
+        let (bus, capture) = (Bus::start(), Capture::start(&lan));
+        let recorder = bus.record();
+        let listen = ["listen", "--once", "--no-standby"];
+        let mut windows = start(&lan, WINDOWS, &listen, |command| bus.play_as(0, command));
+        windows.await_joined();
+        let mut linux = lan.start_with(1, "linux", &listen, |command| bus.play_as(1, command));
+        linux.await_joined();
+        let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
+        windows.wait_for_code(0);
+        linux.wait_for_code(0);
+
+        let recording = recorder.stop();
+        let begins = recording.position(capture::media(&capture.stop())[0].at_ns + 500_000_000);
+        let settled = (begins as usize + 15 * 48_000) / WINDOW;
+        let [windows_us, linux_us] = [0, 1].map(|player| {
+            let heard = follow::follow(
+                &programme.channels[NOISE],
+                recording.side(player, NOISE),
+                begins,
+            );
+            let minute = &heard[settled..][..60 * 48_000 / WINDOW];
+            let delay_us = |window: &Heard| match window {
+                Heard::At(samples) => samples * 1e3 / 48.0,
+                _ => panic!("a gap at player {player}: {minute:.0?}"),
+            };
+            minute.iter().map(delay_us).collect::<Vec<_>>()
+        });
+        let apart_us: Vec<_> = windows_us
+            .iter()
+            .zip(linux_us)
+            .map(|(a, b)| a - b)
+            .collect();
+        println!("{apart_us:.0?}");
+        let [least, most] = [0.0, 100.0].map(|percent| percentile(&apart_us, percent));
+        assert!(most.max(-least) <= 5_000.0);
+    });
+}
