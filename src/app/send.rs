@@ -17,6 +17,7 @@ use super::session::{CommonConfig, Session};
 use super::song_list::Songs;
 use crate::io::sockets::Join;
 use crate::io::sound::DeviceChoice;
+use crate::io::system;
 use crate::media::opus::EncoderConfig;
 use crate::playout::player;
 
@@ -145,5 +146,5 @@ fn start(
         timeout: None,
         short_told: true,
     };
-    participant::run(session, member, purpose, console)
+    system::awake(|| participant::run(session, member, purpose, console))
 }

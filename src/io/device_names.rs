@@ -89,12 +89,16 @@ pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevic
         let start = text.get(..wanted.len());
         start.is_some_and(|start| start.eq_ignore_ascii_case(wanted))
     };
-    let matching = devices
-        .iter()
-        .copied()
-        .filter(|device| begins(&device.id) || begins(&device.description));
+    let all = || devices.iter().copied();
+    let mut matching: Vec<_> = all()
+        .filter(|device| begins(&device.id) || begins(&device.description))
+        .collect();
+    if matching.is_empty() {
+        // Windows writes `Speakers (USB Audio)`.
+        matching.extend(all().filter(|device| device.description.split('(').any(begins)));
+    }
     let list = |devices: Vec<&OutputDevice>| DeviceList(devices.into_iter().cloned().collect());
-    let (matching, wanted) = (choices(matching.collect()), wanted.to_owned());
+    let (matching, wanted) = (choices(matching), wanted.to_owned());
     match matching[..] {
         [only] => Ok(only),
         [] => Err(NameError::NoneSuch {
@@ -260,6 +264,24 @@ mod tests {
             ("hw:CARD=2,DEV=0", USB),
             ("plughw:CARD=2,DEV=0", USB),
         ])
+    }
+
+    #[test]
+    fn a_device_of_windows_is_found_by_what_stands_in_brackets() {
+        let all = [
+            ("{1}", "Speakers (Realtek Audio)"),
+            ("{2}", "Speakers (USB Audio)"),
+        ]
+        .map(|(id, description)| OutputDevice {
+            id: id.into(),
+            description: description.into(),
+            is_default: false,
+        });
+        assert_eq!(find(&all, "usb").unwrap().id, "{2}");
+        assert!(matches!(
+            find(&all, "Speakers"),
+            Err(NameError::Several { .. })
+        ));
     }
 
     #[test]

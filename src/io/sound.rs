@@ -318,7 +318,11 @@ where
             frames += (out.len() / channels.max(1)) as u64;
             fill(&mut consumer, out, channels, &for_data);
         },
-        move |_| trouble.handle_error(&for_errors),
+        move |error| match error.kind() {
+            // Said only once, as when Windows has got another default device.
+            ErrorKind::StreamInvalidated => for_errors.broken.store(true, Ordering::Relaxed),
+            _ => trouble.handle_error(&for_errors),
+        },
         None,
     )?;
     stream.play()?;

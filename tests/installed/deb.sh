@@ -22,8 +22,8 @@ on() { nsenter "--net=/run/netns/$1" "${@:2}"; }
 on_laptop() { on "$laptop" "$(program_of amd64)" "$@"; }
 has_booted() { init=$(pgrep -P "$container" -x systemd) && inside systemctl is-active multi-user.target; }
 boot() {
-    systemd-nspawn --quiet --boot --directory "$root" --machine "$box" --register=no --keep-unit --link-journal=no --console=passive \
-        --resolv-conf=off "--network-namespace-path=/run/netns/$box" </dev/null &
+    systemd-nspawn --quiet --boot --directory "$root" --machine "$box" --register=no --keep-unit --link-journal=no --console=read-only \
+        --resolv-conf=off "--network-namespace-path=/run/netns/$box" </dev/null >"$work/console" 2>&1 &
     container=$!
     await systemd has_booted
 }

@@ -35,3 +35,8 @@ pub(crate) fn host_name() -> String {
     let name = nix::unistd::gethostname().unwrap_or_default();
     name.to_string_lossy().into_owned()
 }
+
+/// Runs `body`. Whether the computer falls asleep meanwhile is up to its desktop.
+pub(crate) fn awake<T>(body: impl FnOnce() -> T) -> T {
+    body()
+}

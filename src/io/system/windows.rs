@@ -12,6 +12,9 @@ use std::io;
 use std::time::Duration;
 
 use windows_sys::Win32::System::Performance::{QueryPerformanceCounter, QueryPerformanceFrequency};
+use windows_sys::Win32::System::Power::{
+    ES_CONTINUOUS, ES_SYSTEM_REQUIRED, SetThreadExecutionState,
+};
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
@@ -37,6 +40,16 @@ pub(crate) fn host_name() -> String {
         unsafe { GetComputerNameExW(ComputerNameDnsHostname, name.as_mut_ptr(), &mut length) };
     let name = succeeded(told).map(|()| String::from_utf16_lossy(&name[..length as usize]));
     name.unwrap_or_default()
+}
+
+/// Runs `body`, and keeps the computer from falling asleep for want of a user meanwhile. Its lid still puts it to sleep.
+pub(crate) fn awake<T>(body: impl FnOnce() -> T) -> T {
+    // SAFETY: it only takes flags.
+    let set = |state| unsafe { SetThreadExecutionState(ES_CONTINUOUS | state) };
+    let before = set(ES_SYSTEM_REQUIRED);
+    let result = body();
+    set(before);
+    result
 }
 
 /// Runs `body`. WASAPI writes no messages.

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{PoisonError, RwLock};
 
 use netdev::interface::types::InterfaceType;
 
@@ -25,17 +26,24 @@ const VIRTUAL: [&str; 12] = [
     "vEthernet (WSL",
 ];
 
+/// What was listed last; [`Changes`] does that once a second.
+static LISTED: RwLock<Vec<netdev::Interface>> = RwLock::new(Vec::new());
+
 /// All interfaces, in any order.
 pub(crate) fn list() -> io::Result<Vec<Interface>> {
-    match netdev::get_interfaces() {
-        none if none.is_empty() => Err(io::Error::other("Windows names none")),
-        adapters => Ok(adapters.iter().map(described).collect()),
+    let adapters = netdev::get_interfaces();
+    if adapters.is_empty() {
+        return Err(io::Error::other("Windows names none"));
     }
+    let interfaces = adapters.iter().map(described).collect();
+    *LISTED.write().unwrap_or_else(PoisonError::into_inner) = adapters;
+    Ok(interfaces)
 }
 
-/// Each address of this machine, with the mask of its network.
+/// Each address of this machine, with the mask of its network. From the last list: to make one for each command of a phone would delay frames.
 pub(crate) fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
-    netdev::get_interfaces().into_iter().flat_map(|adapter| {
+    let listed = LISTED.read().unwrap_or_else(PoisonError::into_inner);
+    listed.clone().into_iter().flat_map(|adapter| {
         let (v4, v6) = (adapter.ipv4.into_iter(), adapter.ipv6.into_iter());
         let v4 = v4.map(|net| (net.addr().into(), net.netmask().into()));
         v4.chain(v6.map(|net| (net.addr().into(), net.netmask().into())))
