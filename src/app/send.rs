@@ -17,12 +17,10 @@ use super::session::{CommonConfig, Session};
 use super::song_list::Songs;
 use crate::io::sockets::Join;
 use crate::io::sound::DeviceChoice;
-use crate::io::system;
+use crate::io::{host, system};
 use crate::media::opus::EncoderConfig;
 use crate::playout::player;
 
-/// Memory for encoded music.
-const CACHE_BYTES: u64 = 512 << 20;
 /// What to do about a device that is not there: a sender knows only the default one.
 const NO_DEVICE: &str = "to only send, start without --listen; for another device, run lanradio listen --output NAME beside it";
 
@@ -115,7 +113,7 @@ fn start(
         sends: true,
         standby: true,
         priority: 0,
-        cache_bytes: CACHE_BYTES,
+        cache_bytes: host::cache_mib() << 20,
         http: config.common.http,
         remotes: remotes.clone(),
         quorum: config.common.quorum,

@@ -14,6 +14,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use super::values::{self, Buffer};
 use crate::app::output::OutputConfig;
 use crate::app::queue::{SeekTo, Wish};
+use crate::io::host;
 use crate::wire::election::MAX_QUORUM;
 pub use remotes::RemoteArgs;
 
@@ -227,7 +228,7 @@ pub struct ListenArgs {
     )]
     pub priority: i16,
     /// Memory for the copy of the music; 512MiB holds about nine hours.
-    #[arg(long, env = "LANRADIO_CACHE", value_name = "SIZE", default_value = "512MiB", value_parser = values::size, hide_short_help = true)]
+    #[arg(long, env = "LANRADIO_CACHE", value_name = "SIZE", default_value = format!("{}MiB", host::cache_mib()), value_parser = values::size, hide_short_help = true)]
     pub cache: u64,
     /// Give up, with exit code 3, if nothing is on air for this long (default: wait forever).
     #[arg(long, env = "LANRADIO_TIMEOUT", value_name = "DURATION", value_parser = values::duration)]

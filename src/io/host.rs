@@ -1,4 +1,4 @@
-//! What is this machine called? The default of `--name`, and a name by which browsers find it.
+//! What is this machine called, and how large is it? The defaults of `--name` and `--cache`, and a name by which browsers find it.
 
 use super::system;
 use super::terminal::sanitize;
@@ -28,9 +28,24 @@ pub fn node_name(text: &str) -> String {
     clip(clean, MAX_NAME_BYTES).trim_end().to_owned()
 }
 
+/// Memory for music, in MiB: 512, or a third of a machine as small as a Pi Zero 2.
+pub fn cache_mib() -> u64 {
+    cache_mib_of(system::memory_bytes())
+}
+
+fn cache_mib_of(memory_bytes: Option<u64>) -> u64 {
+    ((memory_bytes.unwrap_or(u64::MAX) / 3) >> 20).clamp(1, 512)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_small_machine_keeps_two_thirds_of_its_memory() {
+        let machines = [Some(420 << 20), Some(2 << 30), None];
+        assert_eq!(machines.map(cache_mib_of), [140, 512, 512]);
+    }
 
     #[test]
     fn host_has_a_name_within_the_limit() {

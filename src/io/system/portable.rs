@@ -88,3 +88,8 @@ pub(crate) fn give_up_after(_: &Socket, _: Duration) {}
 pub(crate) fn listen_early(_: SocketAddr) -> io::Result<TcpListener> {
     Err(io::ErrorKind::Unsupported.into())
 }
+
+/// Not asked for: no machine with these systems has too little.
+pub(crate) fn memory_bytes() -> Option<u64> {
+    None
+}

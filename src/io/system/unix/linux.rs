@@ -30,6 +30,13 @@ pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Re
     nix::poll::ppoll(fds, timeout.map(Into::into), None)
 }
 
+/// How much memory the machine has.
+pub(crate) fn memory_bytes() -> Option<u64> {
+    nix::sys::sysinfo::sysinfo()
+        .ok()
+        .map(|info| info.ram_total())
+}
+
 /// Takes an open file out of its folder, and says where it can be opened now.
 pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
     fs::remove_file(path)?;
