@@ -88,8 +88,13 @@ pub(super) fn check_buffer(
     command: &Command,
 ) -> Result<(), Error> {
     let refuse = |command, text: &str| Err(error_of(command, ErrorKind::ValueValidation, text));
+    let source = |flag| settings.source(matches, flag);
     let args = match command {
-        Command::Send(_) | Command::Add(_) if command.common().buffer == Some(Buffer::Auto) => {
+        // A file speaks to the listener of the same computer, too.
+        Command::Send(_) | Command::Add(_)
+            if command.common().buffer == Some(Buffer::Auto)
+                && source("buffer") >= Source::Variable =>
+        {
             return refuse(
                 matches.subcommand_name().unwrap_or_default(),
                 "--buffer auto is for listen; send sets one buffer for everybody: write a duration from 40ms to 5s",
@@ -98,7 +103,6 @@ pub(super) fn check_buffer(
         Command::Listen(args) => args,
         _ => return Ok(()),
     };
-    let source = |flag| settings.source(matches, flag);
     if let (Some(Buffer::Fixed(buffer)), Some(delay_us)) = (args.common.buffer, args.delay)
         && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
     {

@@ -111,7 +111,9 @@ pub fn main() -> ExitCode {
             })
         }
         Command::Add(args) => {
+            let source = |flag| settings.source(&matches, flag);
             let place = match (args.at, args.next) {
+                (_, true) if source("next") > source("at") => Place::Next,
                 (Some(number), _) => Place::At(number),
                 (None, true) => Place::Next,
                 (None, false) => Place::End,

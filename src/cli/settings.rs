@@ -120,13 +120,13 @@ impl Settings {
     }
 }
 
-/// After a value a comment needs blanks around its `#`, and none begins between quotes: `Room #2` is a name.
+/// After a value a comment needs a blank before its `#`, and none begins between quotes or with a digit: `Room #2` is a name.
 fn without_comment(line: &str) -> &str {
     let line = line.trim();
     let begins_comment = |at: &usize| {
         let (before, after) = (&line[..*at], &line[at + 1..]);
         let stands_alone = before.ends_with(char::is_whitespace)
-            && after.chars().next().is_none_or(char::is_whitespace);
+            && !after.starts_with(|c: char| c.is_ascii_digit());
         before.is_empty() || stands_alone && before.matches('"').count().is_multiple_of(2)
     };
     let mut marks = line.match_indices(['#', ';']).map(|(at, _)| at);
@@ -248,7 +248,7 @@ mod tests {
     #[test]
     fn lines_are_read_as_people_write_them() {
         for (text, flag, expected) in [
-            ("name=Bar", "name", "Bar"),
+            ("name=Bar #upstairs", "name", "Bar"),
             ("  Name : 'Ann's bar'\t# upstairs", "name", "Ann's bar"),
             ("--name Room #2", "name", "Room #2"),
             ("name = \"a # b\" # c", "name", "a # b"),
@@ -264,7 +264,7 @@ mod tests {
             ),
             ("no-standby", "no_standby", "on"),
             ("mpd", "mpd", "on"),
-            ("mpd = yes", "mpd", "yes"),
+            ("mpd = Yes", "mpd", "Yes"),
             ("mpd = false", "mpd", "false"),
             ("loop = yes\nonce = no", "once", "no"),
         ] {

@@ -329,9 +329,10 @@ pub fn name(text: &str) -> Result<String, String> {
 /// # Errors
 /// For anything else.
 pub fn server(text: &str) -> Result<ServerAt, String> {
+    let word = text.to_lowercase();
     match text.parse() {
-        _ if matches!(text, "off" | "no" | "false") => Ok(ServerAt::Off),
-        _ if matches!(text, "on" | "yes" | "true") => Ok(ServerAt::OwnPort),
+        _ if matches!(&*word, "off" | "no" | "false" | "0") => Ok(ServerAt::Off),
+        _ if matches!(&*word, "on" | "yes" | "true" | "1") => Ok(ServerAt::OwnPort),
         Ok(addr) => Ok(ServerAt::Address(addr)),
         Err(_) => Err(format!(
             "'{text}' is not an address with a port; write it like 0.0.0.0:8080, or on, or off"

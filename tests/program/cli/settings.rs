@@ -22,8 +22,9 @@ fn flag_beats_variable_beats_file() {
 
 #[test]
 fn one_file_serves_a_sender_and_a_listener() {
-    let studio =
-        studio_with("bitrate = 64\n[listen]\noutput = heard.wav\nonce\n[send]\nquiet = yes\n");
+    let studio = studio_with(
+        "bitrate = 64\n[listen]\noutput = heard.wav\nonce\n[send]\nbuffer = auto\nquiet = yes\n",
+    );
     let samples = studio.tone("a.wav", 1_000, 440.0);
     let listener = studio.listener("listen");
     assert_eq!(studio.run("send a.wav").exits(0).stderr, "");
@@ -38,9 +39,9 @@ fn a_variable_beats_what_a_file_says_against_it() {
     let listener = studio.start_with(&variables, "listen -o null --timeout 200ms");
     listener.finish().exits(3).says(&["KiB"]);
     studio
-        .run("send a.wav")
+        .run("listen --max-buffer 50ms")
         .exits(2)
-        .says(&["--buffer comes from", "lanradio.conf, line 2"]);
+        .says(&["--min-buffer comes from", "lanradio.conf, line 3"]);
 }
 
 #[test]
