@@ -85,9 +85,7 @@ says 77.77/2 inside lanradio sdp || fail "/etc/lanradio.conf is not read"
 install -D /dev/stdin "$root/root/.config/lanradio.conf" <<<'ttl = 3'
 says 77.77/3 inside lanradio sdp || fail "the user's file is not read"
 
-echo "after a power cut it plays as loud as before, though network and station come late"
-on_laptop volume Kitchen 55
-await "the volume on disk" compgen -G "${heard%/*}/volume-*.json"
+echo "after a power cut it plays, though network and station come late"
 on_laptop stop
 cut_power
 on "$box" ip link delete lan0
@@ -97,22 +95,25 @@ await "the listener" test -e "$heard"
 plug_in
 on_laptop send --quiet --loop assets/demo.ogg &
 await music has_music "$heard"
-await "the volume of before" says 55 on_laptop volume
 on_laptop stop
 
 echo "it sends a folder in a closed home that comes late, and again after a power cut"
 install -d -m 700 "$root/home/ann"
-inside systemctl enable --now 'lanradio-send@/home/ann/My Music'
+inside systemctl enable --now 'lanradio-send@home-ann-My Music'
 await "a second try" says restart inside journalctl -u 'lanradio-send*'
 install -D -m 644 -t "$root/home/ann/My Music" assets/demo.ogg
 await "its station" says Kitchen on_laptop status
-cut_power
 sed -i /^output/d "$root/etc/lanradio.conf"
+inside systemctl restart lanradio-listen
+await "its room" on_laptop volume Kitchen 55
+await "the volume on disk" compgen -G "${heard%/*}/volume-*.json"
+cut_power
 boot
 on_laptop listen --quiet --output "$work/laptop.wav" &
 await "its music" has_music "$work/laptop.wav"
 
-echo "without a sound device it waits for one"
+echo "without a sound device it waits for one, as loud as it was left"
+await "the volume of before" says 55 on_laptop volume
 await "its complaint" says 'sound device' inside journalctl --boot -u lanradio-listen
 says NRestarts=0 inside systemctl show lanradio-listen || fail "it has ended"
 
