@@ -2,9 +2,9 @@
 //! bind before join, and every option of both IP versions in one place.
 
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr, SocketAddrV6};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV6};
 
-use socket2::{Domain, Protocol, SockAddr, Socket, Type};
+use socket2::{Domain, InterfaceIndexOrAddress, Protocol, SockAddr, Socket, Type};
 
 use super::interface::{Interface, is_link_local_v6};
 use super::sockets::{SocketConfig, SocketError, ports};
@@ -83,7 +83,7 @@ pub(super) fn join(
     interface: &Interface,
 ) -> Result<(), SocketError> {
     let joined = match group {
-        IpAddr::V4(v4) => socket.join_multicast_v4_n(&v4, &system::member_of(interface)),
+        IpAddr::V4(v4) => on(interface, |on| socket.join_multicast_v4_n(&v4, on)),
         IpAddr::V6(v6) => socket.join_multicast_v6(&v6, interface.index),
     };
     let interface = &interface.name;
@@ -97,9 +97,24 @@ pub(super) fn join(
 /// Leaves `group`; that it was not joined, or that the interface is gone, is no error.
 pub(super) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     let _ = match group {
-        IpAddr::V4(v4) => socket.leave_multicast_v4_n(&v4, &system::member_of(interface)),
+        IpAddr::V4(v4) => on(interface, |on| socket.leave_multicast_v4_n(&v4, on)),
         IpAddr::V6(v6) => socket.leave_multicast_v6(&v6, interface.index),
     };
+}
+
+/// Changes an IPv4 membership on `interface`: by its index, which outlasts its addresses; else by its address, which is all that wine and
+/// qemu understand.
+fn on(
+    interface: &Interface,
+    change: impl Fn(&InterfaceIndexOrAddress) -> io::Result<()>,
+) -> io::Result<()> {
+    let by_index = change(&InterfaceIndexOrAddress::Index(interface.index));
+    by_index.or_else(
+        |error| match interface.source_for(Ipv4Addr::UNSPECIFIED.into()) {
+            Some(IpAddr::V4(address)) => change(&InterfaceIndexOrAddress::Address(address)),
+            _ => Err(error),
+        },
+    )
 }
 
 /// `address` with the interface in it where an IPv6 address has a meaning only there: link-local ones and groups.

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use socket2::{InterfaceIndexOrAddress, Socket};
+use socket2::Socket;
 
 use super::interfaces::list;
 use super::wait::{Event, Source};
@@ -56,14 +56,6 @@ fn compare(mut before: Option<Vec<Interface>>, tell: &Weak<Event>) {
 /// Sends the socket's multicast on the interface that has this address.
 pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
     socket.set_multicast_if_v4(&source)
-}
-
-/// How an interface is named to join an IPv4 group on it: by its address.
-pub(crate) fn member_of(interface: &Interface) -> InterfaceIndexOrAddress {
-    match interface.source_for(Ipv4Addr::UNSPECIFIED.into()) {
-        Some(IpAddr::V4(address)) => InterfaceIndexOrAddress::Address(address),
-        _ => InterfaceIndexOrAddress::Index(interface.index),
-    }
 }
 
 /// Whether switches would be told if this node left a group for a moment. The system does not say, so that is assumed.

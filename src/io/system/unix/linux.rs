@@ -14,9 +14,8 @@ use nix::errno::Errno;
 use nix::poll::PollFd;
 use nix::sys::socket::{setsockopt, sockopt};
 use nix::time::ClockId;
-use socket2::{Domain, InterfaceIndexOrAddress, Protocol, Socket, Type};
+use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::io::interface::Interface;
 pub(crate) use igmp::announces_leaving;
 pub(crate) use netlink::Changes;
 
@@ -72,11 +71,6 @@ fn if_known(set: io::Result<()>) -> io::Result<()> {
         Err(error) if error.raw_os_error() == Some(Errno::ENOPROTOOPT as i32) => Ok(()),
         set => set,
     }
-}
-
-/// How an interface is named to join an IPv4 group on it: by its index, which outlasts its addresses.
-pub(crate) fn member_of(interface: &Interface) -> InterfaceIndexOrAddress {
-    InterfaceIndexOrAddress::Index(interface.index)
 }
 
 /// Sets the receive buffer past the system's limit; false if this user may not.
