@@ -17,6 +17,8 @@ shift
 
 # Without Mono and Gecko wine downloads nothing.
 export WINEPREFIX=${WINEPREFIX:-$cross/wine} WINEDEBUG=${WINEDEBUG:--all} WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' LC_ALL=C.UTF-8
+# Its server stands still for a moment when it saves the registry: longer than the 30 ms of sound that it would give PulseAudio.
+export PULSE_LATENCY_MSEC=${PULSE_LATENCY_MSEC:-60}
 prng=$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll
 if [ ! -e "$prng" ]; then
     mkdir -p "$WINEPREFIX"

@@ -304,16 +304,20 @@ where
     let (for_data, for_errors) = (health.clone(), health.clone());
     let channels = usize::from(config.channels);
     let mut trouble = Trouble::default();
-    let mut frames = 0;
+    let (mut frames, mut overstated_ns) = (0, 0);
     let stream = device.build_output_stream(
         config,
         move |out: &mut [T], info| {
             let at = info.timestamp();
+            let [called_ns, leaves_ns] = [at.callback, at.playback].map(|at| at.as_nanos() as u64);
+            if frames == 0 {
+                overstated_ns = system::overstated_latency_ns(leaves_ns.saturating_sub(called_ns));
+            }
             // What there is no room for is missed: whoever feeds the device looks at them often.
             let _ = tell.try_push(Stamps {
                 frames,
-                called_ns: at.callback.as_nanos() as u64,
-                leaves_ns: at.playback.as_nanos() as u64,
+                called_ns,
+                leaves_ns: leaves_ns.saturating_sub(overstated_ns),
             });
             frames += (out.len() / channels.max(1)) as u64;
             fill(&mut consumer, out, channels, &for_data);

@@ -24,6 +24,11 @@ pub(crate) use kernel::{memory_bytes, with_sound_messages};
 /// A sound device refuses a buffer outside of the range that it names.
 pub(crate) const SOUND_BUFFER_IS_LIMITED: bool = true;
 
+/// By how much cpal overstates a device's latency, given what it says at the first callback: not at all.
+pub(crate) fn overstated_latency_ns(_first_ns: u64) -> u64 {
+    0
+}
+
 /// The time since the machine was started, sleep included.
 #[expect(clippy::disallowed_methods, reason = "the clock itself")]
 pub(crate) fn uptime() -> Duration {

@@ -22,6 +22,12 @@ pub(crate) use super::portable::memory_bytes;
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
 pub(crate) const SOUND_BUFFER_IS_LIMITED: bool = false;
 
+/// By how much cpal overstates a device's latency, given what it says at the first callback. WASAPI's position is that of the sample
+/// which sounds now, and cpal adds the stream's latency once more. Before anything was written, that is all it says.
+pub(crate) fn overstated_latency_ns(first_ns: u64) -> u64 {
+    first_ns
+}
+
 /// The time since the machine was started, sleep included.
 pub(crate) fn uptime() -> Duration {
     let (mut ticks, mut hz) = (0, 1);

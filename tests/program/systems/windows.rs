@@ -188,8 +188,13 @@ fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
             .zip(linux_us)
             .map(|(a, b)| a - b)
             .collect();
-        println!("{apart_us:.0?}");
         let [least, most] = [0.0, 100.0].map(|percent| percentile(&apart_us, percent));
-        assert!(most.max(-least) <= 5_000.0);
+        figure(
+            "Windows, under wine, and Linux apart: the worst of a minute without a gap",
+            (most.max(-least), "µs"),
+            Some(5_000.0),
+            "WASAPI and ALSA into one PulseAudio null sink",
+        );
+        assert!(most.max(-least) <= 5_000.0, "{least} to {most} µs");
     });
 }
