@@ -56,6 +56,7 @@ tests_table() { # one line for each test binary, from cargo test's own output; t
     awk '
         /^ *Running |^ *Doc-tests / {
             name = $1 == "Doc-tests" ? "documentation" : ($2 == "unittests" ? "beside the code, " $3 : $2)
+            if (/\.exe\)$/) name = name ", for Windows under wine"
             if (!(name in passed)) order[++names] = name
         }
         /^test result:/ { passed[name] += $4; ignored[name] += $8; all_passed += $4; all_ignored += $8 }
@@ -104,7 +105,7 @@ figures_table() {
     echo '| figure | measured: median (least to most of n) | goal | remarks | made by |'
     echo '|---|---|---|---|---|'
     # Of a figure that was made twice, the later one.
-    cat "$work"/{takeover-figures,insync,repair}{.before,}.rows "$work"/sim.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
+    cat "$work"/{takeover-figures,insync,repair,systems}{.before,}.rows "$work"/{debian,ubuntu,sim}.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
     # The bench encode_ratio prints: 48000 Hz WAV, 60 s: 620 ms, bare libopus 570 ms, ratio 1.088; ...
     local ratio leads stands simulates clock
     ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$work/bench.log" | tail -n 1)
@@ -177,6 +178,16 @@ wait
 for name in released-build sim repair-table; do
     [ -e "$work/$name.passed" ] || failures="$failures $name"
 done
+# The other systems, and all ways to install it. wine gets a network of its own, in which there is only lo.
+under_wine() { LANRADIO_PROOF= unshare --net sh -c 'ip link set lo up && exec scripts/cross.sh windows test "$@"' sh "$@"; }
+step packages scripts/packages.sh
+step wine-build scripts/cross.sh windows test --no-run --lib --test sim
+step wine-unit under_wine --lib
+step wine-sim under_wine --test sim
+step cargo-install tests/installed/cargo.sh
+step debian tests/installed/deb.sh debian
+step ubuntu tests/installed/deb.sh ubuntu
+program_step systems --ignored --test-threads=1 systems::
 # From here on CPU time is measured: each step has the machine to itself.
 LANRADIO_BINARY=$release program_step insync insync::
 LANRADIO_BINARY=$release program_step copy late_standby # three minutes are encoded and copied in three seconds
@@ -186,10 +197,11 @@ FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
 step bench cargo bench --locked
 figures=(cargo bench --locked --bench figures --)
 step figures-1 "${figures[@]}" steady wav mp3 memory
-step figures-2 "${figures[@]}" hour & # waits six minutes for its encoder, and measures when the next one is over
-step figures-3 "${figures[@]}" queue
+step figures-3 "${figures[@]}" queue &
+[ -e "$work/figures-3.passed" ] || sleep 150 # it measures its second minute, and then waits for eight
+step figures-2 "${figures[@]}" hour
 wait
-[ -e "$work/figures-2.passed" ] || failures="$failures figures-2"
+[ -e "$work/figures-3.passed" ] || failures="$failures figures-3"
 step figures-4 "${figures[@]}" commands
 step figures-5 "${figures[@]}" device trx snapcast
 [ -z "$failures" ] || { echo "make proof: failed:$failures (RESUME=1 make proof runs only these again)" >&2; exit 1; }
