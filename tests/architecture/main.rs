@@ -75,7 +75,6 @@ const IMPURE_NAMES: &[&str] = &[
 /// Conditions, modules and crates that only `io::system` may name.
 const OF_ONE_SYSTEM: &[&str] = &[
     "unix",
-    "windows",
     "target_os",
     "target_family",
     "nix",
@@ -137,12 +136,17 @@ fn only_io_system_knows_which_system_this_is() {
             return Vec::new();
         }
         let tokens = without_tests(tokens(&file.text));
-        let named = tokens.windows(2).filter(|pair| {
-            // After a dot, `windows` is a method of slices.
-            pair[0].text != "." && OF_ONE_SYSTEM.contains(&pair[1].text.as_str())
+        // Signal processing has windows, too.
+        let asks = |line| {
+            tokens.iter().any(|token| {
+                token.line == line && ["cfg", "cfg_attr", "os"].contains(&&*token.text)
+            })
+        };
+        let named = tokens.iter().filter(|token| {
+            OF_ONE_SYSTEM.contains(&&*token.text) || token.text == "windows" && asks(token.line)
         });
         named
-            .map(|pair| format!("line {}: {}", pair[1].line, pair[1].text))
+            .map(|token| format!("line {}: {}", token.line, token.text))
             .collect()
     });
 }
