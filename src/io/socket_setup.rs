@@ -83,7 +83,9 @@ pub(super) fn join(
     interface: &Interface,
 ) -> Result<(), SocketError> {
     let joined = match group {
-        IpAddr::V4(v4) => on(interface, |on| socket.join_multicast_v4_n(&v4, on)),
+        IpAddr::V4(v4) => socket
+            .join_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
+            .or_else(|error| socket.join_multicast_v4(&v4, &address_of(interface).ok_or(error)?)),
         IpAddr::V6(v6) => socket.join_multicast_v6(&v6, interface.index),
     };
     let interface = &interface.name;
@@ -97,24 +99,19 @@ pub(super) fn join(
 /// Leaves `group`; that it was not joined, or that the interface is gone, is no error.
 pub(super) fn leave(socket: &Socket, group: IpAddr, interface: &Interface) {
     let _ = match group {
-        IpAddr::V4(v4) => on(interface, |on| socket.leave_multicast_v4_n(&v4, on)),
+        IpAddr::V4(v4) => socket
+            .leave_multicast_v4_n(&v4, &InterfaceIndexOrAddress::Index(interface.index))
+            .or_else(|error| socket.leave_multicast_v4(&v4, &address_of(interface).ok_or(error)?)),
         IpAddr::V6(v6) => socket.leave_multicast_v6(&v6, interface.index),
     };
 }
 
-/// Changes an IPv4 membership on `interface`: by its index, which outlasts its addresses; else by its address, which is all that wine and
-/// qemu understand.
-fn on(
-    interface: &Interface,
-    change: impl Fn(&InterfaceIndexOrAddress) -> io::Result<()>,
-) -> io::Result<()> {
-    let by_index = change(&InterfaceIndexOrAddress::Index(interface.index));
-    by_index.or_else(
-        |error| match interface.source_for(Ipv4Addr::UNSPECIFIED.into()) {
-            Some(IpAddr::V4(address)) => change(&InterfaceIndexOrAddress::Address(address)),
-            _ => Err(error),
-        },
-    )
+/// A membership names its interface by the index, which outlasts addresses; else by this, which is all that wine and qemu understand.
+fn address_of(interface: &Interface) -> Option<Ipv4Addr> {
+    match interface.source_for(Ipv4Addr::UNSPECIFIED.into())? {
+        IpAddr::V4(address) => Some(address),
+        IpAddr::V6(_) => None,
+    }
 }
 
 /// `address` with the interface in it where an IPv6 address has a meaning only there: link-local ones and groups.
