@@ -40,7 +40,8 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
     export "${of_cargo}_LINKER=$(gnu_of "$system")-gcc" "${of_cargo}_RUNNER=$PWD/scripts/emulate.sh $system"
     export "PKG_CONFIG_SYSROOT_DIR_$name=$cross/alsa-$system" "PKG_CONFIG_LIBDIR_$name=$cross/alsa-$system/usr/lib/$(gnu_of "$system")/pkgconfig"
     # Without fused multiply-add libopus rounds as it does on amd64, so that all rooms decode the same samples.
-    export "CFLAGS_$name=-ffp-contract=off -U__ARM_FEATURE_FMA"
+    export "CFLAGS_$name=-ffp-contract=off"
+    [ "$system" != arm64 ] || export "CFLAGS_$name=-ffp-contract=off -I$PWD/scripts -includeno-fma.h"
     ;;
 esac
 

@@ -1,0 +1,3 @@
+/* Keeps libopus from asking for fused multiply-add on arm64. -U would not do: GCC defines the macro anew in arm_neon.h. */
+#include <arm_neon.h>
+#undef __ARM_FEATURE_FMA
