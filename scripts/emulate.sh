@@ -17,7 +17,7 @@ shift
 
 # Without Mono and Gecko wine downloads nothing.
 export WINEPREFIX=${WINEPREFIX:-$cross/wine} WINEDEBUG=${WINEDEBUG:--all} WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' LC_ALL=C.UTF-8
-# Its server stands still for a moment when it saves the registry: longer than the 30 ms of sound that it would give PulseAudio.
+# With the 30 ms of sound that it would give PulseAudio, every short stall is a gap.
 export PULSE_LATENCY_MSEC=${PULSE_LATENCY_MSEC:-60}
 prng=$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll
 if [ ! -e "$prng" ]; then
@@ -30,4 +30,6 @@ __declspec(dllimport) unsigned char SystemFunction036(void *, unsigned long);
 __declspec(dllexport) int ProcessPrng(void *to, unsigned long long count) { return SystemFunction036(to, count); }
 END
 fi
+# Every 30 s the server saves the registry, and all its programs stand still meanwhile. FROZEN_PREFIX=1 (as root) keeps it from that.
+[ -z "${FROZEN_PREFIX:-}" ] || exec unshare --mount sh -c 'mount -o bind,ro "$WINEPREFIX" "$WINEPREFIX" && exec wine "$@"' sh "$@"
 exec wine "$@"
