@@ -88,11 +88,19 @@ impl Bus {
 
     /// Records all players from now on.
     pub(crate) fn record(&self) -> Recorder {
+        self.record_in_blocks(20)
+    }
+
+    /// The same, and the sink mixes no more than so many milliseconds at a time.
+    pub(crate) fn record_in_blocks(&self, ms: u32) -> Recorder {
         let mut command = self.server.client("parec");
         command
             .args(["-d", "bus.monitor", "--raw", "--format=s16le"])
             .args([format!("--rate={RATE}"), format!("--channels={CHANNELS}")])
-            .args([&format!("--channel-map={MAP}"), "--latency-msec=20"])
+            .args([
+                format!("--channel-map={MAP}"),
+                format!("--latency-msec={ms}"),
+            ])
             .stdin(Stdio::null())
             .stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();

@@ -151,23 +151,20 @@ fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page()
 #[ignore = "needs make packages"]
 fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
     const GOAL_US: f64 = 5_000.0;
-    /// wine counts its position on by periods, whatever PulseAudio plays: it may be off by one, which no program can know.
-    const PERIOD_US: f64 = 10_000.0;
     again_after_a_stall(|| {
         let mut runs = (0..3).map_while(|_| bus::require().and_then(|()| Lan::alone(3)));
         let apart_us = runs
             .find_map(|lan| play_beside_linux(&lan))
             .expect("a run in which wine kept up");
         let worst_us = percentile(&apart_us, 100.0);
-        let note =
-            "WASAPI and ALSA into one PulseAudio null sink; wine reports its position to 10 ms";
+        let note = "WASAPI and ALSA into one PulseAudio null sink with blocks of 5 ms";
         figure(
             "Windows, under wine, and Linux apart: the worst of a minute without a gap",
             (worst_us, "µs"),
             Some(GOAL_US),
             note,
         );
-        assert!(worst_us <= GOAL_US + PERIOD_US);
+        assert!(worst_us <= GOAL_US);
     });
 }
 
@@ -176,7 +173,8 @@ fn play_beside_linux(lan: &Lan) -> Option<Vec<f64>> {
     let programme = programme::of(78);
     programme.save(&lan.dir.join("song.wav"), &[]);
     let (bus, capture) = (Bus::start(), Capture::start(lan));
-    let recorder = bus.record();
+    // wine counts its position from the start of a stream, which the sink hears up to a block later.
+    let recorder = bus.record_in_blocks(5);
     let listen = ["listen", "--once", "--no-standby"];
     let mut windows = start(lan, WINDOWS, &listen, |command| {
         bus.play_as(0, command);
