@@ -130,7 +130,6 @@ look() {
     # The packages are run, and installed on fresh systems.
     has wine || need wine "wine wine64" - - -
     has qemu-aarch64 || need qemu-user qemu-user - - -
-    has unzip || need unzip unzip - - -
     { has debootstrap && has zstd; } || need debootstrap "debootstrap zstd" - - -
     has systemd-nspawn || need systemd-nspawn systemd-container - - -
 }
