@@ -15,6 +15,6 @@ await() { # await WHAT COMMAND...: until it succeeds
     done
 }
 
-has_music() { # has_music WAV: a second of it, and no silence
+has_music() { # has_music WAV: 0.8 s of it, and no silence
     [ "$(tr -d '\0' <"$1" | wc -c)" -gt 150000 ]
 }
