@@ -367,7 +367,9 @@ struct RoundTrip {
 
 impl RoundTrip {
     fn handle_sample(&mut self, sample: Duration) {
-        let sample_us = sample.as_micros() as u64;
+        // One answer that was held up, or lost and replayed much later, must not use up the chances of the next frames.
+        let most = self.patience() * if self.is_known() { 2 } else { 1 };
+        let sample_us = sample.min(most).as_micros() as u64;
         match self.smoothed_us {
             None => (self.smoothed_us, self.variation_us) = (Some(sample_us), sample_us / 2),
             Some(smoothed_us) => {
