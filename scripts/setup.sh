@@ -119,6 +119,11 @@ look() {
         # Apps for MPD control our station in the tests of the command line.
         { has mpc && has ncmpcpp && has tmux; } || need "clients for MPD" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" -
         has_python_mpd || need "python-mpd2" python3-mpd python3-mpd2 python-mpd2 -
+        # They find our station, check its metrics, and set its clock to 1970.
+        { has avahi-browse && has avahi-daemon && has dbus-daemon; } || need Avahi "avahi-utils dbus" "avahi-tools dbus-daemon" avahi -
+        has vlc || need VLC "vlc-bin vlc-plugin-base" vlc vlc -
+        has promtool || need promtool prometheus golang-github-prometheus prometheus -
+        has faketime || need faketime faketime libfaketime libfaketime -
         # The sound tests play on a sound server of their own.
         { has pulseaudio && has pactl && has parec; } || need pulseaudio "pulseaudio pulseaudio-utils" \
             "pulseaudio pulseaudio-utils" pulseaudio -
@@ -134,6 +139,11 @@ look() {
     has systemd-nspawn || need systemd-nspawn systemd-container - - -
 }
 
+hold_back() {
+    say "the service $1 stays off;  sudo systemctl unmask $1  lets it run"
+    $root systemctl --quiet mask "$1" || true
+}
+
 install_with_apt() { # true if apt-get could be run and did its work
     has apt-get || return 1
     if [ "$(id -u)" = 0 ]; then root=
@@ -141,6 +151,11 @@ install_with_apt() { # true if apt-get could be run and did its work
     else return 1; fi
     say "missing: $what; installing$apt"
     log=$(mktemp)
+    # Debian starts what it installs. The tests want these programs, and nobody has asked for their services.
+    if [ -d /run/systemd/system ]; then
+        case $apt in *prometheus*) hold_back prometheus ;; esac
+        case $apt in *avahi*) has avahi-daemon || hold_back avahi-daemon ;; esac
+    fi
     # shellcheck disable=SC2086 # a list of words
     if { $root env DEBIAN_FRONTEND=noninteractive apt-get -q update && $root env DEBIAN_FRONTEND=noninteractive \
         apt-get -q -y --no-install-recommends install $apt; } >"$log" 2>&1 </dev/null; then

@@ -23,6 +23,7 @@ use lanradio::wire::foreign::ForeignPacket;
 use lanradio::wire::ids::Numbering;
 use lanradio::wire::media::{Flags, HEADER_BYTES, MAX_PAYLOAD_BYTES, MediaPacket};
 use lanradio::wire::mpd::{Command as MpdCommand, Conversation, Turn};
+use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
 use lanradio::wire::repair::{Nack, Repair};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
@@ -341,6 +342,32 @@ fn control_seeds() -> Vec<Vec<u8>> {
         [good, vec![0]].concat(),
         vec![1; 1_300],
         long_name,
+        Message::Goodbye(Goodbye { node }).to_bytes(),
+        Message::Missing(Missing {
+            station,
+            from: node,
+            absences: vec![Absence {
+                node,
+                name: "bar".into(),
+                is_silent: true,
+                for_s: 300,
+            }],
+        })
+        .to_bytes(),
+        Message::Ping(Ping {
+            number: 7,
+            to_all: true,
+        })
+        .to_bytes(),
+        Message::Pong(Pong {
+            number: 7,
+            name: "bar".into(),
+            version: "0.1.0".into(),
+            wall_s: 1 << 31,
+            http_port: 5_010,
+            listens: true,
+        })
+        .to_bytes(),
     ]
 }
 
@@ -563,6 +590,10 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::SetVolume(_)) => "set_volume",
             Ok(Message::Loudness(_)) => "loudness",
             Ok(Message::Held(_)) => "held",
+            Ok(Message::Goodbye(_)) => "goodbye",
+            Ok(Message::Missing(_)) => "missing",
+            Ok(Message::Ping(_)) => "ping",
+            Ok(Message::Pong(_)) => "pong",
             Err(error) => error.reason(),
         })
         .collect();
@@ -580,6 +611,10 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "heartbeat",
         "held",
         "hello",
+        "goodbye",
+        "missing",
+        "ping",
+        "pong",
         "hush",
         "loudness",
         "nack",
@@ -612,7 +647,6 @@ fn node_corpus_reaches_every_part_and_every_doubt() {
         "confirm_stranger",
         "frame_too_early",
         "heartbeat_number",
-        "heartbeat_quorum",
         "heartbeat_sender",
         "plan_malformed",
         "report_stranger",

@@ -1,12 +1,13 @@
 //! What does a node answer to a request? (The paths are in `io::http_server`.)
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
 use super::listener_health::report_json;
-use super::member::commands::STRANGER;
 use super::member::{Member, news};
+use super::{absences, metrics};
+use crate::io::clock::Clock;
 use crate::io::http_question::{Answer, Question, What};
 use crate::io::terminal::sanitize;
 use crate::station::Frames;
@@ -24,12 +25,17 @@ use crate::wire::{NodeId, TrackId};
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
 pub const PIECE_BYTES: usize = 256 << 10;
 const JSON: &str = "application/json";
+const NO_LEADER: &str = "this node does not lead; ask the leader (see lanradio status)";
 
 /// Answers one question.
 pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: Instant) -> Answer {
-    let from = question.from.ip();
     match &question.what {
         What::Status => status(member, own, now),
+        What::Metrics => Answer::Content {
+            kind: metrics::KIND,
+            bytes: metrics::text(member, now).into_bytes(),
+        },
+        What::Dismiss(name) => dismiss(member, name.as_deref()),
         What::Programme => content(programme(member)),
         What::Queue => queue(member, now),
         What::Rooms => content(json!(news::rooms(&member.engine.node, member.page_at(own)))),
@@ -38,7 +44,7 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
         What::Change { .. } | What::Volume { .. } => {
             Answer::Refused(500, "a command that nobody has taken".into())
         }
-        What::MayUpload => may_upload(member, from, own.ip(), now),
+        What::MayUpload => may_upload(member),
         What::Upload(_) => Answer::Refused(500, "a song that nobody has taken".into()),
         What::Plan(digest) => match member.engine.node.plan_bytes(*digest) {
             Some(bytes) => Answer::Content {
@@ -49,23 +55,11 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
         },
         What::Frames { track, from } => frames(member, *track, *from),
         What::File(track) => file(member, *track),
-        What::Stop if !member.engine.may_stop(from, own.ip(), now) => Answer::Refused(
-            403,
-            "only nodes of the station, and lanradio stop, end the music; run lanradio there"
-                .into(),
-        ),
-        What::Append(_) if !member.engine.may_add(from, own.ip()) => Answer::Refused(
-            403,
-            "only nodes of the station add music; run lanradio there".into(),
-        ),
         What::Stop => {
             if member.engine.node.handle_stop(EndReason::Stopped, now) {
                 content(json!({ "stopped": true }))
             } else {
-                Answer::Refused(
-                    409,
-                    "this node does not lead; ask the leader (see lanradio status)".into(),
-                )
+                Answer::Refused(409, NO_LEADER.into())
             }
         }
         What::Append(bytes) => match member.engine.node.handle_submission(bytes, now) {
@@ -76,12 +70,23 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
     }
 }
 
+fn dismiss(member: &mut Member, name: Option<&str>) -> Answer {
+    if member.engine.node.term().is_none() {
+        return Answer::Refused(409, NO_LEADER.into());
+    }
+    match member.engine.attendance.dismiss(name) {
+        names if names.is_empty() && name.is_some() => Answer::Refused(
+            404,
+            "nobody of that name is missing; see lanradio status".into(),
+        ),
+        names => content(json!({ "dismissed": names })),
+    }
+}
+
 /// Before somebody sends all of a song.
-fn may_upload(member: &Member, from: IpAddr, own: IpAddr, now: Instant) -> Answer {
+fn may_upload(member: &Member) -> Answer {
     let songs = member.engine.node.programme().list().tracks().len();
-    if !member.may_control(from, own, now) {
-        Answer::Refused(403, STRANGER.into())
-    } else if songs >= MAX_TRACKS {
+    if songs >= MAX_TRACKS {
         let why = format!("the queue has {MAX_TRACKS} songs, and no place for more; take some out");
         Answer::Refused(409, why)
     } else {
@@ -300,10 +305,15 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
         let value = describe((id, &peer.name, peer.addr), peer.standing.standby, report);
         with_volume(value, peer.volume)
     });
+    let missing = member
+        .engine
+        .attendance
+        .missing(now)
+        .map(|absence| absences::to_json(&absence, Clock::new()));
     content(json!({
         "station": me.station.to_string(), "name": node.leader_name(),
         "term": super::events::term_json(term), "leader": term.leader.to_string(), "quorum": quorum,
         "buffer_ms": buffer.as_millis() as u64, "playing": playing, "paused": paused, "queue": queue.collect::<Vec<_>>(),
-        "nodes": std::iter::once(own).chain(others).collect::<Vec<_>>(),
+        "nodes": std::iter::once(own).chain(others).collect::<Vec<_>>(), "missing": missing.collect::<Vec<_>>(),
     }))
 }

@@ -1,13 +1,17 @@
-//! `lanradio status` and `lanradio stop`: ask the leader of the station.
+//! `lanradio status`, `dismiss` and `stop`: ask the leader of the station.
 
 use std::time::Duration;
 
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::Value;
+
 use super::console::Console;
-use super::describe;
 use super::error::AppError;
 use super::session::{CommonConfig, Session};
 use super::table::table;
-use crate::io::http_client::{self, FetchError, Job};
+use super::target::Target;
+use super::{absences, describe};
+use crate::io::http_client::{FetchError, Job};
 use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
 use crate::wire::at_port;
@@ -39,20 +43,84 @@ pub fn status(
     form: Form,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
-    let Some(body) = ask_leader(&mut session, "/status", None, console)? else {
-        return Ok(String::new());
-    };
-    let text = String::from_utf8_lossy(&body).into_owned();
-    if form == Form::Json {
-        return Ok(text + "\n");
+    let status = Status::of(config, &Target::default(), console)?;
+    Ok(status.map(|status| status.text(form)).unwrap_or_default())
+}
+
+/// What a leader says of its station.
+#[derive(Debug)]
+pub struct Status(Value);
+
+impl Status {
+    /// Asks for it; none if Ctrl-C came first.
+    ///
+    /// # Errors
+    /// If no station is heard, or its leader does not answer.
+    pub fn of(
+        config: &CommonConfig,
+        target: &Target,
+        console: &mut dyn Console,
+    ) -> Result<Option<Status>, AppError> {
+        let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+        let body = ask_leader(&mut session, "/status", None, console)?;
+        let status = body.map(|body| serde_json::from_slice(&body).map(Status));
+        status.transpose().map_err(|error| {
+            AppError::Refused(format!(
+                "the sender's answer cannot be read (another release of lanradio?): {error}"
+            ))
+        })
     }
-    match serde_json::from_str(&text) {
-        Ok(status) => Ok(table(&status, form == Form::AllFigures)),
-        Err(error) => Err(AppError::Refused(format!(
-            "the sender's answer cannot be read (another release of lanradio?): {error}"
-        ))),
+
+    /// What is printed.
+    pub fn text(&self, form: Form) -> String {
+        match form {
+            Form::Json => format!("{}\n", self.0),
+            _ => table(&self.0, form == Form::AllFigures),
+        }
     }
+
+    /// Whether so many listen, and have sound.
+    ///
+    /// # Errors
+    /// If not: how many do, and who is missing.
+    pub fn expect(&self, expected: usize) -> Result<(), AppError> {
+        let all = |field| self.0[field].as_array().into_iter().flatten();
+        // A new leader knows volumes before it has reports.
+        let listens = |node: &&Value| node["listens"] == true || !node["volume_percent"].is_null();
+        let count = all("nodes")
+            .filter(listens)
+            .filter(|node| node["silent"] != true)
+            .count();
+        if count >= expected {
+            return Ok(());
+        }
+        let mut said = vec![format!(
+            "listeners with sound: {count} of the {expected} that are expected"
+        )];
+        said.extend(all("missing").map(absences::in_words));
+        Err(AppError::TooFew(said.join("; ")))
+    }
+}
+
+/// Takes the listener called `name` off the list of those that are missing, or all of them.
+///
+/// # Errors
+/// If no station is heard, its leader does not answer, or nobody of that name is missing.
+pub fn dismiss(
+    config: &CommonConfig,
+    target: &Target,
+    name: Option<&str>,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let query = name.map(|name| format!("?name={}", utf8_percent_encode(name, NON_ALPHANUMERIC)));
+    let path = format!("/dismiss{}", query.unwrap_or_default());
+    if ask_leader(&mut session, &path, Some(Vec::new()), console)?.is_some() {
+        console.note(&name.map_or("nobody is missed any more".into(), |name| {
+            format!("{name} is not missed any more")
+        }));
+    }
+    Ok(())
 }
 
 /// Ends the programme.
@@ -60,7 +128,19 @@ pub fn status(
 /// # Errors
 /// If no station is heard, or its leader does not do it.
 pub fn stop(config: &CommonConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+    stop_at(config, &Target::default(), console)
+}
+
+/// The same at a station that may have a name or a passphrase.
+///
+/// # Errors
+/// As above.
+pub fn stop_at(
+    config: &CommonConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     if ask_leader(&mut session, "/stop", Some(Vec::new()), console)?.is_some() {
         console.note("the music is stopped for everybody");
     }
@@ -95,6 +175,12 @@ pub(super) fn ask_leader(
         if session.signals.stop_asked() {
             return Ok(None);
         }
+        if let Some(stranger) = session.strangers.on_air {
+            return Err(Unanswered::For(AppError::Refused(stranger.sentence())));
+        }
+        if let Some(others) = session.other_stations() {
+            console.warn(&others);
+        }
         return Err(Unanswered::For(AppError::NoStation {
             timeout: ANSWER_TIMEOUT,
             group: session.group,
@@ -116,7 +202,7 @@ pub(super) fn ask_leader(
         limit_bytes: MAX_STATUS_BYTES,
         patience: ANSWERS_WITHIN,
     };
-    http_client::fetch_from(Some(session.home()), &job, u32::MAX)
+    session.fetch(&job)
         .map(Some)
         .map_err(|error| match error {
             FetchError::Failed { addr, why, .. } => Unanswered::Silent(sanitize(&format!(
@@ -129,7 +215,7 @@ pub(super) fn ask_leader(
                 "{} runs an older lanradio, which cannot do that; update it",
                 sanitize(&beat.name)
             ))),
-            error if path.starts_with("/api/") => {
+            error if path.starts_with("/api/") || path.starts_with("/dismiss") => {
                 Unanswered::For(AppError::Refused(sanitize(error.why())))
             }
             error => Unanswered::For(AppError::Refused(sanitize(&error.to_string()))),

@@ -6,9 +6,11 @@ use std::time::Duration;
 use super::console::{Console, title_of};
 use super::error::AppError;
 use super::session::{CommonConfig, Session};
-use crate::io::sockets::{Join, MAX_DATAGRAM};
+use super::target::Target;
+use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
 use crate::wire::control::{Heartbeat, Hello, Message, State};
+use crate::wire::directory::Notice;
 use crate::wire::election::TakeoverReadiness;
 use crate::wire::sdp::Description;
 
@@ -27,7 +29,19 @@ const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
 /// # Errors
 /// If the interface or the sockets cannot be used.
 pub fn run(config: &CommonConfig, console: &mut dyn Console) -> Result<String, AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+    of(config, &Target::default(), console)
+}
+
+/// The same of a station that may have a name or a passphrase.
+///
+/// # Errors
+/// As above.
+pub fn of(
+    config: &CommonConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let answer = ask(&mut session, DESCRIBE_TIMEOUT, console);
     let version = answer.as_ref().map_or(1, |(beat, _)| version_of(beat));
     let description = match &answer {
@@ -62,33 +76,36 @@ pub(super) fn ask(
         station: None,
         standing: TakeoverReadiness::default(),
         held_to: None,
-    })
-    .to_bytes();
+    });
     let begun = session.clock.now();
     let (mut again, end) = (Some(begun), begun + patience);
-    let mut buffer = [0u8; MAX_DATAGRAM];
     // What has waited here since the last question may be of a leader that is gone.
     session.sockets.wait(&session.waiter, Some(begun));
-    while session.sockets.receive(&mut buffer).is_some() {}
-    while session.clock.now() < end && !session.signals.stop_asked() {
+    session.drain(|_| {});
+    let mut answer = None;
+    while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
         if again.is_some_and(|at| session.clock.now() >= at) {
             again = (again == Some(begun)).then_some(begun + AGAIN);
-            if let Err(error) = session.sockets.send_control(&hello) {
+            if again.is_none() {
+                session.send_notice(&Notice::Query); // perhaps another station is meant
+            }
+            if let Err(error) = session.send_control(&hello) {
                 console.warn(&format!("asking on {}: {error}", session.interface()));
             }
         }
         session
             .sockets
             .wait(&session.waiter, Some(again.map_or(end, |at| at.min(end))));
-        while let Some(received) = session.sockets.receive(&mut buffer) {
-            if let Ok(Message::Heartbeat(beat)) = Message::parse(&buffer[..received.len])
+        session.drain(|datagram| {
+            if let Ok(datagram) = datagram
+                && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
                 && !matches!(beat.state, State::Over(_))
             {
-                return Some((*beat, received.from));
+                answer.get_or_insert((*beat, datagram.from));
             }
-        }
+        });
     }
-    None
+    answer
 }
 
 fn name_of(beat: &Heartbeat) -> String {

@@ -6,6 +6,7 @@ use super::events::EventsError;
 use crate::io::event_loop::EventLoopError;
 use crate::io::http_server::HttpError;
 use crate::io::interface::InterfaceError;
+use crate::io::key_file::KeyError;
 use crate::io::mpd_server::MpdError;
 use crate::io::music_files::MusicError;
 use crate::io::pcm_stdout::PcmError;
@@ -59,6 +60,12 @@ pub enum AppError {
     /// Signals cannot be handled.
     #[error(transparent)]
     Signals(#[from] SignalError),
+    /// There is no key.
+    #[error(transparent)]
+    Key(#[from] KeyError),
+    /// Fewer listen than `--expect` says.
+    #[error("{0}")]
+    TooFew(String),
     /// Anything else of the operating system.
     #[error("{action}: {source}")]
     Os {
@@ -99,6 +106,7 @@ impl AppError {
     pub fn exit_code(&self) -> u8 {
         match self {
             AppError::NoStation { .. } => 3,
+            AppError::TooFew(_) => 4,
             _ => 1,
         }
     }

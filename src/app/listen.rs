@@ -11,6 +11,7 @@ use super::participant::{self, Purpose};
 use super::remotes::Remotes;
 pub use super::room::Room;
 use super::session::{CommonConfig, Session};
+use super::target::Target;
 use crate::io::sockets::Join;
 use crate::playout::player::{BufferChoice, Config};
 use crate::wire::{FrameIndex, StationId};
@@ -48,7 +49,13 @@ pub struct ListenConfig {
 /// # Errors
 /// If it cannot begin, if no station was heard in time, or if the output failed on the way.
 pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    in_room(config, Room::default(), &Remotes::default(), console)
+    in_room(
+        config,
+        &Target::default(),
+        Room::default(),
+        &Remotes::default(),
+        console,
+    )
 }
 
 /// The same, controlled by `remotes`, in a room whose volume has limits and is kept for the next time.
@@ -57,13 +64,14 @@ pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppEr
 /// As above.
 pub fn in_room(
     config: &ListenConfig,
+    target: &Target,
     room: Room,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     config.output.check()?;
     let mut memory = room.memory(&config.output);
-    let begun = Session::await_network(&config.common, Join::ALL, config.timeout, console)?;
+    let begun = Session::await_network(&config.common, target, Join::ALL, config.timeout, console)?;
     let Some(mut session) = begun else {
         return Ok(());
     };

@@ -39,7 +39,7 @@ fn severity(report: &Report) -> Option<Severity> {
     let lately = &report.lately;
     if !report.listens {
         None
-    } else if is_mute(lately) || lately.concealed > 0 && lately.concealed >= lately.frames {
+    } else if report.is_silent() {
         Some(Severity::NoSound)
     } else if lately.concealed > 0 || lately.underruns > 0 {
         Some(Severity::Gaps)
@@ -133,6 +133,7 @@ pub fn report_json(report: Option<&Report>, age_s: Option<f64>) -> Value {
         "loss_percent": share(Lately::loss_percent),
         "concealed_percent": share(not_heard_percent),
         "suffers": of(|report| report.suffers().into()),
+        "silent": of(|report| report.is_silent().into()),
         "fares": report.map_or_else(|| "has not reported yet".into(), in_words),
         "report_age_s": age_s.map(|age_s| (age_s * 10.0).round() / 10.0),
     });

@@ -10,7 +10,9 @@ pub(super) mod covers;
 mod memory;
 mod multicast_health;
 pub(super) mod news;
+mod publicity;
 mod servers;
+mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -19,23 +21,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
-use serde_json::json;
 
-use super::api;
 use super::console::Console;
 use super::error::AppError;
-use super::events::term_json;
-use super::remotes::Remotes;
+use super::remotes::{Control, Remotes, ServerAt};
 use super::session::Session;
 use super::uploads::Uploads;
-use crate::engine::{self, Datagram, Engine, Output};
+use super::{absences, api};
+use crate::engine::{self, Engine, Output};
 use crate::io::event_loop::EventLoop;
-use crate::io::http_client::{Fetched, Fetcher, Job};
+use crate::io::http_client::{Client, Fetched, Fetcher, Job};
 use crate::io::http_question::{NodeHandle, Question};
 use crate::io::http_server::HttpServer;
 use crate::io::mpd_server::MpdServer;
 use crate::io::random;
-use crate::io::sockets::MAX_DATAGRAM;
 use crate::media::library::Library;
 use crate::playout::player;
 use crate::station::node::{self, Event, Fetch};
@@ -43,6 +42,7 @@ use crate::station::programme::MAX_PLAN_BYTES;
 use crate::time::Instant;
 use crate::wire::{FrameIndex, PlanDigest, StationId, TrackId};
 use servers::{open_api, open_mpd, open_page, port_for_others};
+use succession::tell_succession;
 
 /// Copies are made no faster than this: a third of a 100 Mbit/s network, whatever plays.
 const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
@@ -128,7 +128,10 @@ pub struct Member {
     uploads: Option<Uploads>,
     /// What people here have asked for, until the leader has answered.
     commands: commands::Commands,
-    guests_only_add: bool,
+    control: Control,
+    /// It has a page, or a port for apps.
+    is_for_people: bool,
+    publicity: publicity::Publicity,
     /// The quorum that the user asked for, until it is known whether the station has it.
     quorum: Option<u16>,
 }
@@ -155,19 +158,23 @@ impl Member {
         let waker = session.waiter.waker();
         let own = session.sockets.local_addr();
         let (handle, questions) = NodeHandle::new(waker.clone());
-        let handle = handle.called(&config.remotes.names);
+        let passphrase = session.target.passphrase.clone();
+        let handle = handle
+            .called(&config.remotes.names)
+            .behind(passphrase.clone(), config.remotes.control != Control::Key);
         let servers = EventLoop::start()?;
         let media_port = session.group.port();
         let server = open_api(&servers, config.http, own, media_port, handle.clone())?;
         let page = open_page(&servers, config, session.only_here, handle.clone())?;
         let mpd = open_mpd(&servers, config, session.only_here, handle.clone())?;
-        let (fetcher, fetched) = Fetcher::start(waker, COPY_BYTES_PER_SECOND)?;
+        let (fetcher, fetched) =
+            Fetcher::start(Client::new(passphrase), waker, COPY_BYTES_PER_SECOND)?;
         let at = server.local_addr();
         session.judge_port("UDP", own.port(), console);
         if config.http.is_none() {
             session.judge_port("TCP", at.port(), console);
         }
-        let http_port = port_for_others(&server, local);
+        let http_port = port_for_others(at, local);
         if server.is_early {
             let text = format!(
                 "this computer does not have the address {at} yet, on which others are to ask it: they can as soon as it does (see --http)"
@@ -234,31 +241,22 @@ impl Member {
             send_failed: None,
             uploads: None,
             commands: Vec::new(),
-            guests_only_add: config.remotes.guests_only_add,
+            control: config.remotes.control,
+            is_for_people: [config.remotes.page, config.remotes.mpd] != [ServerAt::Off; 2],
+            publicity: publicity::Publicity::default(),
             quorum: config.quorum,
         })
     }
 
     /// Reads all that has arrived.
     pub fn drain(&mut self, session: &mut Session) {
-        let mut buffer = [0; MAX_DATAGRAM];
-        while let Some(received) = session.sockets.receive(&mut buffer) {
-            if received.from == session.sockets.local_addr() {
-                continue; // what is sent to all comes back, too
-            }
-            if received.truncated {
-                self.engine.refuse("oversized");
-                continue;
-            }
-            let datagram = Datagram {
-                channel: received.channel,
-                from: received.from,
-                arrived: received.arrived,
-                bytes: &buffer[..received.len],
-            };
-            let now = session.clock.now();
-            (self.engine).handle_datagram(&datagram, &mut self.library, now);
-        }
+        let clock = session.clock;
+        session.drain(|datagram| match datagram {
+            Ok(datagram) => self
+                .engine
+                .handle_datagram(&datagram, &mut self.library, clock.now()),
+            Err(reason) => self.engine.refuse(reason),
+        });
     }
 
     /// One turn: what came from other threads, then what is due. Call it after all sockets were read. Where that took so long that more has
@@ -281,28 +279,40 @@ impl Member {
     /// Does what the engine wants done, up to something that the owner of this member has to do or to tell.
     pub fn act(&mut self, session: &mut Session, console: &mut dyn Console) -> Option<Output> {
         loop {
-            let output = match self.engine.poll_output()? {
+            let Some(output) = self.engine.poll_output() else {
+                self.advertise(session); // after the frames, which have their times
+                return None;
+            };
+            let output = match output {
                 Output::Node(output) => output,
                 Output::Multicast(output) => {
                     self.attend_multicast(output, session, console);
                     continue;
                 }
+                Output::Attendance(change) => {
+                    absences::tell(&change, session, console);
+                    continue;
+                }
+                Output::Ping(from, ping) => {
+                    session.answer_ping(
+                        from,
+                        ping,
+                        self.engine.node.config().http_port,
+                        self.engine.plays(),
+                    );
+                    continue;
+                }
                 other => return Some(other),
             };
             let sent = match output {
-                node::Output::Media(frame) => session.sockets.send_media(&frame.to_bytes()),
-                node::Output::Rtcp(bytes) => session.sockets.send_rtcp(&bytes),
-                node::Output::Control { to: None, message } => {
-                    session.sockets.send_control(&message.to_bytes())
-                }
-                // One node that cannot be reached says nothing of the network, and may be one of the network before.
+                node::Output::Media(frame) => session.send_media(frame.to_bytes()),
+                node::Output::Rtcp(bytes) => session.send_rtcp(bytes),
+                node::Output::Control { to: None, message } => session.send_control(&message),
                 node::Output::Control {
                     to: Some(to),
                     message,
                 } => {
-                    if !session.is_cut_off() {
-                        let _unreached = session.sockets.send_to(to, &message.to_bytes());
-                    }
+                    session.send_to(to, &message);
                     Ok(())
                 }
                 node::Output::Repair(_) => Ok(()), // the player has it
@@ -395,6 +405,10 @@ impl Member {
     /// Once a second: makes room, and says how far the copies are.
     pub fn look_after(&mut self, session: &mut Session, console: &mut dyn Console) {
         self.compare_quorum(session, console);
+        self.offer_services(session, console);
+        if !session.is_cut_off() {
+            self.engine.call_roll();
+        }
         self.tidy();
         self.forget_played();
         self.look_after_covers();
@@ -430,54 +444,4 @@ impl Member {
             }
         }
     }
-}
-
-/// Tells of who leads and who covers; what is not about that is the owner's to tell.
-fn tell_succession(
-    event: Event,
-    session: &mut Session,
-    console: &mut dyn Console,
-) -> Option<Event> {
-    let events = &mut session.events;
-    match event {
-        Event::Covering { frame } => {
-            events.write("covering", json!({ "frame": frame.0 }));
-            console.detail(&format!(
-                "the sender is silent: sending in its place from frame {frame} on"
-            ));
-        }
-        Event::CoverEnd { frame, sent } => {
-            events.write("cover_end", json!({ "frame": frame.0, "sent": sent }));
-            console.detail(&format!("sent {sent} frames in its place, up to {frame}"));
-        }
-        Event::TookOver {
-            term,
-            frame,
-            silence,
-        } => {
-            let silence_ms = silence.as_millis() as u64;
-            let fields =
-                json!({ "term": term_json(term), "frame": frame.0, "silence_ms": silence_ms });
-            events.write("took_over", fields);
-            console.note("this computer sends the music now");
-        }
-        Event::Solo { frame } => {
-            events.write("solo", json!({ "frame": frame.0 }));
-            console.note("no other computer is left; going on alone");
-        }
-        Event::SteppedDown { reason } => {
-            events.write("stepped_down", json!({ "reason": reason }));
-            console.note("this computer no longer sends the music");
-            console.detail(reason);
-        }
-        Event::HandedOver { to, frame } => {
-            let fields = json!({ "to": to.to_string(), "frame": frame.0 });
-            events.write("handed_over", fields);
-            console.note(
-                "another computer has taken over, and the music goes on (lanradio stop ends it for everybody)",
-            );
-        }
-        other => return Some(other),
-    }
-    None
 }

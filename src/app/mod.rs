@@ -9,8 +9,10 @@
 //!   words how a node fares, [`health_details`] what explains it
 //! * [`describe`] answers `sdp`, [`devices`] lists what there is
 //! * [`remotes`]: what people control a member by; [`page_address`] tells phones where that is
-//! * [`session`], [`events`], [`console`], [`error`]: what every command has
+//! * [`key`] keeps the passphrase, [`stations`] lists what is on air, [`doctor`] finds what is wrong; `absences` and `metrics` tell those who watch
+//! * [`target`], [`session`], [`events`], [`console`], [`error`]: what every command has
 
+mod absences;
 #[doc(hidden)]
 pub mod api;
 pub mod console;
@@ -19,6 +21,7 @@ mod debug;
 pub mod describe;
 mod device_feed;
 pub mod devices;
+pub mod doctor;
 #[doc(hidden)]
 pub mod encoder;
 pub mod error;
@@ -29,12 +32,14 @@ mod frame_decoder;
 mod gain;
 #[doc(hidden)]
 pub mod health_details;
+pub mod key;
 pub mod listen;
 #[doc(hidden)]
 pub mod listener_health;
 mod loudspeaker;
 #[doc(hidden)]
 pub mod member;
+mod metrics;
 mod music_source;
 pub mod output;
 pub mod page_address;
@@ -49,6 +54,8 @@ pub mod session;
 pub mod song_list;
 #[doc(hidden)]
 pub mod speaker;
+pub mod stations;
 mod table;
+pub mod target;
 mod uploads;
 mod waiting;

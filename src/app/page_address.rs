@@ -9,9 +9,11 @@ use super::console::Console;
 use super::error::AppError;
 use super::queue::ask;
 use super::session::{CommonConfig, Session};
-use crate::io::http_client::{self, Job};
+use super::target::Target;
+use crate::io::http_client::Job;
 use crate::io::sockets::{Join, ports};
 use crate::wire::at_port;
+use crate::wire::keys::Password;
 
 const ROOMS: &str = "/api/v1/rooms";
 /// How long a node on this computer may take to answer.
@@ -24,10 +26,22 @@ const MAX_BYTES: usize = 512 << 10;
 ///
 /// # Errors
 /// If there is no such page, or nobody answers.
-pub fn find(config: &CommonConfig, console: &mut dyn Console) -> Result<Option<String>, AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+pub fn find(
+    config: &CommonConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<Option<String>, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    // Browsers keep to themselves what stands behind the #.
+    let password = target
+        .passphrase
+        .as_ref()
+        .map(|passphrase| passphrase.keys().first.password(Password::Page));
+    let key = password
+        .map(|password| format!("/#key={password}"))
+        .unwrap_or_default();
     if let Some(page) = of_this_computer(&session) {
-        return Ok(Some(page));
+        return Ok(Some(page + &key));
     }
     let Some(rooms) = ask(&mut session, ROOMS, None, console)? else {
         return Ok(None);
@@ -35,7 +49,7 @@ pub fn find(config: &CommonConfig, console: &mut dyn Console) -> Result<Option<S
     let none =
         "the computer that sends has no page that others can open (see lanradio help send, --page)";
     let page = page_of(&rooms).ok_or_else(|| AppError::Refused(none.into()));
-    page.map(Some)
+    page.map(|page| Some(page + &key))
 }
 
 /// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.
@@ -56,7 +70,7 @@ fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Value> {
         limit_bytes: MAX_BYTES,
         patience: LOCAL_TIMEOUT,
     };
-    let answer = http_client::fetch_from(Some(session.home()), &job, u32::MAX);
+    let answer = session.fetch(&job);
     serde_json::from_slice(&answer.ok()?).ok()
 }
 

@@ -9,6 +9,7 @@ mod acting;
 mod adding;
 mod keys;
 mod status_report;
+mod tuning;
 
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ use super::session::Session;
 use super::waiting::Waiting;
 use crate::io::keys::Keys;
 use crate::playout::recent::Recent;
+use crate::station::node::HEARTBEAT;
 use crate::time::Instant;
 use crate::wire::StationId;
 
@@ -128,9 +130,16 @@ pub(super) fn run(
 impl Participant {
     fn take_part(&mut self, console: &mut dyn Console) -> Result<(), AppError> {
         let mut next_second = self.session.started + SECOND;
+        let open_ones_heard_at = self.session.clock.now() + HEARTBEAT;
         loop {
             self.sleep(next_second);
             self.member.drain(&mut self.session);
+            if self.session.clock.now() >= open_ones_heard_at && self.is_locked_out() {
+                return Ok(());
+            }
+            if std::mem::take(&mut self.session.has_listings) {
+                self.retune(console);
+            }
             if let Some(source) = &mut self.source {
                 source.feed(&mut self.member, (&mut self.session, console))?;
             }
@@ -142,6 +151,8 @@ impl Participant {
             if now >= next_second {
                 next_second = now + SECOND;
                 self.every_second(console);
+                self.retune(console);
+                self.ask_for_stations();
                 self.notice_own_end(now, console);
                 if self.has_added()? && !std::mem::replace(&mut self.leaving, true) {
                     console.note("added: it plays on without this program");
@@ -155,6 +166,17 @@ impl Participant {
             }
             self.give_up(now)?;
         }
+    }
+
+    /// A sender without a passphrase does not talk over a station that has one. One with a passphrase is stopped by nobody who lacks it.
+    fn is_locked_out(&mut self) -> bool {
+        let gives_way =
+            self.session.target.passphrase.is_none() && self.member.engine.node.is_founding();
+        let Some(stranger) = self.session.strangers.on_air.filter(|_| gives_way) else {
+            return false;
+        };
+        self.busy = Some(stranger.sentence());
+        true
     }
 
     /// Sleeps until there is something to do.
@@ -283,6 +305,9 @@ impl Participant {
         }
         if self.source.is_some() {
             self.every_second(console);
+        }
+        if outcome.is_ok() {
+            self.member.engine.say_goodbye();
         }
         self.member.engine.selector.handle_finish();
         self.fades_out = true;

@@ -12,6 +12,7 @@ use super::control::{Unanswered, ask_leader};
 use super::error::AppError;
 use super::health_details::of_length;
 use super::session::{CommonConfig, Session};
+use super::target::Target;
 use crate::io::random;
 use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
@@ -52,10 +53,11 @@ pub enum SeekTo {
 /// If no station is heard, or its leader does not answer.
 pub fn show(
     config: &CommonConfig,
+    target: &Target,
     as_json: bool,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let Some(queue) = ask(&mut session, QUEUE, None, console)? else {
         return Ok(String::new());
     };
@@ -71,10 +73,11 @@ pub fn show(
 /// If no station is heard, its leader does not answer or does not do it, or no song has that number.
 pub fn change(
     config: &CommonConfig,
+    target: &Target,
     wish: &Wish,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let songs = match wish {
         Wish::Play(_) | Wish::Remove(_) | Wish::Move(..) => {
             let Some(queue) = ask(&mut session, QUEUE, None, console)? else {

@@ -11,8 +11,20 @@ pub struct Remotes {
     pub names: Vec<String>,
     /// Where apps for MPD find the station.
     pub mpd: ServerAt,
-    /// Whoever is not at a computer of the station only adds songs.
-    pub guests_only_add: bool,
+    /// Who may do what.
+    pub control: Control,
+}
+
+/// What people may do who are no members: who have no key, or at an open station are not at one of its computers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Control {
+    /// Nothing, if there is a passphrase; else everything.
+    #[default]
+    Key,
+    /// Look, and add songs.
+    Guests,
+    /// Everything that the page can.
+    Everyone,
 }
 
 /// Where people reach this computer for something.

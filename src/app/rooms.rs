@@ -8,6 +8,7 @@ use super::console::Console;
 use super::error::AppError;
 use super::queue::ask;
 use super::session::{CommonConfig, Session};
+use super::target::Target;
 use crate::io::random;
 use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
@@ -23,11 +24,12 @@ const ASK_AGAIN: Duration = Duration::from_millis(100);
 /// If no station is heard, its leader or the room does not answer, or no room is called so.
 pub fn volume(
     config: &CommonConfig,
+    target: &Target,
     room: Option<&str>,
     change: Option<VolumeChange>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let mut session = Session::begin(config, Join::CONTROL, console)?;
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let began = session.clock.now();
     let rooms = loop {
         let Some(status) = ask(&mut session, "/status", None, console)? else {

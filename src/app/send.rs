@@ -15,6 +15,7 @@ use super::remotes::Remotes;
 use super::room::Room;
 use super::session::{CommonConfig, Session};
 use super::song_list::Songs;
+use super::target::Target;
 use crate::io::sockets::Join;
 use crate::io::sound::DeviceChoice;
 use crate::io::{host, system};
@@ -46,7 +47,14 @@ pub struct SendConfig {
 /// # Errors
 /// If it cannot begin, if another station is on air, or if a file could not be played.
 pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    run_with(config, false, Room::default(), &Remotes::default(), console)
+    run_with(
+        config,
+        &Target::default(),
+        false,
+        Room::default(),
+        &Remotes::default(),
+        console,
+    )
 }
 
 /// The same, controlled by `remotes`; if it `replaces`, in the place of everything on air that goes on without its sender.
@@ -55,29 +63,42 @@ pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppErro
 /// As above.
 pub fn run_with(
     config: &SendConfig,
+    target: &Target,
     replaces: bool,
     room: Room,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, (replaces, None), room, remotes, console)
+    start(config, target, (replaces, None), room, remotes, console)
 }
 
 /// Adds the files to what is on air, and is done when others have copied them. If nothing is on air, they play at those who listen.
 ///
 /// # Errors
 /// As above.
-pub fn add(config: &SendConfig, place: Place, console: &mut dyn Console) -> Result<(), AppError> {
-    hand_over(config, Adding::new(place, Box::new(|_| {})), console)
+pub fn add(
+    config: &SendConfig,
+    target: &Target,
+    place: Place,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    hand_over(
+        config,
+        target,
+        Adding::new(place, Box::new(|_| {})),
+        console,
+    )
 }
 
 pub(super) fn hand_over(
     config: &SendConfig,
+    target: &Target,
     adding: Adding,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     start(
         config,
+        target,
         (false, Some(adding)),
         Room::default(),
         &Remotes::default(),
@@ -87,6 +108,7 @@ pub(super) fn hand_over(
 
 fn start(
     config: &SendConfig,
+    target: &Target,
     (replaces, adding): (bool, Option<Adding>),
     room: Room,
     remotes: &Remotes,
@@ -101,7 +123,7 @@ fn start(
     let source = MusicSource::start(songs, config.encoder, config.looped)?;
     let device = OutputConfig::Device(DeviceChoice::Default);
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
-    let begun = Session::await_network(&config.common, Join::ALL, None, console)?;
+    let begun = Session::await_network(&config.common, target, Join::ALL, None, console)?;
     let Some(mut session) = begun else {
         return Ok(());
     };

@@ -1,7 +1,10 @@
 //! What do all commands need before they begin? A clock, a way to be woken and stopped, events, and the station's sockets, on the
 //! network that is the right one now.
 
+mod datagrams;
 mod starting;
+mod strangers;
+mod tuning;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -12,8 +15,10 @@ use serde_json::json;
 use super::console::Console;
 use super::error::AppError;
 use super::events::Events;
+use super::target::{Station, Target};
+use crate::engine::gate::Gate;
 use crate::io::clock::Clock;
-use crate::io::http_client::Home;
+use crate::io::http_client::{Client, FetchError, Home, Job};
 use crate::io::interface;
 use crate::io::interface::selection::Selection;
 use crate::io::interface_watch::InterfaceWatch;
@@ -21,10 +26,13 @@ use crate::io::signals::Signals;
 use crate::io::sockets::{Join, StationSockets, ports};
 use crate::io::wait::Waiter;
 use crate::io::{host, random};
+use crate::station::directory::Directory;
 use crate::station::multicast_health::Link;
 use crate::time::Instant;
 use crate::wire::NodeId;
+use datagrams::Bucket;
 use starting::{Network, Start};
+use strangers::Strangers;
 
 /// Below this a takeover may be heard.
 const SAFE_BUFFER: Duration = Duration::from_millis(100);
@@ -82,7 +90,23 @@ pub struct Session {
     /// Somebody has chosen the loopback interface: nobody else is to reach this node.
     pub only_here: bool,
     /// What the user said of the network.
-    config: CommonConfig,
+    pub config: CommonConfig,
+    /// And of the station.
+    pub target: Target,
+    /// With a passphrase, all datagrams pass it.
+    gate: Option<Gate>,
+    /// Computers with another passphrase, or none.
+    pub strangers: Strangers,
+    /// The stations of this network.
+    pub directory: Directory,
+    /// One was listed since somebody last looked.
+    pub has_listings: bool,
+    /// Somebody waits for this one's listing.
+    pub is_queried: bool,
+    /// What was sent to the control port has come back, so this computer's firewall lets it in.
+    pub hears_itself: bool,
+    pongs: Bucket,
+    greetings: Bucket,
 }
 
 /// The groups were joined on another interface, or packets come from another address now.
@@ -120,6 +144,18 @@ fn why_alone(group: IpAddr) -> String {
     }
 }
 
+/// The same on the group that is tried first.
+fn at_first(config: &CommonConfig, target: &Target) -> CommonConfig {
+    let named = target
+        .station
+        .name()
+        .map(|name| Directory::new(config.group).group_for(name));
+    CommonConfig {
+        group: named.unwrap_or(config.group),
+        ..config.clone()
+    }
+}
+
 impl Session {
     /// Opens everything, and says which interface is used.
     ///
@@ -127,12 +163,13 @@ impl Session {
     /// If there is no interface to be used, or the sockets or the event file cannot be.
     pub fn begin(
         config: &CommonConfig,
+        target: &Target,
         join: Join,
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
         let start = Start::new(config)?;
-        let network = starting::find(config, join)?;
-        Session::on(start, network, config, console)
+        let network = starting::find(&at_first(config, target), join)?;
+        Session::on(start, network, config, target, console)
     }
 
     /// The same for a command that stays: it waits for a network that may still come, for `timeout` at most, and says so. None if it
@@ -142,18 +179,25 @@ impl Session {
     /// As above, and if no network came in time.
     pub fn await_network(
         config: &CommonConfig,
+        target: &Target,
         join: Join,
         timeout: Option<Duration>,
         console: &mut dyn Console,
     ) -> Result<Option<Session>, AppError> {
         let mut start = Start::new(config)?;
-        let Some(network) = start.await_network(config, join, timeout, console)? else {
+        let Some(network) =
+            start.await_network(&at_first(config, target), join, timeout, console)?
+        else {
             return Ok(None);
         };
-        let mut session = Session::on(start, network, config, console)?;
+        let mut session = Session::on(start, network, config, target, console)?;
         let interface = session.sockets.interface();
         if interface.loopback && config.interface.is_none() {
             session.warn(console, &why_alone(config.group.ip()));
+        }
+        if !session.clock.is_set() {
+            let says = session.clock.wall_local();
+            console.note(&format!("this computer's clock says {says}: music and passphrase work all the same, but the times in logs are wrong"));
         }
         Ok(Some(session))
     }
@@ -162,21 +206,21 @@ impl Session {
         mut start: Start,
         (choice, sockets): Network,
         config: &CommonConfig,
+        target: &Target,
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
         let name = config
             .name
             .as_deref()
             .map_or_else(host::name, host::node_name);
-        console.note(&format!(
-            "group {} on {} ({})",
-            config.group, choice.interface.name, choice.source
-        ));
-        console.detail(&format!(
-            "receive buffers: {} KiB",
-            sockets.receive_buffer_bytes() / 1024
-        ));
-        let (group, wanted) = (config.group, config.interface.as_deref());
+
+        let (group, wanted) = (at_first(config, target).group, config.interface.as_deref());
+        let (nonce, own) = (random::seed()?, sockets.local_addr());
+        let keys = target
+            .passphrase
+            .as_ref()
+            .map(|passphrase| passphrase.keys());
+        let gate = keys.map(|keys| Gate::new(keys, nonce, own, group, start.clock.now()));
         // It was looked for an interface that will do, not how that one is.
         start.watch.look_again(start.clock.now());
         let mut session = Session {
@@ -195,7 +239,30 @@ impl Session {
             group,
             only_here: choice.interface.loopback && wanted.is_some(),
             config: config.clone(),
+            target: target.clone(),
+            gate,
+            strangers: Strangers::default(),
+            directory: Directory::new(config.group),
+            has_listings: false,
+            is_queried: false,
+            hears_itself: false,
+            pongs: Bucket::default(),
+            greetings: Bucket::default(),
         };
+        session.look_up(console);
+        let key = if session.gate.is_some() {
+            ", with a passphrase"
+        } else {
+            ""
+        };
+        console.note(&format!(
+            "group {} on {} ({}){key}",
+            session.group, choice.interface.name, choice.source
+        ));
+        console.detail(&format!(
+            "receive buffers: {} KiB",
+            session.sockets.receive_buffer_bytes() / 1024
+        ));
         if choice.down {
             let interface = &choice.interface.name;
             session.warn(
@@ -258,12 +325,34 @@ impl Session {
     }
 
     /// What another node of this computer has to know to take part in the same station.
-    pub fn config_beside(&self) -> CommonConfig {
-        CommonConfig {
+    pub fn config_beside(&self) -> (CommonConfig, Target) {
+        let name = self.target.station.name().map(str::to_owned);
+        let group = if name.is_some() {
+            self.config.group
+        } else {
+            self.group
+        };
+        let config = CommonConfig {
+            group,
             events: None,
             http: None,
             ..self.config.clone()
-        }
+        };
+        (
+            config,
+            Target {
+                station: name.map_or(Station::OfGroup, Station::Named),
+                ..self.target.clone()
+            },
+        )
+    }
+
+    /// Asks another node by HTTP, and waits for the answer.
+    ///
+    /// # Errors
+    /// Says who did not answer what, and why.
+    pub fn fetch(&self, job: &Job) -> Result<Vec<u8>, FetchError> {
+        Client::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
     }
 
     /// From where others are asked.
@@ -338,6 +427,7 @@ impl Session {
         if let Err(error) = self.sockets.rejoin(self.selection.current()) {
             console.detail(&error.to_string());
         }
+        self.tell_gate();
         let (here, now) = (self.sockets.interface(), self.sockets.local_addr());
         let is_other = here.name != before.name;
         let moved = Moved {
@@ -352,8 +442,35 @@ impl Session {
         (moved.remade || moved.address.is_some() || moved.left.is_some()).then_some(moved)
     }
 
-    /// To be called about once a second: looks after sockets that failed, and reports trouble with the event file.
+    fn tell_gate(&mut self) {
+        if let Some(gate) = &mut self.gate {
+            gate.handle_move(self.sockets.local_addr(), self.group);
+        }
+    }
+
+    /// To be called about once a second: looks after keys and sockets, and tells of strangers and of trouble with the event file.
     pub fn look_after(&mut self, console: &mut dyn Console) {
+        if let (Some(gate), Some(passphrase)) = (&mut self.gate, &self.target.passphrase)
+            && std::mem::replace(&mut gate.keys, passphrase.keys()) != gate.keys
+        {
+            console.note("the key file has changed, and counts from now on");
+        }
+        if let Some(error) = self
+            .target
+            .passphrase
+            .as_ref()
+            .and_then(|passphrase| passphrase.take_trouble())
+        {
+            self.warn(
+                console,
+                &format!("{error}. Until then, the keys of before count"),
+            );
+        }
+        self.strangers.handle_timeout(self.clock.now());
+        for stranger in std::mem::take(&mut self.strangers.untold) {
+            self.warn(console, &stranger.sentence());
+        }
+        self.directory.handle_timeout(self.clock.now());
         if self.sockets.needs_rejoin() {
             self.watch.look_again(self.clock.now());
         }

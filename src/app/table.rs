@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
+use super::absences;
 use super::console::title_of;
 use super::health_details::{self, clock, of_length, of_signed_ms};
 use crate::io::terminal::sanitize;
@@ -49,7 +50,17 @@ pub(super) fn table(status: &Value, everything: bool) -> String {
         out += &format!("  and {} more\n", queue.len() - named);
     }
     let nodes: Vec<&Value> = status["nodes"].as_array().into_iter().flatten().collect();
-    out += &format!("sent by {}{}\n", text(&status["name"]), summary(&nodes));
+    let missing = status["missing"].as_array().map_or(&[][..], Vec::as_slice);
+    out += &format!(
+        "sent by {}{}\n",
+        text(&status["name"]),
+        summary(&nodes, missing.len())
+    );
+    out.extend(
+        missing
+            .iter()
+            .map(|absence| format!("! {} (or lanradio dismiss)\n", absences::in_words(absence))),
+    );
     if everything {
         let (station, term) = (text(&status["station"]), &status["term"]["counter"]);
         out += &format!(
@@ -66,10 +77,11 @@ fn title(track: &Value) -> String {
 }
 
 /// How many listen, and how many of them have trouble; nothing if nobody has reported.
-fn summary(nodes: &[&Value]) -> String {
+fn summary(nodes: &[&Value], missing: usize) -> String {
     let count = |field: &str| nodes.iter().filter(|node| is(field, node)).count();
     match (count("listens"), count("suffers")) {
         (0, _) => String::new(),
+        (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
         (listening, 0) => format!(" · {listening} listening, all well"),
         (listening, troubled) => format!(" · {listening} listening, {troubled} with trouble (!)"),
     }
@@ -89,21 +101,28 @@ fn node_table(mut nodes: Vec<&Value>, everything: bool) -> String {
     });
     let mut rows = vec![COLUMNS.map(String::from)];
     rows.extend(nodes.iter().map(|node| row(node)));
-    let widths: [usize; COLUMNS.len()] =
-        std::array::from_fn(|at| rows.iter().map(|row| row[at].width()).max().unwrap_or(0));
     let explained = (nodes.iter()).map(|node| explains(node).then(|| health_details::lines(node)));
-    let mut out = String::new();
-    for (row, explained) in rows.iter().zip(std::iter::once(None).chain(explained)) {
+    let lines = aligned(&rows, GAPS).zip(std::iter::once(None).chain(explained));
+    lines
+        .map(|(line, explained)| line + &explained.unwrap_or_default())
+        .collect()
+}
+
+/// A line for each row, in columns with so many blanks after them.
+pub(super) fn aligned<const N: usize>(
+    rows: &[[String; N]],
+    gaps: [usize; N],
+) -> impl Iterator<Item = String> {
+    let widths: [usize; N] =
+        std::array::from_fn(|at| rows.iter().map(|row| row[at].width()).max().unwrap_or(0));
+    rows.iter().map(move |row| {
         let mut line = String::new();
-        for ((cell, width), gap) in row.iter().zip(widths).zip(GAPS) {
+        for ((cell, width), gap) in row.iter().zip(widths).zip(gaps) {
             line += cell;
             line.extend(std::iter::repeat_n(' ', width - cell.width() + gap));
         }
-        out += line.trim_end();
-        out.push('\n');
-        out += &explained.unwrap_or_default();
-    }
-    out
+        format!("{}\n", line.trim_end())
+    })
 }
 
 fn row(node: &Value) -> [String; COLUMNS.len()] {
@@ -282,7 +301,7 @@ mod tests {
                 .iter()
                 .map(|report| node("n", "listener", Some(report)));
             let nodes: Vec<_> = nodes.collect();
-            assert_eq!(summary(&nodes.iter().collect::<Vec<_>>()), said);
+            assert_eq!(summary(&nodes.iter().collect::<Vec<_>>(), 0), said);
         }
     }
 

@@ -12,6 +12,7 @@ use super::error::AppError;
 use super::participant::{Added, Adding, Place};
 use super::send::{self, SendConfig};
 use super::session::CommonConfig;
+use super::target::Target;
 use crate::io::thread::{self, ThreadError};
 use crate::io::uploads::{self, Told, Upload};
 use crate::media::opus::EncoderConfig;
@@ -24,32 +25,32 @@ const BUFFER: Duration = Duration::from_millis(500);
 
 /// Hands songs over, one after the other. (Their number is limited where they come in.)
 #[derive(Debug)]
-pub(super) struct Uploads(Sender<Box<Upload>>);
+pub(super) struct Uploads(Sender<(Box<Upload>, (CommonConfig, Target))>);
 
 impl Uploads {
-    /// Starts the thread; the station is the one of `common`, and this computer `holds` its music or does not.
+    /// Starts the thread; this computer `holds` the station's music or does not.
     ///
     /// # Errors
     /// If the system gives none.
-    pub(super) fn start(common: CommonConfig, holds: bool) -> Result<Uploads, ThreadError> {
-        let (to, songs) = unbounded::<Box<Upload>>();
+    pub(super) fn start(holds: bool) -> Result<Uploads, ThreadError> {
+        let (to, songs) = unbounded::<(Box<Upload>, _)>();
         thread::spawn("uploads", move || {
             songs
                 .into_iter()
-                .for_each(|song| add(&song, &common, holds));
+                .for_each(|(song, station)| add(&song, station, holds));
         })?;
         Ok(Uploads(to))
     }
 
-    /// Takes a song. What becomes of it, it tells itself.
-    pub(super) fn take(&self, song: Box<Upload>) {
-        drop(self.0.send(song)); // if the thread is gone, so is the song, and whoever waits is told that
+    /// Takes a song for that station. What becomes of it, it tells itself.
+    pub(super) fn take(&self, song: Box<Upload>, station: (CommonConfig, Target)) {
+        drop(self.0.send((song, station))); // if the thread is gone, so is the song, and whoever waits is told that
     }
 }
 
-fn add(song: &Upload, common: &CommonConfig, holds: bool) {
+fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool) {
     let config = SendConfig {
-        common: common.clone(),
+        common,
         files: vec![song.file.path().to_owned()],
         looped: false,
         encoder: EncoderConfig::default(),
@@ -80,7 +81,7 @@ fn add(song: &Upload, common: &CommonConfig, holds: bool) {
     };
     let adding = Adding::new(place, Box::new(listener)).sent(name, holds, COPY_TIMEOUT);
     let mut problems = Problems::default();
-    if let Err(error) = send::hand_over(&config, adding, &mut problems) {
+    if let Err(error) = send::hand_over(&config, &target, adding, &mut problems) {
         let error = match (error, problems.0) {
             (AppError::Files(_), Some(problem)) => problem,
             (error, _) => error.to_string(),

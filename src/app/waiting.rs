@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::session::Session;
+use super::target::Station;
 use crate::time::Instant;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -19,6 +20,11 @@ impl Waiting {
     }
 
     pub(super) fn line(&mut self, now: Instant, session: &Session, foreign: u64) -> Option<String> {
+        if session.strangers.on_air.is_some()
+            || session.directory.choices().len() > 1 && session.target.station == Station::Any
+        {
+            return None; // something is on air, and why it is not heard was said
+        }
         let waited = now.since(self.since);
         if self.told == 0 && waited >= SECOND {
             self.told = 1;
@@ -37,7 +43,7 @@ impl Waiting {
                 ));
             }
             let hint = "still nothing. Is a sender running on the same network? Common causes: a firewall that blocks UDP, guest Wi-Fi, \
-                        Docker without --network host, or a second network (choose one with --interface)";
+                        Docker without --network host, or a second network (choose one with --interface). lanradio doctor finds out";
             return Some(hint.into());
         }
         None

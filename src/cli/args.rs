@@ -2,20 +2,22 @@
 //!
 //! Every flag has an environment variable `LANRADIO_…`, and can be set in a file (`settings`).
 
+mod care;
+mod common;
 mod remotes;
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-use super::values::{self, Buffer};
+use super::values;
 use crate::app::output::OutputConfig;
 use crate::app::queue::{SeekTo, Wish};
 use crate::io::host;
-use crate::wire::election::MAX_QUORUM;
+pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
+pub use common::{Color, CommonArgs};
 pub use remotes::RemoteArgs;
 
 const EXAMPLES: &str = "\
@@ -53,6 +55,12 @@ Examples:
   lanradio status -v                       with all figures
   lanradio status --json | jq .playing     for scripts
 ";
+const KEY_EXAMPLES: &str = "\
+Examples:
+  lanradio key                             on the first computer: six words
+  lanradio key enter                       on each other one: type them
+";
+
 const SDP_EXAMPLES: &str = "\
 Examples:
   lanradio sdp > station.sdp && ffplay -protocol_whitelist file,rtp,udp station.sdp
@@ -97,7 +105,7 @@ pub enum Command {
     /// Stop the music for everybody.
     Stop(PlainArgs),
     /// List the songs that play and come, by number.
-    Queue(QueueArgs),
+    Queue(ListArgs),
     /// Skip to the next song.
     Next(PlainArgs),
     /// Go back to the song before.
@@ -131,6 +139,20 @@ pub enum Command {
     Sdp(SdpArgs),
     /// List sound devices and networks; a star marks the default ones.
     Devices(DevicesArgs),
+    /// List the stations that are on air on this network.
+    Stations(ListArgs),
+    /// Keep strangers out: make a passphrase, show it, or enter it.
+    ///
+    /// Every command uses it from then on. Others can still listen, and do nothing else. The words are from the Electronic Frontier
+    /// Foundation's list (eff.org/dice, CC BY 3.0 US).
+    #[command(before_help = KEY_EXAMPLES)]
+    Key(KeyArgs),
+    /// Find out why there is no sound, or why it has gaps.
+    ///
+    /// Looks at this computer, and at the ways to each other one that runs lanradio. Exit code 0 if all is well.
+    Doctor(DoctorArgs),
+    /// Stop showing a listener as missing.
+    Dismiss(DismissArgs),
 }
 
 /// `lanradio send`.
@@ -258,6 +280,9 @@ pub struct SdpArgs {
 /// `lanradio status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
+    /// Exit with code 4 unless at least so many listen and have sound: for cron.
+    #[arg(long, env = "LANRADIO_EXPECT", value_name = "N")]
+    pub expect: Option<usize>,
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
@@ -274,9 +299,9 @@ pub struct PlainArgs {
     pub common: CommonArgs,
 }
 
-/// `lanradio queue`.
+/// `lanradio queue` and `lanradio stations`.
 #[derive(Debug, Args)]
-pub struct QueueArgs {
+pub struct ListArgs {
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
@@ -381,7 +406,10 @@ impl Command {
             Command::Add(args) => &args.common,
             Command::Listen(args) => &args.common,
             Command::Status(args) => &args.common,
-            Command::Queue(args) => &args.common,
+            Command::Queue(args) | Command::Stations(args) => &args.common,
+            Command::Key(args) => &args.common,
+            Command::Doctor(args) => &args.common,
+            Command::Dismiss(args) => &args.common,
             Command::Volume(args) => &args.common,
             Command::Play(args) => &args.common,
             Command::Seek(args) => &args.common,
@@ -422,69 +450,4 @@ impl Command {
             _ => return None,
         })
     }
-}
-
-/// Flags of every command.
-#[derive(Debug, Args)]
-pub struct CommonArgs {
-    /// Time between sending and hearing, 40ms to 5s. A longer buffer copes with a worse network.
-    ///
-    /// `send` sets it for everybody (default 500ms). `listen` can use another one, but is then out of step with the others; `--buffer auto`
-    /// keeps it as short as the network allows.
-    #[arg(short, long, env = "LANRADIO_BUFFER", value_name = "DURATION", value_parser = values::buffer)]
-    pub buffer: Option<Buffer>,
-    /// Which station: a multicast address that begins with 239, with an even port.
-    #[arg(short, long, env = "LANRADIO_GROUP", value_name = "ADDR[:PORT]", default_value = values::DEFAULT_GROUP, value_parser = values::group)]
-    pub group: SocketAddr,
-    /// Which network, if there are several: by name or address (see lanradio devices).
-    #[arg(short, long, env = "LANRADIO_INTERFACE", value_name = "NAME|ADDR")]
-    pub interface: Option<String>,
-    /// How far the music travels: 1 is this network only; add 1 for each router on the way.
-    #[arg(long, env = "LANRADIO_TTL", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
-    pub ttl: u8,
-    /// The name that others see for this computer (default: its host name).
-    #[arg(short, long, env = "LANRADIO_NAME", value_name = "NAME", value_parser = values::name)]
-    pub name: Option<String>,
-    /// Play only while this many computers are connected (default 1).
-    ///
-    /// With 1, the music goes on wherever a computer is left. With more than half of all computers, it goes on at one side at most when the
-    /// network is cut in two. The first sender sets it for everybody.
-    #[arg(long, env = "LANRADIO_QUORUM", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)), hide_short_help = true)]
-    pub quorum: Option<u16>,
-    /// Address and port at which this computer answers the others over HTTP (default: one of the station's ports).
-    #[arg(
-        long,
-        env = "LANRADIO_HTTP",
-        value_name = "ADDR:PORT",
-        hide_short_help = true
-    )]
-    pub http: Option<SocketAddr>,
-    /// Log events to this file, for scripts: a line of JSON for each; - is standard output.
-    #[arg(long, env = "LANRADIO_EVENTS", value_name = "PATH")]
-    pub events: Option<PathBuf>,
-    /// Show more, with figures.
-    #[arg(short, long, env = "LANRADIO_VERBOSE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub verbose: bool,
-    /// Show only warnings and errors.
-    #[arg(short, long, env = "LANRADIO_QUIET", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
-    pub quiet: bool,
-    /// Use colours.
-    #[arg(
-        long,
-        env = "LANRADIO_COLOR",
-        value_name = "WHEN",
-        default_value = "auto"
-    )]
-    pub color: Color,
-}
-
-/// When to use colour.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Color {
-    /// On a terminal, unless NO_COLOR is set.
-    Auto,
-    /// Always.
-    Always,
-    /// Never.
-    Never,
 }

@@ -70,7 +70,11 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
                 _ => Ok(()),
             }
         }
-        Command::Sdp(_) | Command::Status(_) | Command::Queue(_)
+        Command::Sdp(_)
+        | Command::Status(_)
+        | Command::Queue(_)
+        | Command::Stations(_)
+        | Command::Doctor(_)
             if (command.common().events.as_deref()).is_some_and(is_stdout) =>
         {
             usage(&format!(

@@ -129,7 +129,7 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     {
         let about = command.get_about().map(ToString::to_string);
         let line = format!(
-            "  lanradio {:<9}{}",
+            "  lanradio {:<10}{}",
             command.get_name(),
             about.unwrap_or_default()
         );

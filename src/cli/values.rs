@@ -324,6 +324,14 @@ pub fn name(text: &str) -> Result<String, String> {
     Ok(text.into())
 }
 
+/// Parses `--station`: a name, without the blanks around it and what cannot be shown.
+///
+/// # Errors
+/// Like [`name`].
+pub fn station(text: &str) -> Result<String, String> {
+    name(crate::io::terminal::sanitize(text).trim())
+}
+
 /// Parses `--page` and `--mpd`: an address with a port, `on` or `off`.
 ///
 /// # Errors

@@ -8,26 +8,33 @@
 //! 2. [`Engine::handle_timeout`];
 //! 3. every [`Engine::poll_output`];
 //! 4. sleep until [`Engine::poll_timeout`], or a datagram: but for those of the stream, unless [`Engine::is_media_urgent`].
+//!
+//! With a passphrase, all datagrams pass a [`gate`] on their way in and out.
 
 mod askers;
+pub mod gate;
 mod playing;
 mod receive;
+mod roll_call;
 #[cfg(test)]
 mod tests;
 
 use std::collections::VecDeque;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::playout::Statistics;
 use crate::playout::player::{self, Player};
 use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Missing;
+use crate::station::attendance::{self, Attendance};
 use crate::station::clock::StationClock;
 use crate::station::multicast_health::{self, MulticastHealth};
 use crate::station::node::{self, Frames, Node};
 use crate::time::Instant;
+use crate::wire::Term;
 use crate::wire::control::ControlError;
+use crate::wire::presence::Ping;
 use askers::Askers;
 use playing::Held;
 pub use receive::{Datagram, Replica};
@@ -70,6 +77,10 @@ pub enum Output {
     Player(player::Output),
     /// Another release of lanradio speaks here; said once.
     OtherRelease(ControlError),
+    /// A listener has come, or gone.
+    Attendance(attendance::Change),
+    /// A doctor at this address wants an answer.
+    Ping(SocketAddr, Ping),
 }
 
 /// One computer of a station. See the module.
@@ -80,11 +91,15 @@ pub struct Engine {
     pub selector: StationSelector,
     /// Notices when multicast does not get through.
     pub multicast: MulticastHealth,
+    /// Who listens, and who is missing.
+    pub attendance: Attendance,
     /// There is somebody to listen.
     plays: bool,
     /// What the player gets if another leader is followed.
     held: Held,
     askers: Askers,
+    /// Term and number of the heartbeat that ended the last station.
+    ended: Option<(Term, u64)>,
     /// What reached neither node nor player, by reason.
     refused: Statistics,
     /// A frame was taken that is played soon.
@@ -104,11 +119,13 @@ impl Engine {
             node: Node::new(config.node, now),
             selector: StationSelector::new(config.player.unwrap_or_default()),
             multicast: MulticastHealth::new(now, config.seed, config.is_down),
+            attendance: Attendance::default(),
             plays: config.player.is_some(),
             held: Held::default(),
             askers: Askers::default(),
             refused: Statistics::default(),
             prepares: false,
+            ended: None,
             other_release_told: false,
             missed_at: None,
             outputs: VecDeque::new(),
@@ -140,6 +157,13 @@ impl Engine {
         // What this node sends itself is heard before it is missed.
         self.take_outputs_of_node();
         self.selector.handle_timeout(self.now);
+    }
+
+    /// This listener is on another group now: it lets go of what it heard, and asks who is on air.
+    pub fn handle_other_group(&mut self) {
+        self.selector.tune_out();
+        self.follow();
+        self.node.seek_station();
     }
 
     /// The next thing to do, in order; `None`: wait for a datagram or for [`Engine::poll_timeout`].

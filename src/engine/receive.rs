@@ -7,10 +7,10 @@ use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
 use crate::station::node::{Frames, Repaired, Verdict};
 use crate::time::Instant;
-use crate::wire::control::{ControlError, Message};
+use crate::wire::control::{ControlError, Message, State};
 use crate::wire::foreign::ForeignPacket;
 use crate::wire::media::{MediaError, MediaPacket};
-use crate::wire::{Channel, TrackId, rtcp};
+use crate::wire::{Channel, TrackId, rtcp, seal};
 
 /// What another computer has sent.
 #[derive(Clone, Copy, Debug)]
@@ -45,9 +45,20 @@ impl Engine {
             Channel::Rtcp => self.hear_rtcp(datagram),
             Channel::Control | Channel::Unicast => match Message::parse(datagram.bytes) {
                 Ok(Message::Repair(repair)) => self.hear_repair(datagram, &repair.packet, replica),
+                Ok(Message::Ping(ping)) => {
+                    self.outputs.push_back(Output::Ping(datagram.from, ping))
+                }
+                Ok(Message::Goodbye(goodbye)) => self.hear_goodbye(goodbye),
+                Ok(Message::Missing(told)) => self.hear_missing(datagram.from, &told),
                 Ok(message) => self.hear_control(datagram, &message),
-                Err(error) => self.refuse_control(error),
+                Err(error) => match seal::overhear(datagram.bytes) {
+                    // Without the passphrase one can listen, and not take part: the node hears nothing of it.
+                    Some(Message::Heartbeat(beat)) => self.play_heartbeat(&beat, datagram.arrived),
+                    Some(_) => {}
+                    None => self.refuse_control(error),
+                },
             },
+            Channel::Directory => {}
         }
     }
 
@@ -111,6 +122,14 @@ impl Engine {
             Message::Hello(hello) if !is_unicast && hello.station.is_none() => {
                 self.askers.note(from.ip(), self.now);
             }
+            // It was overtaken by the last one, and would revive the station.
+            Message::Heartbeat(beat)
+                if self
+                    .ended
+                    .is_some_and(|(term, last)| beat.term == term && beat.number < last) =>
+            {
+                return;
+            }
             Message::Heartbeat(beat) => {
                 // Who is not tuned in yet follows nobody who could say that it is wrong.
                 is_played = self.is_tuned_in(beat.station);
@@ -130,6 +149,13 @@ impl Engine {
             if leader.is_none() || is_believed && leaders.contains(&Some(beat.term)) {
                 self.play_heartbeat(beat, arrived);
             }
+        }
+        if let Message::Heartbeat(beat) = message
+            && matches!(beat.state, State::Over(_))
+            && is_believed
+            && leader == Some(beat.term)
+        {
+            self.ended = Some((beat.term, beat.number));
         }
         if let Message::Hush(hush) = message
             && is_believed

@@ -11,6 +11,9 @@ use crate::time::Instant;
 /// A stamp older than this is a wall clock that was set, not a packet that waited.
 const MAX_STAMP_AGE: Duration = Duration::from_secs(1);
 
+/// No right clock is older than this program.
+const YEAR_2026_S: u64 = 1_767_225_600;
+
 /// The local clock. Copies read the same clock.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock(());
@@ -44,13 +47,19 @@ impl Clock {
     }
 
     /// Wall time for people, as the clock on their wall shows it: `2026-12-18 18:05:12`.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "the clock itself; for display only"
-    )]
     pub fn wall_local(&self) -> String {
-        let now = jiff::ZonedDateTime::now();
-        now.strftime("%Y-%m-%d %H:%M:%S").to_string()
+        local_time(self.wall_before(0))
+    }
+
+    /// The wall time so many seconds ago, to the second.
+    pub fn wall_before(&self, seconds: u32) -> jiff::Timestamp {
+        jiff::Timestamp::from_second(self.wall_seconds() as i64 - i64::from(seconds))
+            .unwrap_or_default()
+    }
+
+    /// Whether the wall clock was ever set: a box without a battery begins in 1970.
+    pub fn is_set(&self) -> bool {
+        self.wall_seconds() >= YEAR_2026_S
     }
 
     /// The same for programs: seconds since 1970.
@@ -69,6 +78,12 @@ impl Default for Clock {
     fn default() -> Clock {
         Clock::new()
     }
+}
+
+/// A time as the clock on the user's wall shows it.
+pub fn local_time(time: jiff::Timestamp) -> String {
+    let local = jiff::tz::TimeZone::system().to_datetime(time);
+    local.strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
 /// `now − (wall − stamp)`; `now` if the age is negative or above [`MAX_STAMP_AGE`]: then the wall clock was set meanwhile.

@@ -11,9 +11,17 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
 
-use super::thread;
+use super::clock::Clock;
+use super::http_server::door::NONCE;
+use super::passphrase::Passphrase;
 use super::wait::Waker;
+use super::{random, thread};
+use crate::time::Instant;
+use crate::wire::signature::{ANSWER_TAG, Signed, sign};
 use connection::Way;
+
+/// For how long a server's nonce is used: well within its life.
+const NONCE_KEPT: Duration = Duration::from_secs(15);
 
 /// Requests that wait.
 const MAX_JOBS: usize = 16;
@@ -116,6 +124,7 @@ impl Fetcher {
     /// # Errors
     /// If the system gives no thread.
     pub fn start(
+        mut client: Client,
         waker: Waker,
         bytes_per_second: u32,
     ) -> Result<(Fetcher, Receiver<Fetched>), thread::ThreadError> {
@@ -123,7 +132,7 @@ impl Fetcher {
         let (answers, receiver) = bounded(MAX_JOBS * 2);
         thread::spawn("fetch", move || {
             while let Ok((home, job)) = waiting.recv() {
-                let result = fetch_from(Some(home), &job, bytes_per_second);
+                let result = client.fetch(home, &job, bytes_per_second);
                 if answers
                     .send(Fetched {
                         key: job.key,
@@ -153,23 +162,97 @@ impl Fetcher {
 /// # Errors
 /// Says who did not answer what, and why.
 pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
-    fetch_from(None, job, bytes_per_second)
+    exchange(None, job, None, bytes_per_second)
 }
 
-/// The same from `home`.
+/// Asks as a node: from its ports, and with its key if it has one.
+#[derive(Debug, Default)]
+pub struct Client {
+    passphrase: Option<Passphrase>,
+    /// The nonce of the server that answered last, and when it came.
+    nonce: Option<(SocketAddr, u128, Instant)>,
+}
+
+impl Client {
+    /// One that signs its requests, and takes only signed answers, if there is a passphrase.
+    pub fn new(passphrase: Option<Passphrase>) -> Client {
+        Client {
+            passphrase,
+            nonce: None,
+        }
+    }
+
+    /// Asks, and waits for the answer.
+    ///
+    /// # Errors
+    /// Says who did not answer what, and why.
+    pub fn fetch(
+        &mut self,
+        home: Home,
+        job: &Job,
+        bytes_per_second: u32,
+    ) -> Result<Vec<u8>, FetchError> {
+        let Some(keys) = self.passphrase.as_ref().map(Passphrase::keys) else {
+            return exchange(Some(home), job, None, bytes_per_second);
+        };
+        let now = Clock::new().now();
+        let (nonce, at) = match self.nonce.take() {
+            Some((addr, nonce, at)) if addr == job.addr && now.since(at) < NONCE_KEPT => {
+                (nonce, at)
+            }
+            _ => (nonce(home, job.addr, job.patience)?, now),
+        };
+        let salt = random::seed().map_err(|error| job.failed(error.to_string()))?;
+        let signed = sign(
+            &keys.first,
+            job.addr,
+            (nonce, salt),
+            &job.path,
+            job.body.as_deref(),
+        );
+        let answer = exchange(Some(home), job, Some(signed), bytes_per_second)?;
+        self.nonce = Some((job.addr, nonce, at));
+        Ok(answer)
+    }
+}
+
+/// What the server at `addr` wants requests to be signed with. Everybody may ask that.
 ///
 /// # Errors
-/// As above.
-pub fn fetch_from(
+/// If it does not answer; the first release answers 404.
+pub fn nonce(home: Home, addr: SocketAddr, patience: Duration) -> Result<u128, FetchError> {
+    let key = random::seed().unwrap_or_default();
+    let job = Job {
+        key,
+        addr,
+        path: NONCE.into(),
+        body: None,
+        limit_bytes: 32,
+        patience,
+    };
+    let text = exchange(Some(home), &job, None, u32::MAX)?;
+    u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
+        .map_err(|_| job.failed("that is no nonce".into()))
+}
+
+impl Job {
+    fn failed(&self, why: String) -> FetchError {
+        FetchError::Failed {
+            addr: self.addr,
+            path: self.path.clone(),
+            why,
+        }
+    }
+}
+
+fn exchange(
     home: Option<Home>,
     job: &Job,
+    signed: Option<(String, Signed)>,
     bytes_per_second: u32,
 ) -> Result<Vec<u8>, FetchError> {
-    let failed = |why: String| FetchError::Failed {
-        addr: job.addr,
-        path: job.path.clone(),
-        why,
-    };
+    let failed = |why| job.failed(why);
+    let (target, signed) = signed.unzip();
     let config = ureq::Agent::config_builder()
         .timeout_global(Some(job.patience))
         .http_status_as_error(false)
@@ -184,7 +267,7 @@ pub fn fetch_from(
     let agent = ureq::Agent::with_parts(config, way, way);
     // A URL has no place for the interface that an IPv6 address of one link needs; the connection knows it.
     let host = SocketAddr::new(job.addr.ip(), job.addr.port());
-    let url = format!("http://{host}{}", job.path);
+    let url = format!("http://{host}{}", target.as_ref().unwrap_or(&job.path));
     let response = match &job.body {
         None => agent.get(&url).header("connection", "close").call(),
         Some(body) => agent.post(&url).header("connection", "close").send(body),
@@ -204,6 +287,10 @@ pub fn fetch_from(
             why: why.unwrap_or_else(|| "no reason given".into()),
         });
     }
+    let tag = response
+        .headers()
+        .get(ANSWER_TAG)
+        .and_then(|tag| blake3::Hash::from_hex(tag).ok());
     let mut reader = response.body_mut().as_reader();
     let mut bytes = Vec::new();
     let mut chunk = vec![0; CHUNK_BYTES];
@@ -212,7 +299,10 @@ pub fn fetch_from(
             .read(&mut chunk)
             .map_err(|error| failed(why(error.into())))?;
         if read == 0 {
-            return Ok(bytes);
+            let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
+            return is_genuine
+                .then_some(bytes)
+                .ok_or_else(|| failed("whoever answers does not have the passphrase".into()));
         }
         bytes.extend_from_slice(&chunk[..read]);
         if bytes.len() > job.limit_bytes {

@@ -10,10 +10,12 @@ use tokio::sync::oneshot;
 
 use super::host;
 use super::news::NewsBoard;
+use super::passphrase::Passphrase;
 use super::uploads::Upload;
 use super::wait::Waker;
 use crate::media::picture::Picture;
 use crate::wire::command::Change;
+use crate::wire::keys::Keyring;
 use crate::wire::room::VolumeChange;
 use crate::wire::{PlanDigest, TrackId};
 
@@ -29,6 +31,11 @@ pub struct NodeHandle {
     pub news: NewsBoard,
     /// What this computer is called, in lower case, by those who do not use its address.
     pub names: Arc<[String]>,
+    passphrase: Option<Passphrase>,
+    /// People get in without the passphrase, too.
+    admits_guests: bool,
+    /// Whoever asks by this handle has shown the key.
+    has_key: bool,
 }
 
 impl NodeHandle {
@@ -41,6 +48,9 @@ impl NodeHandle {
             waker,
             news,
             names: [host::full_name()].into(),
+            passphrase: None,
+            admits_guests: true,
+            has_key: false,
         };
         (handle, receiver)
     }
@@ -53,10 +63,43 @@ impl NodeHandle {
         self
     }
 
+    /// The same one behind a passphrase, if there is one; nodes need it even where it `admits_guests`.
+    #[must_use]
+    pub fn behind(self, passphrase: Option<Passphrase>, admits_guests: bool) -> NodeHandle {
+        NodeHandle {
+            passphrase,
+            admits_guests,
+            ..self
+        }
+    }
+
+    /// The same one for a client that has shown the key, or has not.
+    pub(super) fn for_client(&self, has_key: bool) -> NodeHandle {
+        NodeHandle {
+            has_key,
+            ..self.clone()
+        }
+    }
+
+    /// The station's keys; none if it is open.
+    pub(super) fn keys(&self) -> Option<Keyring> {
+        self.passphrase.as_ref().map(Passphrase::keys)
+    }
+
+    /// Whether this client has to show the key before it may ask anything.
+    pub(super) fn is_locked(&self) -> bool {
+        self.passphrase.is_some() && !self.admits_guests && !self.has_key
+    }
+
     /// Asks, and waits for the answer, but no longer than `patience`.
     pub async fn ask(&self, what: What, from: SocketAddr, patience: Duration) -> Answer {
         let (answer, answered) = oneshot::channel();
-        let question = Question { what, from, answer };
+        let question = Question {
+            what,
+            from,
+            has_key: self.has_key,
+            answer,
+        };
         if self.questions.try_send(question).is_err() {
             return Answer::Refused(503, "too many requests at a time; try again".into());
         }
@@ -114,6 +157,10 @@ pub enum What {
     MayUpload,
     /// The same, when it is here. What becomes of it is told by the upload itself.
     Upload(Box<Upload>),
+    /// `GET /metrics`: figures for Prometheus.
+    Metrics,
+    /// `POST /dismiss?name=NAME`: this listener is not missed any more; without a name, none is.
+    Dismiss(Option<String>),
     /// `POST /stop`: ends the programme for everybody.
     Stop,
 }
@@ -125,6 +172,8 @@ pub struct Question {
     pub what: What,
     /// By whom.
     pub from: SocketAddr,
+    /// It has shown the key: where it is does not matter.
+    pub has_key: bool,
     answer: oneshot::Sender<Answer>,
 }
 

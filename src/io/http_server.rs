@@ -10,38 +10,37 @@ mod body;
 mod commands;
 mod connection;
 mod cover;
+pub(super) mod door;
 mod events;
 mod guard;
 mod pace;
 mod page;
 pub(super) mod places;
+mod routes;
 mod tracks;
 mod upload;
 
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::Body;
-use axum::extract::rejection::QueryRejection;
-use axum::extract::{Path, Query, State};
 use axum::http::{HeaderValue, StatusCode, header};
-use axum::middleware;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post, put};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use super::event_loop::{EventLoop, Running};
 use super::everywhere;
 use super::http_question::{Answer, NodeHandle, What};
+use super::lobby::Lobby;
 use super::sockets::ports;
 use super::system::sockets::listen_early;
-use crate::wire::{PlanDigest, TrackId, at_port};
-use body::Unread;
+use crate::wire::{TrackId, at_port};
+use door::Door;
 use pace::Pace;
 use places::Places;
 
@@ -93,8 +92,6 @@ impl Default for Limits {
     }
 }
 
-/// The longest reason of axum's that is passed on.
-const MAX_REASON_BYTES: usize = 1_024;
 /// How soon a growing track is asked for again.
 const GROW: Duration = Duration::from_millis(50);
 
@@ -126,6 +123,7 @@ pub struct HttpServer {
 struct Refusals {
     bodies: AtomicU64,
     connections: AtomicU64,
+    keyless: AtomicU64,
 }
 
 impl Refusals {
@@ -211,6 +209,7 @@ impl HttpServer {
         let listener = listener.map_err(bind)?;
         listener.set_nonblocking(true).map_err(bind)?;
         let local = listener.local_addr().map_err(bind)?;
+        let door = Door::new(node.clone()).map_err(|error| bind(std::io::Error::other(error)))?;
         let refusals = Arc::new(Refusals::default());
         let shared = Arc::new(Shared {
             refusals: Arc::clone(&refusals),
@@ -223,16 +222,17 @@ impl HttpServer {
             addr: local,
             is_early: false,
             refusals,
-            _running: event_loop.run(|| serve(listener, shared)),
+            _running: event_loop.run(|| serve(listener, shared, Rc::new(door))),
         })
     }
 
     /// What was refused before the node was asked, by reason.
-    pub fn refusals(&self) -> [(&'static str, u64); 2] {
+    pub fn refusals(&self) -> [(&'static str, u64); 3] {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
         [
             ("http_body", read(&self.refusals.bodies)),
             ("http_connections", read(&self.refusals.connections)),
+            ("http_no_key", read(&self.refusals.keyless)),
         ]
     }
 
@@ -242,12 +242,18 @@ impl HttpServer {
     }
 }
 
-async fn serve(listener: std::net::TcpListener, shared: Arc<Shared>) {
+async fn serve(listener: std::net::TcpListener, shared: Arc<Shared>, door: Rc<Door>) {
     let Ok(listener) = TcpListener::from_std(listener) else {
         return;
     };
     let limits = shared.limits;
-    let mut places = Places::new(limits);
+    let mut lobby = Lobby::new(limits.connections, shared.node.keys().is_some());
+    // Guests and the lobby together must not fill the house.
+    let connections = limits.connections + lobby.seats.unwrap_or_default();
+    let mut places = Places::new(Limits {
+        connections,
+        ..limits
+    });
     loop {
         let Ok((stream, mut from)) = listener.accept().await else {
             // No descriptors left, most likely; some connection will end.
@@ -256,16 +262,23 @@ async fn serve(listener: std::net::TcpListener, shared: Arc<Shared>) {
         };
         // Who comes to `[::]` by IPv4 has an address like `::ffff:192.0.2.7`, which is that of no member, nor of this machine.
         from.set_ip(from.ip().to_canonical());
+        lobby.make_room().await;
         // One too many is turned away at once: waiting in a queue would look like a node that is gone.
         let Some(visitor) = places.enter(from.ip()) else {
             shared.refusals.connections.fetch_add(1, Ordering::Relaxed);
             connection::turn_away(&stream);
             continue;
         };
-        let router = router(Arc::clone(&shared), from);
-        let refusals = Arc::clone(&shared.refusals);
-        tokio::spawn(async move {
-            connection::handle(stream, router, visitor, (limits, &refusals)).await;
+        let (client, door) = (
+            Client {
+                shared: Arc::clone(&shared),
+                from,
+                has_key: false,
+            },
+            Rc::clone(&door),
+        );
+        lobby.serve(from.ip(), |seat| {
+            connection::handle(stream, client, door, (seat, visitor))
         });
     }
 }
@@ -274,146 +287,7 @@ async fn serve(listener: std::net::TcpListener, shared: Arc<Shared>) {
 struct Client {
     shared: Arc<Shared>,
     from: SocketAddr,
-}
-
-fn router(shared: Arc<Shared>, from: SocketAddr) -> Router {
-    Router::new()
-        .route("/", get(page::page))
-        .route("/qr.svg", get(page::qr_code))
-        .route(
-            "/status",
-            get(|State(client): State<Client>| async move { client.content(What::Status).await }),
-        )
-        .route(
-            "/stop",
-            post(|State(client): State<Client>| async move { client.content(What::Stop).await }),
-        )
-        .route(
-            "/programme",
-            get(
-                |State(client): State<Client>| async move { client.content(What::Programme).await },
-            )
-            .post(append),
-        )
-        .route(
-            "/api/v1/queue",
-            get(|State(client): State<Client>| async move { client.content(What::Queue).await }),
-        )
-        .route(
-            "/api/v1/rooms",
-            get(|State(client): State<Client>| async move { client.content(What::Rooms).await }),
-        )
-        .route("/api/v1/events", get(events::events))
-        .route("/api/v1/songs", post(upload::upload))
-        .route("/api/v1/songs/{name}", put(upload::upload))
-        .route("/{name}", put(upload::upload).fallback(no_such_path))
-        .route("/api/v1/songs/{id}/cover", get(cover::cover))
-        .route("/api/v1/{command}", post(commands::command))
-        .route("/plan/{digest}", get(plan))
-        .route("/tracks/{id}", get(track))
-        .fallback(no_such_path)
-        .method_not_allowed_fallback(|| async {
-            refused(
-                405,
-                "not with this method: GET reads; POST /programme, /stop and /api/v1/{command} change",
-            )
-        })
-        .layer(middleware::from_fn_with_state(
-            Arc::clone(&shared),
-            guard::guard,
-        ))
-        .layer(middleware::map_response(say_why_in_json))
-        .with_state(Client { shared, from })
-}
-
-async fn no_such_path() -> Response {
-    refused(
-        404,
-        "no such path; see GET /status, /programme, /api/v1/queue, /tracks/{id} and /tracks/{id}.opus",
-    )
-}
-
-/// axum has refusals of its own, in plain text.
-async fn say_why_in_json(response: Response) -> Response {
-    let (status, headers) = (response.status(), response.headers());
-    let is_error = status.is_client_error() || status.is_server_error();
-    let is_json = headers
-        .get(header::CONTENT_TYPE)
-        .is_some_and(|kind| kind == JSON);
-    if !is_error || is_json {
-        return response;
-    }
-    let said = axum::body::to_bytes(response.into_body(), MAX_REASON_BYTES).await;
-    let said = said.unwrap_or_default();
-    refused(status.as_u16(), &String::from_utf8_lossy(&said))
-}
-
-async fn append(State(client): State<Client>, body: Body) -> Response {
-    let limits = client.shared.limits;
-    let refusal = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await
-    {
-        Ok(Ok(bytes)) => return client.content(What::Append(bytes)).await,
-        Ok(Err(Unread::TooLong)) => {
-            let most = limits.body_bytes;
-            refused(
-                413,
-                &format!("the body has more than {most} bytes; send less at a time"),
-            )
-        }
-        Ok(Err(Unread::Broken)) => refused(
-            400,
-            "the body is not encoded as its headers say; send it with its content-length",
-        ),
-        Err(_) => refused(408, "the body did not come in time; send all of it at once"),
-    };
-    client
-        .shared
-        .refusals
-        .bodies
-        .fetch_add(1, Ordering::Relaxed);
-    refusal
-}
-
-async fn plan(State(client): State<Client>, Path(digest): Path<String>) -> Response {
-    match u32::from_str_radix(&digest, 16) {
-        Ok(digest) if digest < 1 << 24 => client.content(What::Plan(PlanDigest(digest))).await,
-        _ => refused(
-            404,
-            "a plan is named by six hexadecimal digits, as nodes do it",
-        ),
-    }
-}
-
-#[derive(serde::Deserialize)]
-struct Piece {
-    #[serde(default)]
-    from: u64,
-    /// Only what is there now.
-    once: Option<String>,
-}
-
-async fn track(
-    State(client): State<Client>,
-    Path(name): Path<String>,
-    piece: Result<Query<Piece>, QueryRejection>,
-) -> Response {
-    let Ok(Query(piece)) = piece else {
-        return refused(400, "from is the number of a frame, as in ?from=250");
-    };
-    let (id, file) = match name.strip_suffix(".opus") {
-        Some(id) => (id, true),
-        None => (&*name, false),
-    };
-    let Some(track) = track_id(id) else {
-        return refused(
-            404,
-            "a track is named by 32 hexadecimal digits; GET /programme lists them",
-        );
-    };
-    if file {
-        return client.file(track).await;
-    }
-    client.frames(track, piece.from, piece.once.is_some()).await
+    has_key: bool,
 }
 
 fn track_id(text: &str) -> Option<TrackId> {
@@ -448,7 +322,8 @@ impl Client {
             What::Change { .. } | What::Volume { .. } => self.shared.limits.command,
             _ => self.shared.limits.answer,
         };
-        self.shared.node.ask(what, self.from, patience).await
+        let node = self.shared.node.for_client(self.has_key);
+        node.ask(what, self.from, patience).await
     }
 
     async fn content(&self, what: What) -> Response {

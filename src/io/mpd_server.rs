@@ -17,14 +17,13 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::rc::Rc;
 use std::time::Duration;
 
-use tokio::task::spawn_local;
-
 use super::clock::Clock;
 use super::event_loop::{EventLoop, Running};
 use super::everywhere;
 use super::http_question::NodeHandle;
 use super::http_server::Limits;
 use super::http_server::places::Places;
+use super::lobby::Lobby;
 use client::Client;
 use view::View;
 
@@ -116,6 +115,7 @@ async fn serve(listener: TcpListener, node: NodeHandle) {
     let Ok(listener) = tokio::net::TcpListener::from_std(listener) else {
         return;
     };
+    let mut lobby = Lobby::new(CONNECTIONS, node.is_locked());
     let clock = Clock::new();
     let view = View::new(clock.now(), clock.wall_seconds());
     let station = Rc::new(Station {
@@ -134,14 +134,15 @@ async fn serve(listener: TcpListener, node: NodeHandle) {
         };
         // As the node knows its members, also if this one came to `[::]`.
         from.set_ip(from.ip().to_canonical());
+        lobby.make_room().await;
         // One too many finds its connection closed.
         let Some(visitor) = places.enter(from.ip()) else {
             continue;
         };
         let station = Rc::clone(&station);
-        spawn_local(async move {
+        lobby.serve(from.ip(), |seat| async move {
             let _place = visitor;
-            if let Err(error) = Client::new(stream, from, station).serve().await {
+            if let Err(error) = Client::new(stream, from, station, seat).serve().await {
                 tracing::trace!(%error, %from, "an MPD connection ended early");
             }
         });

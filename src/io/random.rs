@@ -23,6 +23,11 @@ pub fn track_id() -> Result<[u8; 16], RandomError> {
     draw()
 }
 
+/// A key that only this process knows.
+pub fn secret() -> Result<[u8; 32], RandomError> {
+    draw()
+}
+
 /// A seed for a generator of the pure layers.
 pub fn seed() -> Result<u64, RandomError> {
     draw().map(u64::from_be_bytes)

@@ -41,13 +41,17 @@ fn text_of(path: &Path) -> io::Result<String> {
     if !file.is_file() || file.len() > MAX_BYTES {
         return Err(io::Error::other("it is not a short text file"));
     }
-    let bytes = fs::read(path)?;
+    Ok(as_text(&fs::read(path)?))
+}
+
+/// The text of a file, whichever editor has saved it. Lines end with `\n`.
+pub(super) fn as_text(bytes: &[u8]) -> String {
     let text = match bytes.contains(&0) {
-        true => utf_16(&bytes, UTF_16LE), // what PowerShell's `>` writes
-        false => decode(&bytes, code_page([&bytes[..]])),
+        true => utf_16(bytes, UTF_16LE), // what PowerShell's `>` writes
+        false => decode(bytes, code_page([bytes])),
     };
     let text = text.trim_start_matches('\u{feff}');
-    Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
+    text.replace("\r\n", "\n").replace('\r', "\n")
 }
 
 #[cfg(test)]

@@ -124,7 +124,8 @@ pub(super) fn scoped(address: SocketAddr, interface: &Interface) -> SocketAddr {
     }
 }
 
-fn udp(address: SocketAddr) -> io::Result<Socket> {
+/// A socket of the family of `address` that never blocks.
+pub(super) fn udp(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(
         Domain::for_address(address),
         Type::DGRAM,

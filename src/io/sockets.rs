@@ -1,5 +1,5 @@
-//! How do packets come and go? Media (group:port), RTCP (group:port+1) and control (group:port+2) receive, one unicast socket sends
-//! everything and names the node; [`ports`] says on which port.
+//! How do packets come and go? Media (group:port), RTCP (group:port+1) and control (group:port+2) receive, and so does the
+//! directory of stations. One unicast socket sends everything and names the node; [`ports`] says on which port.
 //!
 //! One thread owns them all and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a
 //! flood of media cannot starve control; and a socket counts as drained at the first datagram that came after the wait
@@ -25,8 +25,10 @@ use super::system::sockets as system;
 use super::system::wait::{Source, poll};
 use super::wait::{Ready, Waiter};
 use crate::time::Instant;
-use crate::wire::Channel;
+use crate::wire::directory::directory_of;
+use crate::wire::{Channel, at_port};
 use port::Port;
+pub(crate) use setup::RECEIVE_BUFFER_BYTES;
 
 /// Longest datagram that is looked at, in bytes; more than any of ours, which fit an Ethernet frame.
 pub const MAX_DATAGRAM: usize = 1_600;
@@ -42,12 +44,14 @@ const MAX_BEHIND: u32 = 8;
 const MEDIA: usize = 0;
 const RTCP: usize = 1;
 const CONTROL: usize = 2;
-const UNICAST: usize = 3;
-const PORTS: usize = 4;
+const DIRECTORY: usize = 3;
+const UNICAST: usize = 4;
+const PORTS: usize = 5;
 const CHANNELS: [Channel; PORTS] = [
     Channel::Media,
     Channel::Rtcp,
     Channel::Control,
+    Channel::Directory,
     Channel::Unicast,
 ];
 
@@ -60,6 +64,8 @@ pub struct Join {
     pub rtcp: bool,
     /// group:port+2.
     pub control: bool,
+    /// The directory of stations. If it cannot be had, no other station is known.
+    pub directory: bool,
 }
 
 impl Join {
@@ -68,12 +74,14 @@ impl Join {
         media: true,
         rtcp: true,
         control: true,
+        directory: true,
     };
-    /// Control only.
+    /// No sound.
     pub const CONTROL: Join = Join {
         media: false,
         rtcp: false,
         control: true,
+        directory: true,
     };
 }
 
@@ -93,6 +101,17 @@ pub struct SocketConfig {
 }
 
 impl SocketConfig {
+    /// Where the receiver of this index listens.
+    fn group_of(&self, index: usize) -> SocketAddr {
+        match index {
+            DIRECTORY => directory_of(self.group),
+            _ => SocketAddr::new(
+                self.group.ip(),
+                self.group.port().wrapping_add(index as u16),
+            ),
+        }
+    }
+
     /// Everything of `group` on the interface that was chosen.
     pub fn new(group: SocketAddr, choice: &Choice, ttl: u32) -> SocketConfig {
         SocketConfig {
@@ -185,7 +204,7 @@ pub struct Received {
 pub struct StationSockets {
     config: SocketConfig,
     clock: Clock,
-    /// By [`MEDIA`], [`RTCP`], [`CONTROL`], [`UNICAST`]. The last is always there.
+    /// By [`MEDIA`], [`RTCP`], [`CONTROL`], [`DIRECTORY`], [`UNICAST`]. The last is always there.
     ports: [Option<Port>; PORTS],
     local: SocketAddr,
     /// Media, RTCP and control, ready to send to.
@@ -212,7 +231,7 @@ impl StationSockets {
         let unicast = Port::new(setup::unicast(config, first)?)?;
         let mut sockets = StationSockets {
             local: unicast.address,
-            ports: [None, None, None, Some(unicast)],
+            ports: [None, None, None, None, Some(unicast)],
             targets: targets(config),
             config: config.clone(),
             clock,
@@ -274,9 +293,19 @@ impl StationSockets {
         self.send(&self.targets[2], bytes)
     }
 
-    /// Sends to one node.
+    /// Sends to one node, or to another group.
     pub fn send_to(&self, to: SocketAddr, bytes: &[u8]) -> io::Result<()> {
         self.send(&SockAddr::from(scoped(to, &self.config.interface)), bytes)
+    }
+
+    /// Sends to somebody who may not exist, from a socket of its own. While the kernel looks for an address, what waits for it counts against
+    /// the socket's buffer: enough of that, and no frame could be sent.
+    pub fn send_aside(&self, to: SocketAddr, bytes: &[u8]) -> io::Result<()> {
+        let socket = setup::udp(self.local)?;
+        socket.bind(&at_port(self.local, 0).into())?;
+        socket
+            .send_to(bytes, &scoped(to, &self.config.interface).into())
+            .map(drop)
     }
 
     /// Whether a packet on the media port is to end the next waits.
@@ -353,7 +382,7 @@ impl StationSockets {
                         || self.unstamped >= MAX_UNSTAMPED;
                     port.ready = !drained;
                     self.turn = (index + 1) % PORTS;
-                    if to.is_some_and(|to| to != self.config.group.ip()) {
+                    if to.is_some_and(|to| to != self.config.group_of(index).ip()) {
                         continue;
                     }
                     let channel = CHANNELS[index];
@@ -382,18 +411,14 @@ impl StationSockets {
     /// keep the other from working; the first error is returned.
     fn open_receivers(&mut self) -> Result<(), SocketError> {
         let SocketConfig {
-            group,
-            interface,
-            join,
-            ..
+            interface, join, ..
         } = &self.config;
-        let beside = |offset| SocketAddr::new(group.ip(), group.port() + offset);
         let mut result = Ok(());
-        for (index, wanted, address) in [
-            (MEDIA, join.media, *group),
-            (RTCP, join.rtcp, beside(1)),
-            (CONTROL, join.control, beside(2)),
-        ] {
+        for (index, wanted) in [join.media, join.rtcp, join.control, join.directory]
+            .into_iter()
+            .enumerate()
+        {
+            let address = self.config.group_of(index);
             let usable = self.ports[index].take().filter(|port| !port.has_failed());
             if !wanted {
                 continue;
@@ -404,7 +429,7 @@ impl StationSockets {
             };
             match opened {
                 Ok(port) => self.ports[index] = Some(port),
-                Err(_) if index == RTCP => {}
+                Err(_) if index == RTCP || index == DIRECTORY => {}
                 Err(error) => result = result.and(Err(error)),
             }
         }
@@ -444,9 +469,7 @@ fn is_passing(error: &io::Error) -> bool {
 }
 
 fn targets(config: &SocketConfig) -> [SockAddr; 3] {
-    let group = config.group;
-    let target = |offset| SocketAddr::new(group.ip(), group.port() + offset);
-    [0, 1, 2].map(|offset| SockAddr::from(scoped(target(offset), &config.interface)))
+    [MEDIA, RTCP, CONTROL].map(|index| scoped(config.group_of(index), &config.interface).into())
 }
 
 #[cfg(test)]

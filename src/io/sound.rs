@@ -66,6 +66,13 @@ pub enum SoundError {
     Settings(String),
 }
 
+impl SoundError {
+    /// Whether another program has the device.
+    pub fn is_busy(&self) -> bool {
+        matches!(self, SoundError::Device { reason, .. } if reason == BUSY)
+    }
+}
+
 /// A device that plays what is put into its [`Feed`]. Dropping it ends the sound; that can take as long as a server hangs.
 pub struct OpenDevice {
     /// Its name.
@@ -178,11 +185,26 @@ fn list_devices(host: &cpal::Host) -> Result<Vec<(OutputDevice, cpal::Device)>, 
 /// # Errors
 /// If it is not there, is busy, or cannot be used.
 pub fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
+    rate(choice).map(drop)
+}
+
+/// Whether the system's mixer keeps the device silent; `false` where that cannot be told.
+pub fn is_muted(choice: &DeviceChoice) -> bool {
+    let muted = quietly(|| Ok(system::is_sound_muted(&chosen(&host()?, choice)?.1)));
+    matches!(muted, Ok(Some(true)))
+}
+
+/// The rate in Hz at which the device would be opened.
+///
+/// # Errors
+/// As [`check`].
+pub fn rate(choice: &DeviceChoice) -> Result<u32, SoundError> {
     quietly(|| {
         let (device, name) = chosen(&host()?, choice)?;
         let told = device.default_output_config();
-        told.map_err(|error| device_error(&name, &error))?;
-        Ok(())
+        Ok(told
+            .map_err(|error| device_error(&name, &error))?
+            .sample_rate())
     })
 }
 
@@ -336,6 +358,7 @@ where
 /// The name of what all devices belong to, in errors.
 const SYSTEM: &str = "";
 const NOT_THERE: &str = "is not there";
+const BUSY: &str = "is in use by another program";
 
 fn refused(device: &str, reason: &str) -> SoundError {
     let device = match device {
@@ -352,7 +375,7 @@ fn refused(device: &str, reason: &str) -> SoundError {
 fn device_error(device: &str, error: &cpal::Error) -> SoundError {
     let reason = match error.kind() {
         ErrorKind::DeviceNotAvailable => NOT_THERE.into(),
-        ErrorKind::DeviceBusy => "is in use by another program".into(),
+        ErrorKind::DeviceBusy => BUSY.into(),
         ErrorKind::PermissionDenied => "is not open to this user (see the group audio)".into(),
         // The library writes sentences; this becomes a part of one.
         _ => format!("does not work: {}", error.to_string().trim_end_matches('.')),

@@ -113,6 +113,14 @@ impl StationSelector {
         self.foreign.handle_finish();
     }
 
+    /// No station that was heard so far is wanted any more.
+    pub fn tune_out(&mut self) {
+        if let Some(replaced) = self.tuned.take() {
+            self.leave(replaced);
+        }
+        self.turn_all_away();
+    }
+
     /// A packet of another program has arrived.
     pub fn handle_foreign(
         &mut self,
@@ -128,10 +136,7 @@ impl StationSelector {
         }
         let result = self.foreign.handle_packet(packet, from, arrived, now);
         if self.foreign.is_on_air() {
-            if let Some(replaced) = self.tuned.take() {
-                self.leave(replaced);
-            }
-            self.turn_all_away();
+            self.tune_out();
         }
         result
     }

@@ -10,7 +10,8 @@
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
 //! * [`frame_history`]: which frames were on air lately
-//! * [`roster`]: who is here, and who takes over
+//! * [`roster`]: who is here, and who takes over; [`attendance`]: which listeners are missing
+//! * [`directory`]: which stations are on air, and where
 //! * [`multicast_health`]: does what is sent to all still reach this node?
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: what was lost on the way, asked for and answered
@@ -20,8 +21,10 @@
 
 pub mod apart;
 pub mod arrival_clock;
+pub mod attendance;
 pub mod clock;
 pub mod cover;
+pub mod directory;
 pub mod frame_history;
 pub mod frames;
 pub mod hints;

@@ -4,10 +4,8 @@
 //! orders its heirs: those that hold the next seconds first, then those that hold everything, then by priority and age.
 //! A wrong order costs duplicates, never safety.
 //!
-//! Anybody can say hello in the name of nodes that do not exist, and say that they could take over at once. So those that have
-//! confirmed a heartbeat keep their seats among the heirs: of the others, some are tried at a time, and who does not confirm
-//! waits longer each time. One address counts for so many nodes; all that are known are never more than [`MAX_NODES`], and
-//! whoever was there first stays.
+//! A node may say that it could take over, and not hear its leader. So those that have confirmed a heartbeat come first, and who does
+//! not confirm waits longer each time. All that are known are never more than [`MAX_NODES`], and whoever was there first stays.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -23,7 +21,7 @@ use crate::wire::{NodeId, PlanDigest, Term, TrackId};
 
 /// Nodes that are known at most; more are served, but not named.
 pub const MAX_NODES: usize = 1_024;
-/// Of these, at one address: a machine with more is a test of ours, or somebody who makes them up.
+/// Of these, at one address: a machine with more starts its program over and over.
 pub const MAX_NODES_PER_ADDRESS: usize = 64;
 /// All hellos of a station together, in one second; and all of its reports.
 const TURNS_PER_SECOND: u32 = 20;
@@ -37,8 +35,6 @@ const HEIR_SILENT: Duration = Duration::from_secs(1);
 const HEIR_PAUSE: Duration = Duration::from_secs(5);
 /// How often a pause is doubled: to 10 minutes.
 const MAX_FAILURES: u32 = 7;
-/// Heirs that have not confirmed yet, if enough others have.
-const ON_TRIAL: usize = 2;
 /// A full roster is looked through at most this often for nodes that are gone.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// After a change of the list so long, a word on it may still be of the old one.
@@ -395,7 +391,7 @@ impl Roster {
         }
     }
 
-    /// Those that can take over best, best first. Of those that never confirmed, few if there are others.
+    /// Those that can take over best, best first.
     fn choose_heirs(&self, now: Instant) -> Vec<NodeId> {
         let may = |(id, peer): &(&NodeId, &Peer)| {
             let rests = peer.no_heir_until.is_some_and(|until| now < until);
@@ -415,13 +411,6 @@ impl Roster {
         };
         able.sort_unstable_by_key(|(id, _, standing)| {
             (Reverse((standing.eligible, rank(standing))), *id)
-        });
-        let proven = able.iter().filter(|(_, proven, _)| *proven).count();
-        let mut on_trial = ON_TRIAL.max(MAX_HEIRS.saturating_sub(proven));
-        able.retain(|(_, proven, _)| {
-            let stays = *proven || on_trial > 0;
-            on_trial -= usize::from(!*proven && on_trial > 0);
-            stays
         });
         able.truncate(MAX_HEIRS);
         able.sort_by_key(|(id, proven, standing)| {
@@ -602,57 +591,6 @@ mod tests {
         assert_eq!(roster.hello_every(), Duration::from_secs(1));
         assert!(roster.is_alive(NodeId(1_000), at_ms(249_000)));
         assert!(!roster.is_alive(NodeId(1_000), at_ms(250_200)));
-    }
-
-    #[test]
-    fn nodes_that_never_confirm_do_not_take_the_seats_of_those_that_do() {
-        let mut roster = Roster::default();
-        let real = [10, 11, 12, 13, 14, 15, 16, 17];
-        let best = standing(true, true, i16::MAX, u32::MAX);
-        let at = |node: u64| SocketAddr::from(([192, 0, (node / 50) as u8, 1], 40_000));
-        for node in real {
-            roster.handle_hello(&hello(node, standing(true, true, 0, 0)), addr(), at_ms(0));
-        }
-        roster.order_heirs(TERM, at_ms(0));
-        for ms in (0..20_000).step_by(100) {
-            for node in roster.heirs().to_vec() {
-                if real.contains(&node.0) {
-                    let confirm = Confirm {
-                        station: crate::wire::StationId(1),
-                        node,
-                        term: TERM,
-                        number: ms,
-                        plan: PlanDigest(1),
-                        standing: standing(true, true, 0, 0),
-                        accepts: None,
-                    };
-                    assert!(roster.handle_confirm(&confirm, addr(), false, at_ms(ms)));
-                }
-            }
-            if ms == 500 {
-                for node in 1_000..2_000 {
-                    roster.handle_hello(&hello(node, best), at(node), at_ms(ms));
-                }
-            }
-            roster.order_heirs(TERM, at_ms(ms));
-            let heirs = roster.heirs();
-            let seats = heirs.iter().filter(|heir| real.contains(&heir.0)).count();
-            assert!(seats >= MAX_HEIRS - ON_TRIAL, "{ms}: {heirs:?}");
-            assert!(
-                real.contains(&heirs[0].0),
-                "the first is one that has confirmed"
-            );
-        }
-        // A new leader knows only whom the old one named: those come first, too.
-        roster.begin_term();
-        let next = Term { counter: 4, ..TERM };
-        roster.order_heirs(next, at_ms(20_000));
-        let seats = roster.heirs().iter().filter(|heir| real.contains(&heir.0));
-        assert!(
-            seats.count() >= MAX_HEIRS - ON_TRIAL,
-            "{:?}",
-            roster.heirs()
-        );
     }
 
     #[test]

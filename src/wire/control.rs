@@ -13,6 +13,7 @@ use super::election::{
     Confirm, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest, VoteResponse,
 };
 use super::ids::{FRAME_MICROS, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
+use super::presence::{Goodbye, MAX_ABSENCES, Missing, Ping, Pong};
 use super::probe::{Probe, Time};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 use super::report::NodeReport;
@@ -66,6 +67,14 @@ pub enum Message {
     Loudness(Loudness),
     /// "I hold your tracks", to their owner.
     Held(Held),
+    /// "I leave on purpose".
+    Goodbye(Goodbye),
+    /// "These listeners are missing".
+    Missing(Missing),
+    /// "Who hears this?"
+    Ping(Ping),
+    /// "I do".
+    Pong(Pong),
 }
 
 /// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
@@ -235,7 +244,7 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 17;
+    const VARIANTS: u32 = 21;
     /// The one that may be longer than the others.
     const REPAIR: u32 = 7;
 
@@ -294,7 +303,18 @@ impl Message {
             }
             Message::Reply(reply) => within(reply.plan.0 < 1 << 24, "plan"),
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
-            Message::Held(_) => Ok(()),
+            Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) => Ok(()),
+            Message::Pong(pong) => within(
+                pong.name.len().max(pong.version.len()) <= MAX_NAME_BYTES,
+                "name",
+            ),
+            Message::Missing(Missing { absences, .. }) => {
+                within(absences.len() <= MAX_ABSENCES, "absences")?;
+                within(
+                    absences.iter().all(|one| one.name.len() <= MAX_NAME_BYTES),
+                    "name",
+                )
+            }
             Message::Loudness(told) => within(told.volume.percent <= MAX_VOLUME, "volume"),
             Message::SetVolume(asked) => match asked.change {
                 VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => {

@@ -10,26 +10,35 @@
 //! * [`foreign`]: one RTP packet of another program, and [`opus`]: how long it sounds
 //! * [`mpd`]: what apps for the Music Player Daemon say
 //! * [`rtcp`]: sender reports and goodbyes, for standard players and from them
-//! * [`sdp`]: the session description for standard players
+//! * [`sdp`]: the session description for standard players, and [`sap`]: how it is announced; [`mdns`]: how phones find a node
+//! * [`directory`]: which stations are on air, and [`presence`]: who is there
+//! * [`keys`]: what comes of a passphrase; [`seal`]: how datagrams show it, and [`signature`]: how requests do
 //!
 //! Every parser answers with a value or with an error that says what was wrong, in numbers; none panics, whatever comes.
 
 pub mod block;
 pub mod command;
 pub mod control;
+pub mod directory;
 pub mod election;
 pub mod foreign;
 pub mod ids;
+pub mod keys;
+pub mod mdns;
 pub mod media;
 #[doc(hidden)]
 pub mod mpd;
 pub mod opus;
+pub mod presence;
 pub mod probe;
 pub mod repair;
 pub mod report;
 pub mod room;
 pub mod rtcp;
+pub mod sap;
 pub mod sdp;
+pub mod seal;
+pub mod signature;
 
 use std::net::SocketAddr;
 
@@ -47,6 +56,8 @@ pub enum Channel {
     Rtcp,
     /// group:port+2.
     Control,
+    /// The group on which all stations are listed.
+    Directory,
     /// The node's own address: for it alone.
     Unicast,
 }

@@ -43,6 +43,8 @@ pub struct Ack {
 pub enum AckCode {
     /// The arguments make no sense.
     Argument = 2,
+    /// The password is wrong.
+    Password = 3,
     /// Not these people.
     Permission = 4,
     /// There is no such command.

@@ -63,6 +63,12 @@ pub struct Report {
 }
 
 impl Report {
+    /// Whether nothing at all was heard there in the last ten seconds: its device does not play, or no music arrives.
+    pub fn is_silent(&self) -> bool {
+        let missed = self.lately.concealed.max(self.lately.underruns);
+        self.listens && missed > 0 && missed >= self.lately.frames
+    }
+
     /// Whether somebody hears that something is missing: a gap, or no sound at all, in the last ten seconds.
     pub fn suffers(&self) -> bool {
         self.listens && (self.lately.concealed > 0 || self.lately.underruns > 0)

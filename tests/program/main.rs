@@ -2,6 +2,7 @@
 //!
 //! * `cli`, `page`: what people and scripts see, on the loopback interface
 //! * `lan`, `takeover`, `repair`, `interop`: what is on the wire, between network namespaces
+//! * `friends`: the passphrase and its adversary, names, discovery, the doctor, missing listeners
 //! * `sound`, `insync`: what leaves a sound device
 //! * `systems`: the programs for Windows and the Raspberry Pi, emulated
 //!
@@ -14,6 +15,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
 mod cli;
+mod friends;
 mod insync;
 mod interop;
 mod lan;

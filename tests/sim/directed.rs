@@ -27,7 +27,7 @@ pub(crate) fn a_crash(world: &mut World) {
 }
 
 /// L2: each new leader is killed with its first frame, to the last but one.
-fn crash_after_crash(world: &mut World) {
+pub(crate) fn crash_after_crash(world: &mut World) {
     world.network.delay_us.1 = world.pick(&[400, 5_000]);
     world.add_sender(&Feed::of(&[600]));
     let listeners = 2 + world.random(4);

@@ -1,13 +1,10 @@
 //! Somebody sends in the station's name, from the addresses of its hosts: the song goes on, and so does the succession.
 
-use lanradio::station::roster::MAX_NODES;
-use lanradio::wire::control::{Heartbeat, Hello, Message, State};
-use lanradio::wire::election::{
-    MAX_LEAP, Round, Stale, Succession, TakeoverReadiness, VoteRequest,
-};
+use lanradio::wire::control::{Heartbeat, Message, State};
+use lanradio::wire::election::{MAX_LEAP, Round, Stale, Succession, VoteRequest};
 use lanradio::wire::ids::Numbering;
 use lanradio::wire::media::{Flags, MediaPacket};
-use lanradio::wire::{NodeId, PlanDigest, Slot, StationId, Term};
+use lanradio::wire::{NodeId, PlanDigest, Slot, Term};
 
 use crate::directed::no_hole;
 use crate::simulator::faults::Fault;
@@ -15,65 +12,6 @@ use crate::simulator::world::{Channel, Feed, World};
 
 const MS: u64 = 1_000;
 const SECOND: u64 = 1_000 * MS;
-
-/// A hello of a node that does not exist, and says that it is the best of heirs.
-fn hello(station: StationId, id: u64) -> Vec<u8> {
-    let standing = TakeoverReadiness {
-        standby: true,
-        eligible: true,
-        complete: true,
-        priority: i16::MAX,
-        age_s: u32::MAX,
-        http_port: 0,
-    };
-    Message::Hello(Hello {
-        node: NodeId(id << 32 | 0xdead),
-        name: "nobody".into(),
-        founding: false,
-        station: Some(station),
-        standing,
-        held_to: None,
-    })
-    .to_bytes()
-}
-
-/// A crowd of nodes that do not exist says hello from every address; then the leader dies, and the next one.
-fn a_crowd(world: &mut World) {
-    world.network.delay_us.1 = world.pick(&[400, 5_000]);
-    world.add_sender(&Feed::of(&[900]));
-    let listeners = 3 + world.random(3);
-    (0..listeners).for_each(|_| _ = world.add_listener(true));
-    world.run_for(3 * SECOND);
-    let station = world.hosts[0].engine.node.config().station;
-    let mut id = 1_000;
-    let mut dies = vec![5 * SECOND, 9 * SECOND];
-    while world.now_us < 13 * SECOND {
-        for from in 0..world.hosts.len() {
-            for _ in 0..20 {
-                id += 1;
-                let bytes = hello(station, id);
-                (0..world.hosts.len())
-                    .filter(|to| *to != from)
-                    .for_each(|to| world.forge(from, to, Channel::Control, &bytes));
-            }
-        }
-        world.run_for(100 * MS);
-        if let Some(at) = dies.first().copied()
-            && world.now_us >= at
-        {
-            dies.remove(0);
-            let leader = world.leaders()[0];
-            world.strike(&Fault::Crash(leader));
-        }
-        let known = world
-            .hosts
-            .iter()
-            .map(|host| host.engine.node.roster().len());
-        assert!(known.max() <= Some(MAX_NODES));
-    }
-    world.run_for(8 * SECOND);
-    no_hole(world, "L2", 899);
-}
 
 /// What cannot be true, in the name of whoever leads: one of each kind now and then, from all addresses.
 fn a_forger(world: &mut World) {
@@ -185,11 +123,6 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
     ];
     let which = world.random(all.len() as u64) as usize;
     vec![all[which].clone()]
-}
-
-#[test]
-fn a_crowd_that_does_not_exist_displaces_no_heir() {
-    crate::directed::runs(a_crowd, 0..40);
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //! * `simulator`: the hosts, their network, and the invariants
 //! * `directed`: runs that aim at one invariant: crash after crash, a hundred takeovers
 //! * `adapting`: how long a buffer that adapts becomes
-//! * `forged`: somebody sends in the station's name
+//! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
 //! * `scenarios`: named runs; `agreement`: those with a quorum
 //! * `repair`: what the network drops, and what of it is heard: a table
 //! * `commands`: what people ask of the queue
@@ -23,6 +23,7 @@ mod directed;
 #[cfg(debug_assertions)]
 mod flaws;
 mod forged;
+mod keyed;
 mod lists;
 mod repair;
 #[path = "../../benches/figures/report.rs"]

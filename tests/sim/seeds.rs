@@ -210,7 +210,7 @@ fn what_broke_once_does_not_break_again() {
     }
 }
 
-fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &[&str]) {
+pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &[&str]) {
     if let Some(seed) = asked() {
         let world = run(seed);
         println!("{}", world.told());

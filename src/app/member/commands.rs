@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::Member;
 use crate::app::api::{self, content};
+use crate::app::remotes::Control;
 use crate::app::session::Session;
 use crate::app::uploads::Uploads;
 use crate::io::http_question::{Answer, Question, What};
@@ -17,25 +18,52 @@ use crate::wire::command::{Outcome, Refusal};
 /// Requests whose answer is under way, by the number of their command.
 pub(super) type Commands = Vec<(u64, Question)>;
 
-/// What somebody is told who is not on this network.
-pub(in crate::app) const STRANGER: &str =
-    "only computers on this network change the queue; run lanradio there";
-
 impl Member {
-    /// Whether somebody at this address may change what plays; `own` is this computer's.
-    pub(in crate::app) fn may_control(&self, from: IpAddr, own: IpAddr, now: Instant) -> bool {
-        self.engine.may_stop(from, own, now) || is_neighbour(from)
+    /// Why somebody who is no member may not ask for this. All there is to go by is his address; `own` is this computer's.
+    fn objection(
+        &self,
+        question: &Question,
+        is_guest: bool,
+        own: IpAddr,
+        now: Instant,
+    ) -> Option<&'static str> {
+        let from = question.from.ip();
+        let may_stop = || self.engine.may_stop(from, own, now);
+        Some(match question.what {
+            What::Change { .. } | What::Volume { .. } | What::Stop | What::Dismiss(_)
+                if is_guest =>
+            {
+                "guests only add songs here; do this at a computer that sends or listens"
+            }
+            What::Change { .. } | What::Volume { .. } | What::MayUpload | What::Dismiss(_)
+                if !may_stop() && !is_neighbour(from) =>
+            {
+                "only computers on this network change the queue; run lanradio there"
+            }
+            What::Stop if !may_stop() => {
+                "only nodes of the station, and lanradio stop, end the music; run lanradio there"
+            }
+            What::Append(_) if !self.engine.may_add(from, own) => {
+                "only nodes of the station add music; run lanradio there"
+            }
+            _ => return None,
+        })
     }
 
     /// Answers a request, or hands it to whoever will.
     pub(super) fn take_question(&mut self, mut question: Question, session: &Session) {
         let own = session.sockets.local_addr();
-        let is_guest = self.guests_only_add && !self.engine.may_add(question.from.ip(), own.ip());
+        let is_member = match session.target.passphrase {
+            Some(_) => question.has_key,
+            None => self.engine.may_add(question.from.ip(), own.ip()),
+        };
+        let is_guest = self.control == Control::Guests && !is_member;
+        if !is_member
+            && let Some(why) = self.objection(&question, is_guest, own.ip(), session.clock.now())
+        {
+            return question.answer(Answer::Refused(403, why.into()));
+        }
         match &mut question.what {
-            What::Change { .. } | What::Volume { .. } | What::Stop if is_guest => {
-                let why = "guests only add songs here; do this at a computer that sends or listens";
-                question.answer(Answer::Refused(403, why.into()));
-            }
             What::Change { .. } | What::Volume { .. } => self.take_command(question, session),
             What::Upload(song) => {
                 if is_guest {
@@ -54,24 +82,21 @@ impl Member {
     fn take_upload(&mut self, mut question: Question, session: &Session) {
         if self.uploads.is_none() {
             let holds = self.engine.node.config().standby;
-            match Uploads::start(session.config_beside(), holds) {
+            match Uploads::start(holds) {
                 Ok(uploads) => self.uploads = Some(uploads),
                 Err(error) => return question.answer(Answer::Refused(503, error.to_string())),
             }
         }
         let what = std::mem::replace(&mut question.what, What::MayUpload);
         if let (What::Upload(song), Some(uploads)) = (what, &self.uploads) {
-            uploads.take(song);
+            uploads.take(song, session.config_beside());
         }
         question.answer(content(json!({})));
     }
 
     /// Hands a command to the node: its leader's answer is the one to this request.
     fn take_command(&mut self, question: Question, session: &Session) {
-        let (own, now) = (session.sockets.local_addr().ip(), session.clock.now());
-        if !self.may_control(question.from.ip(), own, now) {
-            return question.answer(Answer::Refused(403, STRANGER.into()));
-        }
+        let now = session.clock.now();
         if matches!(question.what, What::Change { .. })
             && self.engine.node.followed_term().is_none()
         {

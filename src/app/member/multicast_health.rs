@@ -89,7 +89,7 @@ impl Member {
                 Err(error) => console.detail(&error.to_string()),
             }
         }
-        let port = port_for_others(&self.server, own.ip());
+        let port = port_for_others(self.server.local_addr(), own.ip());
         self.engine.node.set_http_port(port);
     }
 

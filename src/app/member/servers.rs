@@ -60,9 +60,8 @@ pub(super) fn open_mpd(
     server.map(Some)
 }
 
-/// The port by which others find it at the address that they know this node by; 0 if they do not.
-pub(super) fn port_for_others(server: &HttpServer, local: IpAddr) -> u16 {
-    let at = server.local_addr();
+/// The port by which others find a server at the address that they know this node by; 0 if they do not.
+pub(super) fn port_for_others(at: SocketAddr, local: IpAddr) -> u16 {
     let found = at.ip().is_unspecified() || at.ip() == local;
     if found { at.port() } else { 0 }
 }

@@ -50,7 +50,10 @@ impl Participant {
                     self.session.warn(console, &text);
                 }
                 // Done already, as every member does.
-                Output::Node(_) | Output::Multicast(_) => {}
+                Output::Node(_)
+                | Output::Multicast(_)
+                | Output::Attendance(_)
+                | Output::Ping(..) => {}
             }
         }
         let Some(speaker) = &mut self.speaker else {

@@ -29,6 +29,8 @@ pub(super) struct Told {
     all_copied: bool,
     /// When it was last said why it does not end yet.
     pub(super) waiting_at: Option<Instant>,
+    /// How many stations there are to choose from.
+    pub(super) choices: usize,
     /// That the buffer is short.
     short: bool,
     /// That somebody has paused the music.

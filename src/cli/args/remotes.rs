@@ -17,9 +17,9 @@ pub struct RemoteArgs {
     /// The most that anybody can turn up the sound here, from any computer.
     #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
     pub max_volume: u16,
-    /// What people at phones and other computers may do here: everything, or as guests only add songs.
-    #[arg(long, env = "LANRADIO_CONTROL", value_name = "WHO", default_value = "everyone", value_parser = ["everyone", "guests"], hide_short_help = true)]
-    pub control: String,
+    /// Who may control the music here from phones and other computers; guests only add songs (default: key if there is a passphrase, else everyone).
+    #[arg(long, env = "LANRADIO_CONTROL", value_name = "WHO", value_parser = ["everyone", "guests", "key"], hide_short_help = true)]
+    pub control: Option<String>,
     /// Let apps for MPD control the music, such as M.A.L.P. on a phone (default: on port 6600).
     #[arg(long, env = "LANRADIO_MPD", value_name = "ADDR:PORT", value_parser = values::server, num_args = 0..=1, require_equals = true, default_missing_value = "on")]
     pub mpd: Option<ServerAt>,

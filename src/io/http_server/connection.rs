@@ -3,14 +3,17 @@
 //! hyper answers what it cannot read with a status and nothing else, and what does not come in time not at all. So what it says before
 //! the router was asked is held back here, and said properly.
 
+use std::convert::Infallible;
 use std::io::{self, ErrorKind, IoSlice};
 use std::net::Shutdown;
 use std::pin::Pin;
+use std::rc::Rc;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use axum::Router;
+use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use hyper::body::Incoming;
 use hyper::service::{Service, service_fn};
@@ -21,9 +24,13 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_io_timeout::TimeoutStream;
 
+use super::door::{Door, Pass};
 use super::places::{Place, Visitor};
-use super::{JSON, Limits, Refusals, error_json};
+use super::routes::router;
+use super::{Client, JSON, Limits, error_json};
+use crate::io::lobby::Seat;
 use crate::io::system::sockets::give_up_after;
+use crate::wire::signature::Signer;
 
 /// How long a client that was refused may go on sending, and how many bytes, before the connection is closed: closed at once, it might
 /// never read why.
@@ -34,10 +41,12 @@ const TOO_MANY: &str = "too many connections at a time; close some of yours, or 
 /// Serves the one request of a connection.
 pub(super) async fn handle(
     stream: TcpStream,
-    router: Router,
-    visitor: Visitor,
-    (limits, refusals): (Limits, &Refusals),
+    client: Client,
+    door: Rc<Door>,
+    (seat, visitor): (Seat, Visitor),
 ) {
+    let (limits, refusals) = (client.shared.limits, &client.shared.refusals);
+    let Ok(at) = stream.local_addr() else { return };
     // Who has left without a word takes no place for longer than who does not read.
     give_up_after(&SockRef::from(&stream), limits.idle);
     let mut stream = TimeoutStream::new(stream);
@@ -50,15 +59,33 @@ pub(super) async fn handle(
         request: Arc::clone(&request),
         held_back: &mut held_back,
     };
-    let routes = TowerToHyperService::new(router);
     let service = service_fn(|asked: Request<Incoming>| {
-        let place = request.get_or_init(|| visitor.place_for(asked.uri().path()));
-        let answer = place.is_some().then(|| routes.call(asked));
+        let (door, pass) = (&door, door.pass(&asked, at));
+        let is_inside = !matches!(pass, Pass::Refused | Pass::Public);
+        let place = request.get_or_init(|| match pass {
+            Pass::Refused | Pass::Public => None,
+            Pass::Signed(signed) if signed.by == Signer::Node => visitor.place_of_node(),
+            _ => visitor.place_for(asked.uri().path()),
+        });
+        let is_full = is_inside && place.is_none();
+        match pass {
+            Pass::Refused => _ = refusals.keyless.fetch_add(1, Ordering::Relaxed),
+            _ if place.is_some() => seat.leave(),
+            _ => {}
+        }
+        let client = Client {
+            has_key: pass.has_key(),
+            ..client.clone()
+        };
+        let route = async |asked| {
+            let Ok(response) = TowerToHyperService::new(router(client)).call(asked).await;
+            response
+        };
         async move {
-            match answer {
-                Some(answer) => answer.await,
-                None => Ok(refusals.connection(TOO_MANY)),
-            }
+            Ok::<_, Infallible>(match is_full {
+                true => refusals.connection(TOO_MANY),
+                false => door.answer(pass, asked.map(Body::new), limits, route).await,
+            })
         }
     });
     let connection = hyper::server::conn::http1::Builder::new()

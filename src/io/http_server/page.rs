@@ -6,20 +6,22 @@
 use std::net::SocketAddr;
 use std::sync::LazyLock;
 
-use axum::extract::Query;
 use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use serde::Deserialize;
 
-use super::{content, refused};
+use super::{Client, content, refused};
 use crate::io::{qr_code, random};
 
-/// All of it, but for the nonce.
+/// All of it, but for the nonce and whether there is a key.
 static PAGE: LazyLock<String> = LazyLock::new(|| {
     let script = concat!(
         "'use strict';\n",
         include_str!("page/show.js"),
+        include_str!("page/blake3.js"),
+        include_str!("page/key.js"),
         include_str!("page/station.js"),
         include_str!("page/now.js"),
         include_str!("page/rooms.js"),
@@ -32,7 +34,12 @@ static PAGE: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// `GET /`.
-pub(super) async fn page() -> Response {
+pub(super) async fn page(State(client): State<Client>) -> Response {
+    let key = match &client.shared.node {
+        node if node.is_locked() => "needed",
+        node if node.keys().is_some() => "optional",
+        _ => "none",
+    };
     let (Ok(one), Ok(other)) = (random::node_id(), random::node_id()) else {
         return refused(500, "the system gives no random numbers");
     };
@@ -44,7 +51,7 @@ pub(super) async fn page() -> Response {
     );
     let mut response = content(
         "text/html; charset=utf-8",
-        PAGE.replace("{{nonce}}", &nonce),
+        PAGE.replace("{{nonce}}", &nonce).replace("{{key}}", key),
     );
     let headers = response.headers_mut();
     if let Ok(policy) = HeaderValue::from_str(&policy) {

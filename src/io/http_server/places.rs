@@ -76,6 +76,11 @@ impl Places {
 }
 
 impl Visitor {
+    /// One of the nodes' places, for whatever a node has signed.
+    pub(super) fn place_of_node(&self) -> Option<Place> {
+        take(&self.own.nodes, &self.all.nodes)
+    }
+
     /// The place for what is asked for; none if there is none left.
     pub(super) fn place_for(&self, path: &str) -> Option<Place> {
         let (own, all) = (&self.own, &self.all);
@@ -93,7 +98,7 @@ fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Place> {
 }
 
 /// Whether other computers of the station ask for this: to copy music, and to hand theirs over.
-fn is_for_nodes(path: &str) -> bool {
+pub(super) fn is_for_nodes(path: &str) -> bool {
     let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
     is_frames || path.starts_with("/plan/") || path == "/programme"
 }

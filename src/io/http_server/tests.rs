@@ -5,13 +5,17 @@ use std::net::TcpStream;
 
 use super::*;
 use crate::io::clock::Clock;
-use crate::io::http_client::{FetchError, Job, fetch};
+use crate::io::http_client::{self, FetchError, Home, Job, fetch};
 use crate::io::news::{News, Queue, Role, Room, Rooms};
+use crate::io::passphrase::Passphrase;
 use crate::io::thread;
 use crate::io::uploads::{Place, Told};
 use crate::io::wait::Waiter;
 use crate::wire::NodeId;
+use crate::wire::PlanDigest;
 use crate::wire::block::Block;
+use crate::wire::keys::{Key, Keyring};
+use crate::wire::signature::sign;
 
 /// Longer than anything takes, on any machine.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -35,11 +39,20 @@ const SHORT: Limits = Limits {
 /// Starts a server whose questions `answer` answers, on a thread of its own, until the server is gone.
 fn serve(
     limits: Limits,
+    answer: impl FnMut(&What) -> Option<Answer> + Send + 'static,
+) -> HttpServer {
+    serve_behind(None, limits, answer)
+}
+
+fn serve_behind(
+    passphrase: Option<Passphrase>,
+    limits: Limits,
     mut answer: impl FnMut(&What) -> Option<Answer> + Send + 'static,
 ) -> HttpServer {
     let waiter = Waiter::new().unwrap();
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     let (node, questions) = NodeHandle::new(waiter.waker());
+    let node = node.behind(passphrase, false);
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, limits).unwrap();
     thread::spawn("answers", move || {
         let mut unanswered = Vec::new();
@@ -678,4 +691,44 @@ fn a_file_is_put_together_from_pieces_and_a_lost_piece_breaks_it_off() {
                 .eq((0..122).map(|n| n == 0))
         );
     }
+}
+
+#[test]
+fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed() {
+    let key = Key::new([1; 32]);
+    let passphrase = Some(Passphrase::from(Keyring::from(key.clone())));
+    let [genuine, impostor] =
+        [passphrase.clone(), None].map(|has| serve_behind(has, Limits::default(), |_| says("yes")));
+    let home = Home {
+        addr: genuine.local_addr(),
+        media_port: u16::MAX,
+    };
+    let [taken, refused] = [&genuine, &impostor].map(|server| {
+        let (addr, body) = (server.local_addr(), Some(b"ours".to_vec()));
+        let job = Job {
+            key: 1,
+            addr,
+            path: "/programme".into(),
+            body,
+            limit_bytes: 9,
+            patience: PATIENCE,
+        };
+        http_client::Client::new(passphrase.clone()).fetch(home, &job, u32::MAX)
+    });
+    assert_eq!(taken.unwrap(), b"yes");
+    assert!(
+        refused
+            .unwrap_err()
+            .why()
+            .contains("does not have the passphrase")
+    );
+
+    let nonce = http_client::nonce(home, home.addr, PATIENCE).unwrap();
+    let (target, _) = sign(&key, home.addr, (nonce, 1), "/programme", Some(b"ours"));
+    assert!(
+        ask(&genuine, &target, Some(b"mine"))
+            .unwrap_err()
+            .why()
+            .contains("not the one that was signed")
+    );
 }

@@ -16,16 +16,20 @@ use super::answers;
 use super::lines::Lines;
 use super::orders::{self, Wish};
 use super::view::Changes;
-use crate::io::http_question::{Answer, What};
+use crate::io::http_question::{Answer, NodeHandle, What};
+use crate::io::lobby::Seat;
 use crate::io::news::Watcher;
 use crate::io::random;
 use crate::media::picture::Picture;
 use crate::station::cover::MAX_COVER_BYTES;
 use crate::wire::TrackId;
+use crate::wire::keys::Password;
 use crate::wire::mpd::{Ack, AckCode, Command, Conversation, GREETING, OK, Subsystem, Turn};
 
 /// Bytes of a picture that come at a time, until a client wants more.
 const PICTURE_BYTES: usize = 8_192;
+/// What a client may say before its password.
+const MAX_KEYLESS_BYTES: usize = 16 << 10;
 /// For how long a client may read nothing.
 const READS_WITHIN: Duration = Duration::from_secs(10);
 /// Bytes of answers that are held back, so that they go out together.
@@ -46,6 +50,9 @@ pub(super) struct Client {
     stream: TcpStream,
     from: SocketAddr,
     station: Rc<Station>,
+    /// The right password, once it has said one. Until then it may sit in the lobby.
+    password: String,
+    seat: Seat,
     news: Watcher,
     conversation: Conversation,
     /// What it is waiting for.
@@ -59,8 +66,15 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(stream: TcpStream, from: SocketAddr, station: Rc<Station>) -> Client {
+    pub(super) fn new(
+        stream: TcpStream,
+        from: SocketAddr,
+        station: Rc<Station>,
+        seat: Seat,
+    ) -> Client {
         Client {
+            password: String::new(),
+            seat,
             stream,
             from,
             news: station.node.news.watch(),
@@ -86,8 +100,10 @@ impl Client {
             self.station.view.borrow_mut().update(news);
         }
         self.told = self.station.view.borrow().changes();
-        let mut buffer = [0; 4_096];
+        let (mut buffer, mut keyless_bytes) = ([0; 4_096], 0);
         loop {
+            // Who talks without a pause must not keep this thread to himself.
+            yield_now().await;
             while let Some(turn) = self.conversation.poll().map_err(io::Error::other)? {
                 let stays = self.take(turn).await?;
                 self.send().await?;
@@ -102,7 +118,11 @@ impl Client {
                     readable?;
                     match self.stream.try_read(&mut buffer) {
                         Ok(0) => return Ok(()),
-                        Ok(count) => self.conversation.handle_bytes(&buffer[..count]),
+                        Ok(_) if keyless_bytes > MAX_KEYLESS_BYTES => return Ok(()),
+                        Ok(count) => {
+                            keyless_bytes += if self.node().is_err() { count } else { 0 };
+                            self.conversation.handle_bytes(&buffer[..count]);
+                        }
                         Err(error) if error.kind() == ErrorKind::WouldBlock => {}
                         Err(error) => return Err(error),
                     }
@@ -138,7 +158,7 @@ impl Client {
     async fn take(&mut self, turn: Turn) -> io::Result<bool> {
         match turn {
             Turn::Commands { lines, tells_each } => return self.obey(&lines, tells_each).await,
-            Turn::Wait(line) => match Subsystem::awaited(&line) {
+            Turn::Wait(line) => match self.node().and_then(|_| Subsystem::awaited(&line)) {
                 Ok(awaited) => self.awaited = awaited,
                 Err(ack) => {
                     self.say(&ack.line(0, "idle"));
@@ -202,6 +222,11 @@ impl Client {
 
     async fn answer(&mut self, command: Command) -> Result<Vec<u8>, Ack> {
         let station = Rc::clone(&self.station);
+        match &command {
+            Command::Password(password) => return self.log_in(password),
+            Command::Say(_) | Command::Commands | Command::PictureBytes(_) => {}
+            _ => drop(self.node()?),
+        }
         match command {
             Command::Picture { file, from, is_old } => {
                 return self.picture(&file, from, is_old).await;
@@ -227,6 +252,37 @@ impl Client {
         let now = station.clock.now();
         let lines = answers::answer(&station.view.borrow(), &command, now)?;
         Ok(lines.0.into_bytes())
+    }
+
+    /// An open station takes any password.
+    fn log_in(&mut self, password: &str) -> Result<Vec<u8>, Ack> {
+        if (self.station.node.keys())
+            .is_some_and(|keys| !keys.has_password(Password::Mpd, password))
+        {
+            return Err(Ack::new(
+                AckCode::Password,
+                "wrong password: lanradio key mpd prints the right one",
+            ));
+        }
+        self.password = password.to_owned();
+        self.seat.leave();
+        Ok(Vec::new())
+    }
+
+    /// The way to the node, if this client may ask. Its password is looked at each time: it may have been retired.
+    fn node(&self) -> Result<NodeHandle, Ack> {
+        let keys = self.station.node.keys();
+        let node = self
+            .station
+            .node
+            .for_client(keys.is_some_and(|keys| keys.has_password(Password::Mpd, &self.password)));
+        match node.is_locked() {
+            true => Err(Ack::new(
+                AckCode::Permission,
+                "this station needs a password: lanradio key mpd prints it",
+            )),
+            false => Ok(node),
+        }
     }
 
     /// A part of a song's picture, for which clients ask one after the other.
@@ -279,7 +335,7 @@ impl Client {
                 change,
             },
         };
-        match self.station.node.ask(what, self.from, DONE_WITHIN).await {
+        match self.node()?.ask(what, self.from, DONE_WITHIN).await {
             Answer::Refused(status, why) => {
                 let code = match status {
                     403 => AckCode::Permission,

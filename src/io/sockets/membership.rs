@@ -8,17 +8,18 @@
 //! asks, and there no reminder is needed. What other sockets have joined is not touched; if another program of this machine is a
 //! member, the kernel sees no change and reports none.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use super::super::interface::Choice;
 use super::super::socket_setup::{self as setup, scoped};
 use super::super::system::sockets::announces_leaving;
 use super::{
-    CONTROL, MEDIA, Port, RTCP, SocketConfig, SocketError, StationSockets, UNICAST, targets,
+    CONTROL, DIRECTORY, MEDIA, Port, RTCP, SocketConfig, SocketError, StationSockets, UNICAST,
+    targets,
 };
 
 /// The receivers in the order in which they leave; they join the other way round. So media is away for the shortest time.
-const LEAVING: [usize; 3] = [RTCP, CONTROL, MEDIA];
+const LEAVING: [usize; 4] = [DIRECTORY, RTCP, CONTROL, MEDIA];
 
 impl StationSockets {
     /// Joins the groups again, on this interface; what is sent comes from this address of it. The unicast socket, and with it our
@@ -26,7 +27,7 @@ impl StationSockets {
     pub fn rejoin(&mut self, choice: &Choice) -> Result<(), SocketError> {
         let group = self.config.group.ip();
         self.half_joined = true;
-        for port in self.ports[..UNICAST].iter().flatten() {
+        for (port, group) in self.receivers() {
             setup::leave(&port.socket, group, &self.config.interface);
         }
         if group.is_ipv6() && choice.interface.index != self.config.interface.index {
@@ -41,6 +42,28 @@ impl StationSockets {
         self.open_receivers().and(unicast)?;
         self.half_joined = false;
         Ok(())
+    }
+
+    /// Goes over to another group of the same family. This node's own address stays. If it fails, [`StationSockets::needs_rejoin`] says so.
+    pub fn move_to(&mut self, group: SocketAddr) {
+        self.ports[..DIRECTORY].fill_with(|| None);
+        self.config.group = group;
+        self.targets = targets(&self.config);
+        // It stays a member, and would be refused as one.
+        let directory = self.ports[DIRECTORY].take();
+        self.half_joined |= self.open_receivers().is_err();
+        self.ports[DIRECTORY] = directory;
+    }
+
+    /// Each with its group, in the order of [`LEAVING`].
+    fn receivers(&self) -> impl DoubleEndedIterator<Item = (&Port, IpAddr)> {
+        let with_group = |index: usize| {
+            Some((
+                self.ports[index].as_ref()?,
+                self.config.group_of(index).ip(),
+            ))
+        };
+        LEAVING.into_iter().filter_map(with_group)
     }
 
     fn renew_unicast(&mut self) -> Result<(), SocketError> {
@@ -72,17 +95,13 @@ impl StationSockets {
         if announces_leaving(group, interface) {
             return;
         }
-        let receivers = || {
-            LEAVING
-                .iter()
-                .filter_map(|&index| self.ports[index].as_ref())
-        };
-        for port in receivers() {
+        for (port, group) in self.receivers() {
             setup::leave(&port.socket, group, interface);
         }
-        let joined = receivers()
+        let joined = self
+            .receivers()
             .rev()
-            .map(|port| setup::join(&port.socket, group, interface));
+            .map(|(port, group)| setup::join(&port.socket, group, interface));
         let refused = joined.filter(Result::is_err).count();
         self.half_joined |= refused > 0;
     }

@@ -16,11 +16,13 @@ fn config() -> SocketConfig {
     let random = random::seed().unwrap().to_be_bytes();
     let port = 20_000 + u16::from_be_bytes([random[2], random[3]]) % 10_000 / 4 * 4;
     let group = SocketAddr::from(([239, 255, random[0], random[1]], port));
-    SocketConfig::new(
+    let mut config = SocketConfig::new(
         group,
         &interface::choose(group.ip(), Some("lo")).unwrap(),
         1,
-    )
+    );
+    config.join.directory = false; // all stations on this machine speak there
+    config
 }
 
 /// Where these sockets are.

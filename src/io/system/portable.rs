@@ -85,3 +85,18 @@ pub(crate) fn listen_early(_: SocketAddr) -> io::Result<TcpListener> {
 pub(crate) fn memory_bytes() -> Option<u64> {
     None
 }
+
+/// The system does not say whether it has heard a querier.
+pub(crate) fn has_old_querier(_: &Interface) -> bool {
+    false
+}
+
+/// Raw sockets are not used here.
+pub(crate) fn only_on(_: &Socket, _: &Interface) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// The system's mixer is not asked.
+pub(crate) fn is_sound_muted(_device: &str) -> Option<bool> {
+    None
+}

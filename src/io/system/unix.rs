@@ -19,7 +19,7 @@ use macos as kernel;
 
 use std::time::Duration;
 
-pub(crate) use kernel::{memory_bytes, with_sound_messages};
+pub(crate) use kernel::{is_sound_muted, memory_bytes, with_sound_messages};
 
 /// A sound device refuses a buffer outside of the range that it names.
 pub(crate) const SOUND_BUFFER_IS_LIMITED: bool = true;

@@ -17,7 +17,7 @@ use windows_sys::Win32::System::Power::{
 };
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
-pub(crate) use super::portable::memory_bytes;
+pub(crate) use super::portable::{is_sound_muted, memory_bytes};
 
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
 pub(crate) const SOUND_BUFFER_IS_LIMITED: bool = false;

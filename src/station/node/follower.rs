@@ -62,8 +62,6 @@ pub(super) struct Follower {
     /// The offer names this node, and it has confirmed it.
     pub(super) has_accepted: bool,
     pub(super) quorum: u16,
-    /// A heartbeat has told the quorum.
-    pub(super) is_quorum_told: bool,
     pub(super) buffer: Duration,
     /// That nobody leads, for want of nodes, was said.
     pub(super) told_too_few: bool,
@@ -103,7 +101,6 @@ impl Follower {
             has_accepted: false,
             quorum: 1,
             told_too_few: false,
-            is_quorum_told: false,
             buffer: Duration::from_millis(500),
             rival: None,
             told_stale_at: None,
@@ -194,7 +191,6 @@ pub(super) struct Rival {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Odd {
     pub(super) number: u64,
-    pub(super) quorum: u16,
     pub(super) from: SocketAddr,
 }
 

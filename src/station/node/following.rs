@@ -178,7 +178,7 @@ impl Node {
         if let Some(run) = beat.run {
             following.idle_frames = run.starts_at.0.saturating_sub(run.first.0);
         }
-        (following.quorum, following.is_quorum_told) = (succession.quorum, true);
+        following.quorum = succession.quorum;
         following.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         following.is_idle = beat.state != State::Playing;
         following

@@ -1,11 +1,9 @@
 //! What does a node not believe, and who learns of it?
 //!
-//! Nothing on the control port is signed, and a broken program or a clever child can send anything. What a message can do is
-//! therefore bounded by what can be true: a term's counter rises by takeovers, one at a time; a heartbeat's number by heartbeats; a
-//! frame is not on air before it is due; the quorum is its founder's for the station's life; a leader speaks from one
-//! address. What contradicts that is counted by reason and told once a minute. What may be true all the same (a leader that got
-//! another address, a first heartbeat that was forged) is believed when the next one agrees with it: one packet never moves
-//! anything far, and whoever stops lying is forgotten within two heartbeats.
+//! This is against accidents: a damaged packet, a broken program, a clock that has jumped. Against people there is the passphrase.
+//! A term's counter rises by takeovers, one at a time; a heartbeat's number by heartbeats; a frame is not on air before it is due; a
+//! leader speaks from one address. What contradicts that is counted by reason and told once a minute. What may be true all the same
+//! (a leader that got another address) is believed when the next heartbeat agrees with it: one packet never moves anything far.
 //!
 //! Nobody is accused for a machine that stood still: it hears all at once what the others said meanwhile, and they hear all at
 //! once what it had to say.
@@ -53,8 +51,6 @@ pub(super) enum Doubt {
     Number,
     /// A heartbeat of which the station clock is ahead of all that was heard.
     Clock,
-    /// A heartbeat that changes the quorum.
-    Quorum,
     /// A heartbeat of the leader's that does not come from where the leader is.
     Sender,
     /// A frame that cannot be on air yet.
@@ -81,7 +77,6 @@ impl Doubt {
             Doubt::TermLeap => "term_leap",
             Doubt::Number => "heartbeat_number",
             Doubt::Clock => "heartbeat_clock",
-            Doubt::Quorum => "heartbeat_quorum",
             Doubt::Sender => "heartbeat_sender",
             Doubt::Frame => "frame_too_early",
             Doubt::Stranger => "confirm_stranger",
@@ -100,7 +95,6 @@ impl Doubt {
             Doubt::TermLeap => Some("a term that is too high"),
             Doubt::Number => Some("a heartbeat out of order"),
             Doubt::Clock => Some("a heartbeat from the future"),
-            Doubt::Quorum => Some("another quorum than the station's"),
             Doubt::Sender => Some("a heartbeat in the leader's name from another address"),
             Doubt::Crowd => Some("more computers than a station can have"),
             Doubt::Flood => Some("too many questions"),
@@ -219,19 +213,8 @@ impl Node {
                 Round::PreVote => return false,
                 Round::Vote { counter } => (ask.station, counter),
             },
-            // A veto counts, whatever it tells: what it tells is cut.
-            Message::Hello(_) | Message::Confirm(_) | Message::Reply(_) => return false,
-            // Who asks is answered whatever it follows; what is in a repair is looked at as a packet.
-            Message::Nack(_) | Message::Repair(_) => return false,
-            // A report tells of no term.
-            Message::Report(_) => return false,
-            // The time of another term than the followed one is not taken.
-            Message::Probe(_) | Message::Time(_) => return false,
-            // Neither do a command and its answer.
-            Message::Command(_) | Message::Done(_) => return false,
-            Message::SetVolume(_) | Message::Loudness(_) | Message::Held(_) => return false,
-            // That of another term than the followed one is not heeded.
-            Message::Hush(_) => return false,
+            // Nothing else can raise a term. A veto counts whatever it tells, and a repair is looked at as a packet.
+            _ => return false,
         };
         let doubts = station == self.config.station && self.is_leap(counter);
         if doubts {
@@ -267,12 +250,10 @@ impl Node {
             return None;
         };
         let known = following.number.zip(following.addr);
-        let (number, quorum) = (beat.number, beat.succession.quorum);
+        let number = beat.number;
         let doubt = match known {
-            None if following.is_quorum_told && quorum != following.quorum => Some(Doubt::Quorum),
             None => None,
             Some((_, addr)) if from != addr => Some(Doubt::Sender),
-            Some(_) if quorum != following.quorum => Some(Doubt::Quorum),
             Some(_)
                 if following
                     .heartbeat_arrivals
@@ -297,13 +278,9 @@ impl Node {
             following.numbered_at = arrived;
             return Some(News::Newest);
         };
-        let this = Odd {
-            number,
-            quorum,
-            from,
-        };
+        let this = Odd { number, from };
         let agrees = following.odd.replace(this).is_some_and(|odd| {
-            (odd.quorum, odd.from) == (quorum, from)
+            odd.from == from
                 && number > odd.number
                 && !is_number_leap(odd.number, number, Duration::ZERO)
         });

@@ -18,6 +18,8 @@ pub enum Command {
     Say(&'static str),
     /// The names of all commands.
     Commands,
+    /// It knows this password.
+    Password(String),
     /// The end of the connection.
     Close,
     /// What plays, and how.
@@ -152,7 +154,9 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("notcommands", |_| NOTHING),
     ("outputs", |_| Ok(Command::Outputs)),
     ("partition", partition),
-    ("password", |words| words.word().and(NOTHING)),
+    ("password", |words| {
+        Ok(Command::Password(words.word()?.into()))
+    }),
     ("pause", |words| match words.is_empty() {
         true => plain(Change::Toggle),
         false if words.switch()? => plain(Change::Pause),
@@ -492,7 +496,6 @@ mod tests {
             "consume 0",
             "crossfade 0",
             "random 0",
-            "password secret",
             "partition default",
             "decoders",
             "listplaylists",

@@ -9,7 +9,7 @@ use crate::interop::judge;
 use crate::interop::tools::{self, Tool};
 use crate::lan::music;
 use crate::lan::net::Lan;
-use crate::lan::process::{LANRADIO, on};
+use crate::lan::process::{LANRADIO, Node, on, wait_until};
 use crate::takeover::stalls::again_after_a_stall;
 
 /// What the description says to a player that cannot read one: address, port, payload type, encoding, clock rate.
@@ -92,17 +92,29 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
 
 #[test]
 fn other_players_play_our_station_by_its_sdp_without_a_hole() {
-    again_after_a_stall(play_to_others);
+    again_after_a_stall(|| play_to_others(false));
 }
 
-fn play_to_others() {
+#[test]
+fn other_players_play_a_station_with_a_passphrase_through_a_takeover() {
+    again_after_a_stall(|| play_to_others(true));
+}
+
+fn play_to_others(is_locked: bool) {
     let seconds = if in_full() { 20 } else { 10 };
     let Some(()) = tools::require() else { return };
-    let Some(lan) = Lan::new(6) else { return };
+    let Some(lan) = Lan::new(8) else { return };
+    let heirs = is_locked.then(|| {
+        lan.lock();
+        [6, 7].map(|host| lan.listen(host, &format!("heir{host}"), &[]))
+    });
     let music = music::piece(48_000, 2, 60.0);
     music.save(&lan.dir.join("song.wav"), &[]);
     let mut sender = lan.start(0, "sender", &["send", &lan.path("song.wav")]);
     sender.await_event("track", 1);
+    wait_until("whole copies", || {
+        heirs.iter().flatten().all(Node::has_copy)
+    });
     let asked = on(&lan.hosts[1], LANRADIO).arg("sdp").output().unwrap();
     fs::write(lan.dir.join("station.sdp"), &asked.stdout).unwrap();
 
@@ -112,6 +124,17 @@ fn play_to_others() {
     };
     let mut running: Vec<_> = recorders.iter().enumerate().map(start).collect();
     let recording = |name: &str| lan.dir.join(format!("{name}.pcm"));
+    if let Some(heirs) = &heirs {
+        recorders
+            .iter()
+            .for_each(|(name, ..)| tools::await_sound(&recording(name), 2));
+        sender.signal(Signal::SIGKILL);
+        wait_until("a successor", || {
+            heirs
+                .iter()
+                .any(|heir| !heir.events_named("took_over").is_empty())
+        });
+    }
     for (name, ..) in &recorders {
         tools::await_sound(&recording(name), seconds);
     }

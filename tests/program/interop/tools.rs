@@ -27,9 +27,26 @@ impl Tool {
         program: &str,
         arguments: &str,
     ) -> Tool {
+        Tool::with_words(
+            lan,
+            host,
+            name,
+            program,
+            &arguments.split_whitespace().collect::<Vec<_>>(),
+        )
+    }
+
+    /// The same with arguments that may have blanks.
+    pub(crate) fn with_words(
+        lan: &Lan,
+        host: usize,
+        name: &str,
+        program: &str,
+        words: &[&str],
+    ) -> Tool {
         let log = lan.dir.join(format!("{name}.log"));
         let mut command: Command = on(&lan.hosts[host], program);
-        command.args(arguments.split_whitespace());
+        command.args(words);
         command
             .stdout(File::create(&log).unwrap())
             .stderr(File::options().append(true).open(&log).unwrap());

@@ -246,7 +246,12 @@ impl Frame {
         assert_eq!(bytes[0], 0b1001_0000, "first byte");
         assert_eq!(bytes[1] & 0x7f, 96, "payload type");
         assert_eq!(be16(bytes, 12), Some(0xbede), "profile of the extension");
-        assert_eq!(be16(bytes, 14), Some(4), "words of the extension");
+        let payload = match be16(bytes, 14) {
+            Some(4) => 32,
+            // With a passphrase: element 2 with 12 bytes, element 3 with 2.
+            Some(8) if [bytes[32], bytes[45]] == [0x2b, 0x31] => 48,
+            words => panic!("an extension of {words:?} words"),
+        };
         assert_eq!(bytes[16], 0x1e, "element 1 with 15 bytes");
         Frame {
             at_ns: packet.at_ns,
@@ -260,7 +265,7 @@ impl Frame {
             plan_digest: bytes[25..28].try_into().unwrap(),
             flags: bytes[28],
             n_high: u32::from_be_bytes([0, bytes[29], bytes[30], bytes[31]]),
-            opus: bytes[32..].to_vec(),
+            opus: bytes[payload..].to_vec(),
         }
     }
 }

@@ -24,6 +24,11 @@ const ALONE: usize = usize::MAX;
 /// Hosts have clocks that disagree by up to a million seconds: a program that compares them fails here.
 const CLOCK_OFFSETS_S: [u32; 5] = [1_000, 999_983, 47_111, 333_333, 700_001];
 
+/// Whether every network has a passphrase (`LANRADIO_LOCKED=1`): any test of takeover and repair is one of the gate, too.
+pub(crate) fn is_always_locked() -> bool {
+    std::env::var_os("LANRADIO_LOCKED").is_some()
+}
+
 /// One network's use of the machine.
 struct Quiet {
     is_alone: bool,
@@ -60,6 +65,8 @@ pub(crate) struct Host {
     pub(crate) switch: String,
     /// Its IPv4 address on `lan0`.
     pub(crate) ip: Ipv4Addr,
+    /// Where its user's settings and key are: its network's folder.
+    pub(crate) settings: PathBuf,
     /// How far its monotonic clock is ahead of the machine's, in seconds; its boot clock even more.
     pub(crate) clock_offset_s: u32,
 }
@@ -112,11 +119,23 @@ impl Lan {
             switch: format!("{name}-switch"),
             _quiet: quiet,
         };
+        if is_always_locked() {
+            lan.lock();
+        }
         lan.make_switch();
         for index in 0..count {
             lan.plug_in(&name, index);
         }
         lan
+    }
+
+    /// All nodes that are started from now on have one passphrase.
+    pub(crate) fn lock(&self) {
+        fs::write(
+            self.dir.join("lanradio.key"),
+            "six words that all hosts know\n",
+        )
+        .unwrap();
     }
 
     fn make_switch(&self) {
@@ -147,6 +166,7 @@ impl Lan {
             namespace: format!("{name}-{index}"),
             port: format!("p{index}"),
             switch: self.switch.clone(),
+            settings: self.dir.clone(),
             ip: Ipv4Addr::new(10, 77, 0, last_byte),
             clock_offset_s: CLOCK_OFFSETS_S[index % CLOCK_OFFSETS_S.len()],
         };

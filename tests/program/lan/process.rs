@@ -55,6 +55,7 @@ pub(crate) fn on(host: &Host, program: &str) -> Command {
     }
     command
         .env("LANRADIO_INTERFACE", "lan0")
+        .env("XDG_CONFIG_HOME", &host.settings)
         .stdin(Stdio::null());
     command
 }

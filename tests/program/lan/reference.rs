@@ -11,13 +11,16 @@ use crate::lan::wav::Block;
 
 /// The blocks of `frames`, in their order.
 pub(crate) fn decode(frames: &[Frame]) -> Vec<Block> {
+    decode_payloads(frames.iter().map(|frame| &frame.opus))
+}
+
+/// The same of bare Opus packets.
+pub(crate) fn decode_payloads<'a>(payloads: impl Iterator<Item = &'a Vec<u8>>) -> Vec<Block> {
     let mut decoder = Decoder::new(48_000, Channels::Stereo).unwrap();
-    let mut blocks = Vec::with_capacity(frames.len());
-    for frame in frames {
+    let mut blocks = Vec::new();
+    for payload in payloads {
         let mut samples = [0.0_f32; 1920];
-        let decoded = decoder
-            .decode_float(&frame.opus, &mut samples, false)
-            .unwrap();
+        let decoded = decoder.decode_float(payload, &mut samples, false).unwrap();
         assert_eq!(decoded, 960, "each packet holds 20 ms");
         blocks.push(samples.map(to_integer));
     }

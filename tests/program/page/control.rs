@@ -8,15 +8,18 @@ use crate::page::browser::Browser;
 
 /// Two rooms that hear two songs. The music is paused: so it waits for slow machines.
 pub(crate) struct Station {
-    studio: Studio,
-    rooms: [Process; 2],
+    pub(crate) studio: Studio,
+    pub(crate) rooms: [Process; 2],
     _sender: Process,
 }
 
 impl Station {
     /// The first song is called so.
     pub(crate) fn on_air(title: &str) -> Station {
-        let studio = Studio::new();
+        Station::in_studio(Studio::new(), title)
+    }
+
+    pub(crate) fn in_studio(studio: Studio, title: &str) -> Station {
         for (name, title) in [("a.wav", title), ("b.wav", "second")] {
             let song = wav(48_000, &tone(30_000, 440.0), &[(b"INAM", title.as_bytes())]);
             std::fs::write(studio.path(name), song).unwrap();

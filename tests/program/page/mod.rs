@@ -5,3 +5,4 @@
 mod browser;
 mod control;
 mod guard;
+mod key;

@@ -45,13 +45,17 @@ fn figure(
     note: &str,
     test: &str,
 ) {
+    let (with, by) = match crate::lan::net::is_always_locked() {
+        true => ("passphrase: ", "LANRADIO_LOCKED=1 "),
+        false => ("", ""),
+    };
     let figure = Figure {
-        what: what.into(),
+        what: format!("{with}{what}"),
         unit,
         values,
         goal,
         note: note.into(),
-        made_by: format!("LANRADIO_PROOF=1 cargo test --test program -- --nocapture {test}"),
+        made_by: format!("{by}LANRADIO_PROOF=1 cargo test --test program -- --nocapture {test}"),
     };
     if in_full() {
         figure.write().unwrap();

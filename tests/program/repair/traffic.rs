@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use lanradio::wire::control::Message;
+use lanradio::wire::seal::overhear;
 
 use crate::lan::capture::{Capture, Frame, MEDIA_PORT, Packet};
 use crate::lan::net::Host;
@@ -61,7 +62,11 @@ impl Traffic {
             MEDIA_PORT => self.media.add(packet),
             // RTCP is never confused with control: its version is 2, in the two highest bits.
             port if port == MEDIA_PORT + 1 => self.rest.add(packet),
-            _ => match Message::parse(&packet.payload) {
+            // The directory, mDNS and SAP.
+            5_007 | 5_353 | 9_875 => self.rest.add(packet),
+            _ => match Message::parse(&packet.payload)
+                .or_else(|error| overhear(&packet.payload).ok_or(error))
+            {
                 Ok(Message::Nack(nack)) => {
                     self.nacks.add(packet);
                     self.nacked_ns.push(packet.at_ns);

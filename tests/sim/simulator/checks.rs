@@ -1,7 +1,7 @@
 //! What must always be true, looked at on every packet and every wake. A violation is noted, and the run goes on: tests of broken
 //! nodes ask which one it was.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use lanradio::station::node::{Event, Frames};
 use lanradio::wire::control::{Message, State};
@@ -33,6 +33,8 @@ pub(crate) type Said = (u16, u32, Vec<u8>);
 /// What was seen so far.
 #[derive(Default)]
 pub(crate) struct Checks {
+    /// With a passphrase: what members have sent, without its seal but for that of RTP.
+    pub(crate) genuine: HashSet<(usize, Vec<u8>)>,
     pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), (Said, usize)>,
     /// The same by plan, of the media port only.
     pub(crate) planned: BTreeMap<(StationId, u32, FrameIndex), (Said, usize)>,
@@ -76,7 +78,7 @@ fn kind(message: &Message) -> &'static str {
         Message::Command(_) | Message::Done(_) | Message::Hush(_) => "commands",
         Message::SetVolume(_) | Message::Loudness(_) => "volumes",
         Message::Held(_) => "held tracks",
-        Message::Stale(_) => "others",
+        _ => "others",
     }
 }
 
@@ -197,7 +199,7 @@ impl World {
                     self.heard_term(number, media.element.term);
                 }
             }
-            Channel::Rtcp => {}
+            Channel::Rtcp | Channel::Directory => {}
             Channel::Control | Channel::Unicast => {
                 match Message::parse(&packet.bytes).expect("our own message") {
                     Message::Ask(ask) => {

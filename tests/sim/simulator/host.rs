@@ -1,8 +1,9 @@
 //! One machine: the program's own engine, and the frames that it holds.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+use lanradio::engine::gate::Gate;
 use lanradio::engine::{self, Datagram, Engine, Replica};
 use lanradio::playout::player::{self, Output as Decision};
 use lanradio::station::node::{Config, Frames};
@@ -139,6 +140,7 @@ pub(crate) enum Heard {
 /// A machine.
 pub(crate) struct Host {
     pub(crate) engine: Engine,
+    pub(crate) gate: Option<Gate>,
     pub(crate) shelf: Shelf,
     pub(crate) clock: LocalClock,
     pub(crate) up: bool,
@@ -193,6 +195,7 @@ impl Host {
         Host {
             engine: Engine::new(config, clock.local(now_us)),
             shelf: Shelf::default(),
+            gate: None,
             clock,
             up: true,
             paused_until: 0,
@@ -214,14 +217,19 @@ impl Host {
         self.up && now_us >= self.paused_until
     }
 
-    /// Reads a packet.
-    pub(crate) fn hear(&mut self, packet: &Packet, now_us: u64) {
-        let datagram = Datagram {
+    /// A packet as its socket hands it over.
+    pub(crate) fn datagram<'a>(&self, packet: &'a Packet) -> Datagram<'a> {
+        Datagram {
             channel: packet.channel,
             from: Host::addr(packet.from),
             arrived: self.clock.local(packet.arrived_us).max(self.not_before),
             bytes: &packet.bytes,
-        };
+        }
+    }
+
+    /// Reads a packet.
+    pub(crate) fn hear(&mut self, packet: &Packet, now_us: u64) {
+        let datagram = self.datagram(packet);
         let now = self.clock.local(now_us);
         (self.engine).handle_datagram(&datagram, &mut self.shelf, now);
     }
@@ -260,6 +268,8 @@ impl Host {
     }
 }
 
+pub(crate) const GROUP: SocketAddr =
+    SocketAddr::new(IpAddr::V4(Ipv4Addr::new(239, 255, 77, 77)), 5_004);
 pub(crate) const HTTP_PORT: u16 = 8_080;
 
 /// A node's configuration in these tests.

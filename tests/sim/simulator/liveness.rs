@@ -103,7 +103,8 @@ impl World {
         let now = self.now_us;
         let is_lossy = self.network.loss_permille > 0 || self.network.bursts > 0;
         let is_calm = self.cuts.is_empty() && self.muffled.is_empty() && now >= self.disturbed_at;
-        if !is_calm {
+        // An adversary who passes some datagrams across a partition makes it a bad link in one direction, like a cut.
+        if !is_calm || self.adversary.is_some() && !self.is_whole() {
             self.checks.odd_since.clear();
             return;
         }

@@ -1,13 +1,14 @@
 //! What is a simulated run made of, and what is checked in every one?
 //!
 //! * `world`: hosts and clocks; a seed makes a run, byte for byte; `network` and `errands`: what is between them
-//! * `faults`: what happens to machines and wires
+//! * `faults`: what happens to machines and wires; `adversary`: what somebody does on purpose
 //! * `host`: one machine: a node, a player, the frames that it holds
 //! * `watch`: what is noted of a host for the invariants; `teller`: what it tells its node of itself
 //! * `checks`: what must always be true, looked at on every packet and every wake: is what is said right? `liveness`: does one lead?
 //!   `hearing`: what came of it? `holders`: is what is repaired what was on air?
 //! * `telling`: the transcript: what happened, in words that do not depend on random ids
 
+pub(crate) mod adversary;
 pub(crate) mod checks;
 pub(crate) mod errands;
 pub(crate) mod faults;

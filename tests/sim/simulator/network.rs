@@ -1,5 +1,6 @@
 //! How do packets get from one host to another, and which do not?
 
+use crate::simulator::host::Host;
 use crate::simulator::world::{Channel, Packet, What, World};
 
 /// What the network does to packets.
@@ -24,6 +25,7 @@ impl World {
     }
 
     pub(crate) fn multicast(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
+        let bytes = &self.seal(from, channel, None, bytes);
         for to in 0..self.hosts.len() {
             if to != from && !self.muffled.contains(&(from, to)) {
                 self.send(from, to, channel, bytes);
@@ -32,6 +34,7 @@ impl World {
     }
 
     pub(crate) fn send(&mut self, from: usize, to: usize, channel: Channel, bytes: &[u8]) {
+        self.overheard(from, to, channel, bytes);
         let (least, most) = self.network.delay_us;
         let copies = 1 + u64::from(self.random(1_000) < self.network.duplicate_permille);
         if self.network.bursts > 0 && self.random(10_000) < self.network.bursts {
@@ -56,6 +59,66 @@ impl World {
             };
             self.at(arrived_us, What::Arrive(to, packet));
         }
+    }
+
+    /// What leaves a host's gate, if it has one.
+    pub(crate) fn seal(
+        &mut self,
+        from: usize,
+        channel: Channel,
+        to: Option<usize>,
+        plain: &[u8],
+    ) -> Vec<u8> {
+        let host = &mut self.hosts[from];
+        let Some(gate) = &mut host.gate else {
+            return plain.to_vec();
+        };
+        let sealed = gate.seal(
+            channel,
+            to.map(Host::addr),
+            plain,
+            host.clock.local(self.now_us),
+        );
+        let opened = if channel == Channel::Media {
+            &sealed
+        } else {
+            plain
+        };
+        self.checks.genuine.insert((from, opened.to_vec()));
+        sealed
+    }
+
+    /// What gets in by it.
+    pub(crate) fn admit(&mut self, number: usize, packet: Packet) -> Option<Packet> {
+        let host = &mut self.hosts[number];
+        let (datagram, clock) = (host.datagram(&packet), host.clock);
+        let Some(gate) = &mut host.gate else {
+            return Some(packet);
+        };
+        let admitted = gate.handle_datagram(&datagram);
+        if let Some((_, greeting)) = gate.poll_greeting(clock.local(self.now_us)) {
+            self.count("greetings", 1);
+            self.send(number, packet.from, Channel::Unicast, &greeting);
+        }
+        let admitted = admitted
+            .inspect_err(|refusal| self.count(refusal.reason(), 1))
+            .ok()??;
+        if !self
+            .checks
+            .genuine
+            .contains(&(packet.from, admitted.bytes.to_vec()))
+        {
+            self.violate(
+                "K1",
+                format!("{number} lets in what {} has not sent", packet.from),
+            );
+        }
+        Some(Packet {
+            channel: admitted.channel,
+            from: packet.from,
+            bytes: admitted.bytes.into_owned(),
+            arrived_us: clock.true_us(admitted.arrived).min(self.now_us),
+        })
     }
 
     /// Somebody sends this with the address of a host.

@@ -4,18 +4,21 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use lanradio::engine;
+use lanradio::engine::gate::Gate;
 use lanradio::station::hints::Origin;
 use lanradio::station::multicast_health::{self, Told};
 use lanradio::station::node::{Event, Fetch, Output};
 use lanradio::station::random::Random;
 pub(crate) use lanradio::wire::Channel;
 use lanradio::wire::command::Outcome;
+use lanradio::wire::keys::Key;
 use lanradio::wire::{FrameIndex, PlanDigest, TrackId};
 
+use crate::simulator::adversary::Adversary;
 use crate::simulator::checks::{Checks, Violation};
 use crate::simulator::errands::Errand;
 use crate::simulator::faults::Fault;
-use crate::simulator::host::{Host, LocalClock, config};
+use crate::simulator::host::{GROUP, Host, LocalClock, config};
 use crate::simulator::network::Network;
 
 /// How often the state of the whole is looked at.
@@ -83,6 +86,9 @@ pub(crate) struct World {
     pub(crate) now_us: u64,
     pub(crate) hosts: Vec<Host>,
     pub(crate) network: Network,
+    /// That of all hosts, if the station has a passphrase.
+    pub(crate) key: Option<Key>,
+    pub(crate) adversary: Option<Adversary>,
     pub(crate) checks: Checks,
     pub(crate) violations: Vec<Violation>,
     /// One line for each thing that somebody might want to know.
@@ -138,6 +144,8 @@ impl World {
                 delay_us: (50, 400),
             },
             checks: Checks::default(),
+            key: None,
+            adversary: None,
             violations: Vec::new(),
             transcript: Vec::new(),
             counts: BTreeMap::new(),
@@ -212,11 +220,15 @@ impl World {
     }
 
     /// Puts a process that has just been started on a host.
-    pub(crate) fn install(
-        &mut self,
-        number: usize,
-        #[cfg_attr(not(debug_assertions), expect(unused_mut))] mut host: Host,
-    ) {
+    pub(crate) fn install(&mut self, number: usize, mut host: Host) {
+        let (nonce, now) = (
+            host.engine.node.config().node.0,
+            host.clock.local(self.now_us),
+        );
+        host.gate = self
+            .key
+            .clone()
+            .map(|key| Gate::new(key.into(), nonce, Host::addr(number), GROUP, now));
         #[cfg(debug_assertions)]
         if let Some(flaw) = self.flaw {
             host.engine.node.break_on_purpose(flaw);
@@ -370,6 +382,9 @@ impl World {
         self.hosts[number].wakes += 1;
         let inbox = std::mem::take(&mut self.hosts[number].inbox);
         for packet in inbox {
+            let Some(packet) = self.admit(number, packet) else {
+                continue;
+            };
             self.delivered(number, &packet);
             self.hosts[number].hear(&packet, self.now_us);
         }
@@ -392,7 +407,7 @@ impl World {
                 engine::Output::Multicast(multicast_health::Output::Tell(Told::Deaf(_))) => {
                     self.count("multicast outages", 1)
                 }
-                engine::Output::Prepare | engine::Output::Multicast(_) => {}
+                _ => {}
             }
         }
     }
@@ -418,6 +433,7 @@ impl World {
                 self.sent_control(number, &bytes);
                 let to = (0..self.hosts.len()).find(|host| Host::addr(*host) == to);
                 let to = to.expect("an address of a host");
+                let bytes = self.seal(number, Channel::Unicast, Some(to), &bytes);
                 self.send(number, to, Channel::Unicast, &bytes);
             }
             Output::Repair(frame) => self.has_repaired(number, &frame.packet()),

@@ -25,10 +25,12 @@ function uploadNext() {
   showUploads();
 }
 
-function upload(one) {
+async function upload(one) {
   const request = new XMLHttpRequest(); // fetch tells no progress
   Object.assign(one, { state: 'sending', words: '0 %', share: 0, request });
-  request.open('POST', `/api/v1/songs?name=${encodeURIComponent(one.file.name)}`);
+  const path = `/api/v1/songs?name=${encodeURIComponent(one.file.name)}`;
+  request.open('POST', await signed('POST', path).catch(() => path));
+  if (!uploads.includes(one)) return; // cancelled meanwhile
   request.setRequestHeader('X-Lanradio', '1');
   request.upload.onprogress = ({ loaded, total }) => {
     const words = loaded < total ? `${Math.floor(loaded / total * 100)} %` : 'is there; being read…';

@@ -114,12 +114,14 @@ function showNow(queue) {
 }
 
 /** The picture, or a colour of the song's own where there is none. */
-function showCover(song) {
+async function showCover(song) {
   const [picture, cover] = [$('cover').querySelector('img'), song?.cover ?? ''];
   $('cover').style.setProperty('--hue', song ? parseInt(song.id.slice(-2), 16) * 47 % 360 : 24);
-  if (picture.getAttribute('src') === cover) return;
+  if (picture.cover === cover) return;
+  picture.cover = cover;
   picture.hidden = true;
-  picture.src = cover;
+  const address = cover && await signed('GET', cover).catch(() => '');
+  if (picture.cover === cover) picture.src = address;
 }
 $('cover').querySelector('img').onload = event => { event.target.hidden = false; };
 

@@ -46,8 +46,7 @@ function ask(command, about = {}, apply = () => false) {
   // A slider passes many places. Of those that wait to be sent, only the last one counts.
   const isSame = wish => wish.lane === lane && !wish.isSent && 'percent' in wish.about && 'percent' in about;
   wishes = wishes.filter(wish => !isSame(wish));
-  const id = [...crypto.getRandomValues(new Uint8Array(8))].map(byte => byte.toString(16).padStart(2, '0')).join('');
-  wishes.push({ topic, lane, command, about: { ...about, id }, apply, since: now(), isSent: false, answeredAt: null });
+  wishes.push({ topic, lane, command, about: { ...about, id: randomId() }, apply, since: now(), isSent: false, answeredAt: null });
   show(topic);
   sendNext(lane);
 }
@@ -71,9 +70,15 @@ async function sendNext(lane) {
 async function send({ command, about, since }) {
   while (now() - since < PERSISTS) {
     try {
-      const answer = await fetch(`/api/v1/${command}`, {
-        method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(about),
+      const body = JSON.stringify(about);
+      const answer = await fetch(await signed('POST', `/api/v1/${command}`, body), {
+        method: 'POST', headers: { 'Content-Type': 'application/json' }, body,
       });
+      if (answer.status === 401) {
+        location.reload(); // the station has got a passphrase, or another one
+        return 'This needs a password now.';
+      }
+      if (answer.status === 403 && KEY === 'optional') $('lock').hidden = false;
       return answer.ok ? null : (await answer.json()).error;
     } catch {
       await findNode();
@@ -100,11 +105,19 @@ let news = null;
 let heardAt = now();
 
 /** Listens for as long as somebody looks: a browser has few connections to a node, for all of its pages together. */
-function listen() {
+async function listen() {
   news?.close();
   if (document.hidden) return;
   heardAt = now();
-  news = new EventSource('/api/v1/events');
+  let events;
+  try {
+    if (!await isLetIn()) return;
+    events = await signed('GET', '/api/v1/events');
+  } catch {
+    return findNode();
+  }
+  news?.close();
+  news = new EventSource(events);
   const on = (name, heed) => news.addEventListener(name, event => {
     heardAt = now();
     if (heed) heed(JSON.parse(event.data));
@@ -143,7 +156,7 @@ const nameHere = () => told.rooms.rooms.find(room => room.is_here)?.name ?? loca
 
 async function goOn() {
   news?.close();
-  const others = told.rooms.rooms.filter(room => room.page && !room.is_here).map(room => new URL(room.page));
+  const others = told.rooms.rooms.filter(room => room.page && !room.is_here && !room.isGone).map(room => new URL(room.page));
   let isLost = false;
   while (!await isThere(location).catch(() => null)) {
     const hope = others.length ? 'The music plays on; looking for another computer…' : 'Waiting for it…';
@@ -151,7 +164,7 @@ async function goOn() {
     isLost = true;
     const found = await Promise.any(others.map(page => isThere(page).then(() => page))).catch(() => null);
     if (found) {
-      location.replace(`${found.origin}/#instead,${countUnsent()}`);
+      location.replace(`${found.origin}/#instead,${countUnsent()}${password && `,key=${password}`}`);
       await new Promise(() => {});
     }
     await sleep(1000);
@@ -160,11 +173,12 @@ async function goOn() {
   setTimeout(listen, 500);
 }
 
-/** A page that has come from a node that is gone says so. */
+/** Takes what stands behind the #, which browsers send to nobody: the password, and that the page has come from a node that is gone. */
 function greet() {
   const [sign, unsent] = location.hash.slice(1).split(',');
-  if (sign !== 'instead') return;
+  setPassword(location.hash.match(/key=(\w+)/)?.[1]);
   history.replaceState(null, '', '/');
+  if (sign !== 'instead') return;
   const lost = Number(unsent) > 0 ? ` Files that were not added yet: ${Number(unsent)}. Choose them again.` : '';
   say(`The computer that this page came from is gone. It goes on at another one.${lost}`);
 }
@@ -177,6 +191,7 @@ function say(text, stays = false) {
 }
 
 document.addEventListener('visibilitychange', listen);
+onhashchange = () => { greet(); listen(); };
 setInterval(() => { if (!document.hidden && now() - heardAt > SILENT) findNode(); }, 1000);
 greet();
 listen();

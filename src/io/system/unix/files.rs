@@ -90,14 +90,16 @@ pub(crate) fn write_all_at(file: &File, bytes: &[u8], offset: u64) -> io::Result
     file.write_all_at(bytes, offset)
 }
 
+/// Options that make a new file for this user alone.
+pub(crate) fn private() -> OpenOptions {
+    let mut options = File::options();
+    options.write(true).create_new(true).mode(0o600);
+    options
+}
+
 /// A new file for this process alone, and the path by which it can be opened again while it is held.
 pub(crate) fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
-    let mut options = File::options();
-    let file = options
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)?;
+    let file = private().open(path)?;
     let again = kernel::unlist(&file, path)?;
     Ok((file, again))
 }

@@ -10,13 +10,15 @@ use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use alsa::mixer::{Mixer, SelemChannelId, SelemId};
 use nix::errno::Errno;
 use nix::poll::PollFd;
 use nix::sys::socket::{setsockopt, sockopt};
 use nix::time::ClockId;
 use socket2::{Domain, Protocol, Socket, Type};
 
-pub(crate) use igmp::announces_leaving;
+use crate::io::interface::Interface;
+pub(crate) use igmp::{announces_leaving, has_old_querier};
 pub(crate) use netlink::Changes;
 
 /// `CLOCK_MONOTONIC` stands still while the machine sleeps.
@@ -108,4 +110,28 @@ pub(crate) fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
     let result = body();
     let lines = lines.map_or_else(|_| String::new(), |lines| lines.borrow().to_string());
     (result, lines)
+}
+
+/// Lets a raw socket hear only what comes by this interface.
+pub(crate) fn only_on(socket: &Socket, interface: &Interface) -> io::Result<()> {
+    socket.bind_device(Some(interface.name.as_bytes()))
+}
+
+/// Whether the mixer of the sound device with this id is switched off or turned all the way down; none if it has none.
+pub(crate) fn is_sound_muted(device: &str) -> Option<bool> {
+    let card = device
+        .split_once("CARD=")
+        .and_then(|(_, rest)| rest.split(',').next());
+    let mixer = Mixer::new(
+        &card.map_or(device.into(), |card| format!("hw:{card}")),
+        false,
+    )
+    .ok()?;
+    let mut names = ["Master", "PCM", "Speaker", "Headphone"].into_iter();
+    let control = names.find_map(|name| mixer.find_selem(&SelemId::new(name, 0)))?;
+    let (channel, (least, _)) = (SelemChannelId::mono(), control.get_playback_volume_range());
+    Some(
+        control.get_playback_switch(channel) == Ok(0)
+            || control.get_playback_volume(channel) == Ok(least),
+    )
 }

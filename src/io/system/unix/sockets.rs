@@ -17,8 +17,8 @@ use socket2::Socket;
 
 use super::kernel;
 pub(crate) use super::kernel::{
-    announces_leaving, force_receive_buffer, give_up_after, listen_early, receive_buffer_bytes,
-    send_from,
+    announces_leaving, force_receive_buffer, give_up_after, has_old_querier, listen_early, only_on,
+    receive_buffer_bytes, send_from,
 };
 use super::wait::Source;
 use crate::io::datagram::Read;

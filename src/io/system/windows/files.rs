@@ -66,11 +66,18 @@ pub(crate) fn write_all_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Re
     file.write_all(bytes)
 }
 
-/// A new file that goes with its last handle, and the path by which it can be opened again while it is held.
-pub(crate) fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
+/// Options that make a new file. It has the rights of its folder, which in a profile is for this user alone.
+pub(crate) fn private() -> OpenOptions {
     let mut options = File::options();
     options.write(true).create_new(true);
-    let file = options.custom_flags(FILE_FLAG_DELETE_ON_CLOSE).open(path)?;
+    options
+}
+
+/// A new file that goes with its last handle, and the path by which it can be opened again while it is held.
+pub(crate) fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
+    let file = private()
+        .custom_flags(FILE_FLAG_DELETE_ON_CLOSE)
+        .open(path)?;
     Ok((file, path.to_owned()))
 }
 

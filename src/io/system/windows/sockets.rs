@@ -14,8 +14,8 @@ use windows_sys::Win32::Networking::WinSock as winsock;
 use super::wait::{Event, Source};
 use crate::io::datagram::Read;
 pub(crate) use crate::io::system::portable::{
-    announces_leaving, force_receive_buffer, give_up_after, listen_early, receive_buffer_bytes,
-    send_from,
+    announces_leaving, force_receive_buffer, give_up_after, has_old_querier, listen_early, only_on,
+    receive_buffer_bytes, send_from,
 };
 
 /// What it takes to wait for one UDP socket, and to read it.

@@ -20,6 +20,12 @@ pub(crate) fn announces_leaving(group: IpAddr, interface: &Interface) -> bool {
     }
 }
 
+/// Whether the kernel has lately heard a querier of IGMP 1 or 2. Of version 3 it says nothing.
+pub(crate) fn has_old_querier(interface: &Interface) -> bool {
+    let text = std::fs::read_to_string("/proc/thread-self/net/igmp").unwrap_or_default();
+    querier_of(&text, interface.index).is_some_and(|version| version != "V3")
+}
+
 /// In a line of `igmp6`: this node has answered a querier, and would take leave of one that speaks MLDv1.
 const LAST_REPORTER: u32 = 2;
 

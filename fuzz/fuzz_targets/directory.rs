@@ -1,0 +1,21 @@
+//! Whatever is said on the directory's group: parsed or refused, and it leads a name to none but its own groups.
+#![no_main]
+
+use lanradio::station::directory::Directory;
+use lanradio::time::Instant;
+use lanradio::wire::directory::{Notice, groups_of};
+use libfuzzer_sys::fuzz_target;
+
+fuzz_target!(|bytes: &[u8]| {
+    let Ok(notice) = Notice::parse(bytes) else {
+        return;
+    };
+    assert_eq!(Notice::parse(&notice.to_bytes()).as_ref(), Ok(&notice));
+    if let Notice::Listing(listing) = notice {
+        let (name, home) = (listing.name.clone(), ([239, 255, 77, 77], 5_004).into());
+        let mut directory = Directory::new(home);
+        directory.handle_listing(listing, Instant::default());
+        let found = directory.group_for(&name);
+        assert!(groups_of(&name, home).any(|group| group == found));
+    }
+});

@@ -1,0 +1,58 @@
+//! What are people and scripts told when another computer sends the music?
+
+use serde_json::json;
+
+use crate::app::console::Console;
+use crate::app::events::term_json;
+use crate::app::session::Session;
+use crate::station::node::Event;
+
+/// Tells of who leads and who covers; what is not about that is the owner's to tell.
+pub(super) fn tell_succession(
+    event: Event,
+    session: &mut Session,
+    console: &mut dyn Console,
+) -> Option<Event> {
+    let events = &mut session.events;
+    match event {
+        Event::Covering { frame } => {
+            events.write("covering", json!({ "frame": frame.0 }));
+            console.detail(&format!(
+                "the sender is silent: sending in its place from frame {frame} on"
+            ));
+        }
+        Event::CoverEnd { frame, sent } => {
+            events.write("cover_end", json!({ "frame": frame.0, "sent": sent }));
+            console.detail(&format!("sent {sent} frames in its place, up to {frame}"));
+        }
+        Event::TookOver {
+            term,
+            frame,
+            silence,
+        } => {
+            let silence_ms = silence.as_millis() as u64;
+            let fields =
+                json!({ "term": term_json(term), "frame": frame.0, "silence_ms": silence_ms });
+            events.write("took_over", fields);
+            console.note("this computer sends the music now");
+        }
+        Event::Solo { frame } => {
+            events.write("solo", json!({ "frame": frame.0 }));
+            console.note("no other computer is left; going on alone");
+        }
+        Event::SteppedDown { reason } => {
+            events.write("stepped_down", json!({ "reason": reason }));
+            console.note("this computer no longer sends the music");
+            console.detail(reason);
+        }
+        Event::HandedOver { to, frame } => {
+            let fields = json!({ "to": to.to_string(), "frame": frame.0 });
+            events.write("handed_over", fields);
+            console.note(
+                "another computer has taken over, and the music goes on (lanradio stop ends it for everybody)",
+            );
+        }
+        other => return Some(other),
+    }
+    None
+}

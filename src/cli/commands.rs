@@ -1,0 +1,297 @@
+//! What does each command call, and with which configuration?
+
+use std::io::{IsTerminal, Write};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::args::{AddArgs, Command, CommonArgs, EncoderArgs, ListenArgs, RemoteArgs, SendArgs};
+use super::conflicts::buffer_limits;
+use super::qr;
+use super::settings::Source;
+use super::values::{self, Buffer};
+use crate::app::console::Console;
+use crate::app::control::{Form, Status};
+use crate::app::error::AppError;
+use crate::app::listen::{ListenConfig, Room};
+use crate::app::remotes::{Control, Remotes, ServerAt};
+use crate::app::send::{Place, SendConfig};
+use crate::app::session::CommonConfig;
+use crate::app::target::{Station, Target};
+use crate::app::{
+    control, describe, devices, doctor, key, listen, page_address, queue, rooms, send, stations,
+};
+use crate::io::key_file::{self, Phrases};
+use crate::io::passphrase::Passphrase;
+use crate::io::{music_files, random, standard_error};
+use crate::media::opus::EncoderConfig;
+use crate::playout::player::BufferChoice;
+use crate::station::random::Random;
+
+/// A station's buffer, unless its founder chooses another.
+const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
+/// Of what is left out, so many files are named.
+const NAMED: usize = 3;
+
+/// Runs a command. `source` says where a flag has its value from.
+pub(super) fn run(
+    command: &Command,
+    source: &dyn Fn(&str) -> Source,
+    verbose: bool,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let config = &common_config(command.common());
+    let target = || target(command, source);
+    let room = |args: &RemoteArgs, begins_anew| Room {
+        most: args.max_volume,
+        remembers: true,
+        begins_anew,
+    };
+    match command {
+        Command::Send(args) => {
+            let (config, room) = (send_config(args, console)?, room(&args.remotes, false));
+            send::run_with(
+                &config,
+                &target()?,
+                args.replace,
+                room,
+                &remotes(&args.remotes),
+                console,
+            )
+        }
+        Command::Add(args) => {
+            let place = match (args.at, args.next) {
+                (_, true) if source("next") > source("at") => Place::Next,
+                (Some(number), _) => Place::At(number),
+                (None, true) => Place::Next,
+                (None, false) => Place::End,
+            };
+            send::add(&add_config(args, console)?, &target()?, place, console)
+        }
+        Command::Listen(args) => {
+            let room = room(&args.remotes, source("volume") > Source::Default);
+            listen::in_room(
+                &listen_config(args),
+                &target()?,
+                room,
+                &remotes(&args.remotes),
+                console,
+            )
+        }
+        Command::Volume(args) => {
+            let (room, change) = values::room_volume(&args.words).map_err(AppError::Refused)?;
+            print(&rooms::volume(config, &target()?, room, change, console)?)
+        }
+        Command::Status(args) => {
+            let Some(status) = Status::of(config, &target()?, console)? else {
+                return Ok(());
+            };
+            print(&status.text(match (args.json, verbose) {
+                (true, _) => Form::Json,
+                (false, true) => Form::AllFigures,
+                (false, false) => Form::Table,
+            }))?;
+            status.expect(args.expect.unwrap_or_default())
+        }
+        Command::Doctor(args) => {
+            let findings = doctor::run(config, &target()?, &args.output, args.duration, console)?;
+            print(&if args.json {
+                findings.to_json()
+            } else {
+                findings.to_text()
+            })?;
+            match findings.problems() {
+                0 => Ok(()),
+                count => Err(AppError::Refused(format!("problems found: {count}"))),
+            }
+        }
+        Command::Qr(_) => {
+            let page = page_address::find(config, &target()?, console)?;
+            print(&page.map(|page| qr::text(&page)).unwrap_or_default())
+        }
+        Command::Sdp(_) => print(&describe::of(config, &target()?, console)?),
+        Command::Stop(_) => control::stop_at(config, &target()?, console),
+        Command::Dismiss(args) => {
+            control::dismiss(config, &target()?, args.room.as_deref(), console)
+        }
+        Command::Queue(args) => print(&queue::show(config, &target()?, args.json, console)?),
+        Command::Stations(args) => print(&stations::run(config, args.json, console)?),
+        Command::Key(args) => print(&key::run(
+            args.what.into(),
+            args.common.key_file.clone(),
+            console,
+        )?),
+        Command::Devices(_) => print(&devices::run(
+            config.group.ip(),
+            config.interface.as_deref(),
+        )?),
+        command => match command.wish() {
+            Some(wish) => queue::change(config, &target()?, &wish, console),
+            None => Ok(()),
+        },
+    }
+}
+
+/// Which station is meant, and its keys. They are made here, before there are buffers for music.
+fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, AppError> {
+    let args = command.common();
+    let station = match (&args.station, command) {
+        // Who types a group means that one, whatever a file says of names.
+        (Some(name), _)
+            if source("group") != Source::Typed || source("station") == Source::Typed =>
+        {
+            Station::Named(name.clone())
+        }
+        (_, Command::Listen(_)) if source("group") == Source::Default => Station::Any,
+        _ => Station::OfGroup,
+    };
+    // Of flags that contradict each other, the one from the stronger source holds; from the same, the safer one.
+    let given = [
+        ("no_key", args.no_key),
+        ("key_file", args.key_file.is_some()),
+        ("ask_key", args.ask_key),
+    ];
+    let given = given
+        .into_iter()
+        .filter_map(|(flag, is_given)| is_given.then_some(flag));
+    let passphrase = match given.max_by_key(|flag| source(flag)) {
+        Some("no_key") => None,
+        Some("ask_key") => Some(Passphrase::of(&Phrases {
+            first: key_file::ask(false)?,
+            second: None,
+        })?),
+        _ => args
+            .key_file
+            .clone()
+            .or_else(key_file::find)
+            .map(Passphrase::of_file)
+            .transpose()?,
+    };
+    if let Command::Send(SendArgs { remotes, .. }) | Command::Listen(ListenArgs { remotes, .. }) =
+        command
+        && remotes.control.as_deref() == Some("key")
+        && passphrase.is_none()
+    {
+        return Err(AppError::Refused(
+            "--control key needs a passphrase; lanradio key makes one".into(),
+        ));
+    }
+    Ok(Target {
+        station,
+        passphrase,
+    })
+}
+
+fn common_config(args: &CommonArgs) -> CommonConfig {
+    CommonConfig {
+        group: args.group,
+        interface: args.interface.clone(),
+        ttl: args.ttl,
+        name: args.name.clone(),
+        events: args.events.clone(),
+        http: args.http,
+        quorum: args.quorum,
+    }
+}
+
+fn remotes(args: &RemoteArgs) -> Remotes {
+    Remotes {
+        page: args.page.unwrap_or(ServerAt::OwnPort),
+        names: args.http_name.clone(),
+        mpd: args.mpd.unwrap_or_default(),
+        control: match args.control.as_deref() {
+            Some("everyone") => Control::Everyone,
+            Some("guests") => Control::Guests,
+            _ => Control::Key,
+        },
+    }
+}
+
+/// What `send` is to do.
+fn send_config(args: &SendArgs, console: &mut dyn Console) -> Result<SendConfig, AppError> {
+    let mut config = config_of((&args.files, &args.encoder, &args.common), console)?;
+    if args.shuffle {
+        Random::new(random::node_id()?).shuffle(&mut config.files);
+    }
+    Ok(SendConfig {
+        looped: args.r#loop,
+        listens: args.listen,
+        ..config
+    })
+}
+
+/// What `add` is to do.
+fn add_config(args: &AddArgs, console: &mut dyn Console) -> Result<SendConfig, AppError> {
+    config_of((&args.files, &args.encoder, &args.common), console)
+}
+
+/// To send files once: those that the words mean.
+fn config_of(
+    (files, encoder, common): (&[PathBuf], &EncoderArgs, &CommonArgs),
+    console: &mut dyn Console,
+) -> Result<SendConfig, AppError> {
+    let music = music_files::find(files)?;
+    if !music.left_out.is_empty() {
+        let names = music.left_out.iter().take(NAMED);
+        let names: Vec<_> = names.map(|path| path.display().to_string()).collect();
+        let more = match music.left_out.len() - names.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        console.note(&format!(
+            "not music files, so left out: {}{more}",
+            names.join(", ")
+        ));
+    }
+    Ok(SendConfig {
+        common: common_config(common),
+        files: music.files,
+        looped: false,
+        encoder: EncoderConfig {
+            bitrate_kbps: encoder.bitrate,
+            complexity: encoder.complexity,
+        },
+        buffer: match common.buffer {
+            Some(Buffer::Fixed(buffer)) => buffer,
+            Some(Buffer::Auto) | None => DEFAULT_BUFFER,
+        },
+        listens: false,
+    })
+}
+
+fn listen_config(args: &ListenArgs) -> ListenConfig {
+    ListenConfig {
+        common: common_config(&args.common),
+        output: args.output.clone(),
+        volume: args.volume,
+        once: args.once,
+        timeout: args.timeout,
+        buffer: match args.common.buffer {
+            None => BufferChoice::Station,
+            Some(Buffer::Fixed(buffer)) => BufferChoice::Fixed(buffer),
+            Some(Buffer::Auto) => {
+                let (min, max) = buffer_limits(args);
+                BufferChoice::Auto { min, max }
+            }
+        },
+        delay_us: args.delay.unwrap_or_default(),
+        standby: !args.no_standby,
+        priority: args.priority,
+        cache_bytes: args.cache,
+    }
+}
+
+/// Data for standard output; a reader that has gone is no failure, a full disk is one.
+fn print(text: &str) -> Result<(), AppError> {
+    let mut out = std::io::stdout();
+    let ascii = (out.is_terminal() && !standard_error::knows_utf8())
+        .then(|| standard_error::in_ascii(text));
+    let text = ascii.as_deref().unwrap_or(text);
+    let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    match written {
+        Err(source) if source.kind() != std::io::ErrorKind::BrokenPipe => Err(AppError::Os {
+            action: "writing to standard output",
+            source,
+        }),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,59 @@
+//! Does a router or switch ask who wants which group (IGMP, MLD)? Only root may listen for that.
+
+use std::io::{self, Read};
+use std::net::IpAddr;
+
+use socket2::{Domain, Protocol, Socket, Type};
+
+use super::interface::Interface;
+use super::system::sockets::only_on;
+
+const IGMP: i32 = 2;
+const IGMP_QUERY: u8 = 0x11;
+const MLD_QUERY: u8 = 130;
+/// Packets that are looked at in one call.
+const MAX_READS: usize = 256;
+
+/// Listens for queries.
+#[derive(Debug)]
+pub struct QueryWatch {
+    socket: Socket,
+    is_ipv4: bool,
+    has_heard: bool,
+}
+
+impl QueryWatch {
+    /// Begins to, for the family of `group`.
+    ///
+    /// # Errors
+    /// If this user or this system cannot.
+    pub fn open(group: IpAddr, interface: &Interface) -> io::Result<QueryWatch> {
+        let socket = match group {
+            IpAddr::V4(_) => Socket::new(Domain::IPV4, Type::RAW, Some(IGMP.into())),
+            IpAddr::V6(_) => Socket::new(Domain::IPV6, Type::RAW, Some(Protocol::ICMPV6)),
+        }?;
+        socket.set_nonblocking(true)?;
+        only_on(&socket, interface)?;
+        Ok(QueryWatch {
+            socket,
+            is_ipv4: group.is_ipv4(),
+            has_heard: false,
+        })
+    }
+
+    /// Whether one has come since then.
+    pub fn has_heard(&mut self) -> bool {
+        for _ in 0..MAX_READS {
+            let mut head = [0; 64];
+            if self.socket.read(&mut head).is_err() {
+                break;
+            }
+            // IPv4 hands over its header, too.
+            self.has_heard |= match self.is_ipv4 {
+                true => head[usize::from(head[0] & 0x0f) * 4] == IGMP_QUERY,
+                false => head[0] == MLD_QUERY,
+            };
+        }
+        self.has_heard
+    }
+}

@@ -1,0 +1,139 @@
+//! Which secrets come of one passphrase? One for each purpose, so that what is overheard of one is of no use for another.
+
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
+
+use blake3::{Hash, Hasher, derive_key};
+use constant_time_eq::constant_time_eq;
+
+/// Crockford's base 32: no two of its characters are easily mixed up.
+const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+
+/// Characters of a password: 80 bits, no less than the passphrase has.
+const PASSWORD_LENGTH: usize = 16;
+
+/// What nodes vouch for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// RTP packets.
+    Media,
+    /// All other datagrams of a station.
+    Control,
+    /// Requests to the node API, and their answers.
+    Http,
+}
+
+/// Who gets in by a password, without knowing the passphrase.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Password {
+    /// Browsers. They sign with it; the others send theirs in clear.
+    Page,
+    /// Scripts that use the HTTP API.
+    Api,
+    /// Apps for MPD.
+    Mpd,
+    /// Prometheus, which only reads `/metrics`.
+    Metrics,
+}
+
+/// All that is derived from one passphrase.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Key {
+    secret: [u8; 32],
+    by_purpose: [[u8; 32]; 3],
+}
+
+impl Key {
+    /// From what Argon2id has made of a passphrase.
+    pub fn new(secret: [u8; 32]) -> Key {
+        let contexts = [
+            "lanradio 2026 media",
+            "lanradio 2026 control",
+            "lanradio 2026 http",
+        ];
+        let by_purpose = contexts.map(|context| derive_key(context, &secret));
+        Key { secret, by_purpose }
+    }
+
+    /// Keyed BLAKE3 over `parts`, end to end. At most one of them may vary in length.
+    pub fn tag(&self, purpose: Purpose, parts: &[&[u8]]) -> Hash {
+        let mut hasher = Hasher::new_keyed(&self.by_purpose[purpose as usize]);
+        for part in parts {
+            hasher.update(part);
+        }
+        hasher.finalize()
+    }
+
+    /// Sixteen letters and digits.
+    pub fn password(&self, of: Password) -> String {
+        let context = match of {
+            Password::Page => "lanradio 2026 password page",
+            Password::Api => "lanradio 2026 password api",
+            Password::Mpd => "lanradio 2026 password mpd",
+            Password::Metrics => "lanradio 2026 password metrics",
+        };
+        let bytes = derive_key(context, &self.secret);
+        let character = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
+        bytes[..PASSWORD_LENGTH].iter().map(character).collect()
+    }
+}
+
+impl fmt::Debug for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Key(..)")
+    }
+}
+
+/// The keys of a computer. It has two while the passphrase is being changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Keyring {
+    /// Tags what is sent.
+    pub first: Key,
+    /// Is accepted, too.
+    pub second: Option<Key>,
+}
+
+impl Keyring {
+    /// The keys that are accepted.
+    pub fn all(&self) -> impl Iterator<Item = &Key> {
+        std::iter::once(&self.first).chain(&self.second)
+    }
+
+    /// Whether `tag` is the beginning of what one of them makes of `parts`; `N` is 32 at most.
+    pub fn accepts<const N: usize>(
+        &self,
+        purpose: Purpose,
+        parts: &[&[u8]],
+        tag: &[u8; N],
+    ) -> bool {
+        self.all()
+            .any(|key| constant_time_eq(&key.tag(purpose, parts).as_bytes()[..N], tag))
+    }
+
+    /// Whether `said` is this password of one of them.
+    pub fn has_password(&self, of: Password, said: &str) -> bool {
+        self.all()
+            .any(|key| constant_time_eq(key.password(of).as_bytes(), said.as_bytes()))
+    }
+}
+
+impl From<Key> for Keyring {
+    fn from(first: Key) -> Keyring {
+        Keyring {
+            first,
+            second: None,
+        }
+    }
+}
+
+/// An address as tags cover it: IPv6, or IPv4 mapped to that, and the port. A scope means nothing on another machine.
+pub(super) fn address_bytes(address: SocketAddr) -> [u8; 18] {
+    let ip = match address.ip() {
+        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
+        IpAddr::V6(ip) => ip,
+    };
+    let mut bytes = [0; 18];
+    bytes[..16].copy_from_slice(&ip.octets());
+    bytes[16..].copy_from_slice(&address.port().to_be_bytes());
+    bytes
+}

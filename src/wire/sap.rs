@@ -1,0 +1,50 @@
+//! How does a station get into the lists of VLC and PipeWire? By the Session Announcement Protocol (RFC 2974).
+//!
+//! They know a session by its origin and hash. Both come from the station here, not from the node: every leader sends the same bytes, so
+//! neither a takeover nor the next morning is a second entry.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use super::sdp::Description;
+
+const PORT: u16 = 9_875;
+const VERSION_1: u8 = 0x20;
+const DELETION: u8 = 0x04;
+
+/// Where a station on `group` is announced: for IPv4 in the local scope, where ffmpeg listens, and where PipeWire does.
+pub fn destinations(group: SocketAddr) -> Vec<SocketAddr> {
+    let groups = match group.ip() {
+        IpAddr::V4(_) => [[239, 255, 255, 255], [224, 2, 127, 254], [224, 0, 0, 56]]
+            .map(IpAddr::from)
+            .to_vec(),
+        IpAddr::V6(ip) => vec![[ip.segments()[0] & 0xff0f, 0, 0, 0, 0, 0, 2, 0x7ffe].into()],
+    };
+    groups
+        .into_iter()
+        .map(|ip| SocketAddr::new(ip, PORT))
+        .collect()
+}
+
+/// The announcement of the station called `name`; if it `is_over`, its deletion.
+pub fn announcement(name: &str, group: SocketAddr, ttl: u32, is_over: bool) -> Vec<u8> {
+    let hash = blake3::hash(format!("{group} {name}").as_bytes());
+    let [a, b, c, d, ..] = *hash.as_bytes();
+    // No computer's address (RFC 2544), as no computer owns the station.
+    let origin = Ipv4Addr::new(198, 18, c, d);
+    let description = Description {
+        origin: u32::from_be_bytes([a, b, c, d]).into(),
+        address: origin.into(),
+        group,
+        ttl,
+        name: name.to_owned(),
+    };
+    // A hash of 0 would be ignored.
+    let head = [VERSION_1 | if is_over { DELETION } else { 0 }, 0, a | 1, b];
+    [
+        &head[..],
+        &origin.octets(),
+        b"application/sdp\0",
+        description.to_string().as_bytes(),
+    ]
+    .concat()
+}

@@ -1,0 +1,213 @@
+//! How does an HTTP request show that it has the key, to this server and once, without giving anything away?
+//!
+//! Its target ends in `signature=NONCE.SALT.BODY.TAG`. The nonce is the server's and lasts half a minute, the salt is the client's, as in
+//! Digest authentication (RFC 7616). It stands in the target since a browser sets no header for pictures and events.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use blake3::{Hash, Hasher, keyed_hash};
+
+use super::keys::{Key, Keyring, Password, Purpose, address_bytes};
+use crate::time::Instant;
+
+/// The header in which an answer to a node has its tag.
+pub const ANSWER_TAG: &str = "x-lanradio-tag";
+
+const PARAMETER: &str = "signature=";
+/// For how long a nonce is taken.
+const NONCE_LIFE_S: u32 = 30;
+/// Requests that are remembered: 2,000 a second. More are refused.
+const MAX_SEEN: usize = 65_536;
+
+/// Who has signed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signer {
+    /// A computer that has the passphrase.
+    Node,
+    /// A browser that has the page's password.
+    Page,
+}
+
+/// A request with a right signature.
+#[derive(Clone, Copy)]
+pub struct Signed {
+    /// Whose it is.
+    pub by: Signer,
+    /// The hash that its body must have; none if the signer has left that open, as the page does for songs.
+    pub body: Option<Hash>,
+    secret: [u8; 32],
+    tag: Hash,
+}
+
+impl Signed {
+    /// The tag of an answer to this very request.
+    pub fn answer_tag(&self, body: &[u8]) -> Hash {
+        let mut hasher = Hasher::new_keyed(&self.secret);
+        hasher
+            .update(&[0])
+            .update(self.tag.as_bytes())
+            .update(body)
+            .finalize()
+    }
+}
+
+/// Signs a node's request to the server at `to`: GET without a body, else POST. Returns the target to ask for. `salt` has to be random.
+pub fn sign(
+    key: &Key,
+    to: SocketAddr,
+    (nonce, salt): (u128, u64),
+    path: &str,
+    body: Option<&[u8]>,
+) -> (String, Signed) {
+    let (secret, hash) = (of_node(key, to), blake3::hash(body.unwrap_or_default()));
+    let mark = if path.contains('?') { '&' } else { '?' };
+    let target = format!("{path}{mark}{PARAMETER}{nonce:x}.{salt:x}.{hash}");
+    let tag = tag_of(
+        &secret,
+        if body.is_some() { "POST" } else { "GET" },
+        &target,
+    );
+    let signed = Signed {
+        by: Signer::Node,
+        body: Some(hash),
+        secret,
+        tag,
+    };
+    (format!("{target}.{tag}"), signed)
+}
+
+/// A server's side. It keeps nothing for those who only ask for a nonce.
+pub struct Verifier {
+    secret: [u8; 32],
+    /// Second and salt of the requests that were taken.
+    seen: BTreeSet<(u32, u64)>,
+}
+
+impl Verifier {
+    /// `secret` has to be drawn by the system for each server.
+    pub fn new(secret: [u8; 32]) -> Verifier {
+        Verifier {
+            secret,
+            seen: BTreeSet::new(),
+        }
+    }
+
+    /// What clients sign with now.
+    pub fn nonce(&self, now: Instant) -> u128 {
+        self.nonce_of(second_of(now))
+    }
+
+    /// Checks a request that has come to the address `at`; none if it is not signed, wrongly, too long ago or was here before.
+    pub fn verify(
+        &mut self,
+        keys: &Keyring,
+        at: SocketAddr,
+        method: &str,
+        target: &str,
+        now: Instant,
+    ) -> Option<Signed> {
+        let (covered, tag) = target.rsplit_once('.')?;
+        let mut fields = covered.rsplit_once(PARAMETER)?.1.splitn(3, '.');
+        let nonce = u128::from_str_radix(fields.next()?, 16).ok()?;
+        let salt = u64::from_str_radix(fields.next()?, 16).ok()?;
+        let (body, tag) = (
+            Hash::from_hex(fields.next()?).ok(),
+            Hash::from_hex(tag).ok()?,
+        );
+
+        let mut secrets = keys.all().flat_map(|key| {
+            [
+                (Signer::Node, of_node(key, at)),
+                (Signer::Page, of_page(key)),
+            ]
+        });
+        // Hashes compare in constant time.
+        let (by, secret) = secrets.find(|(_, secret)| tag_of(secret, method, covered) == tag)?;
+
+        let (second, oldest) = (nonce as u32, second_of(now).saturating_sub(NONCE_LIFE_S));
+        self.seen = self.seen.split_off(&(oldest, 0));
+        let is_fresh = second >= oldest && nonce == self.nonce_of(second);
+        let is_first = is_fresh && self.seen.len() < MAX_SEEN && self.seen.insert((second, salt));
+        is_first.then_some(Signed {
+            by,
+            body,
+            secret,
+            tag,
+        })
+    }
+
+    /// The second, behind 96 bits that nobody can tell in advance.
+    fn nonce_of(&self, second: u32) -> u128 {
+        let mut bytes = [0; 16];
+        bytes[..12]
+            .copy_from_slice(&keyed_hash(&self.secret, &second.to_be_bytes()).as_bytes()[..12]);
+        u128::from_be_bytes(bytes) | u128::from(second)
+    }
+}
+
+fn of_node(key: &Key, server: SocketAddr) -> [u8; 32] {
+    key.tag(Purpose::Http, &[&address_bytes(server)]).into()
+}
+
+fn of_page(key: &Key) -> [u8; 32] {
+    blake3::hash(key.password(Password::Page).as_bytes()).into()
+}
+
+fn tag_of(secret: &[u8; 32], method: &str, target: &str) -> Hash {
+    keyed_hash(secret, format!("{method} {target}").as_bytes())
+}
+
+fn second_of(now: Instant) -> u32 {
+    (now.as_micros() / 1_000_000) as u32
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_is_taken_once_as_it_is_by_its_server_within_half_a_minute() {
+        let at = |second: u64| Instant::from_micros(second * 1_000_000);
+        let [here, there] = [1, 2].map(|host| SocketAddr::from(([10, 0, 0, host], 5_010)));
+        let [keys, others] = [1, 2].map(|byte| Keyring::from(Key::new([byte; 32])));
+        let server = || Verifier::new([3; 32]);
+        let (target, sent) = sign(
+            &keys.first,
+            here,
+            (server().nonce(at(100)), 7),
+            "/stop",
+            Some(b"body"),
+        );
+        let refused = [
+            server().verify(&others, here, "POST", &target, at(100)),
+            server().verify(&keys, there, "POST", &target, at(100)),
+            server().verify(&keys, here, "GET", &target, at(100)),
+            server().verify(
+                &keys,
+                here,
+                "POST",
+                &target.replace("stop", "spot"),
+                at(100),
+            ),
+            server().verify(&keys, here, "POST", &target, at(131)),
+            Verifier::new([4; 32]).verify(&keys, here, "POST", &target, at(100)),
+        ];
+        assert_eq!(refused.iter().position(Option::is_some), None);
+        let mut server = server();
+        let got = server
+            .verify(&keys, here, "POST", &target, at(100))
+            .unwrap();
+        assert_eq!(
+            (got.by, got.body),
+            (Signer::Node, Some(blake3::hash(b"body")))
+        );
+        assert_eq!(got.answer_tag(b"yes"), sent.answer_tag(b"yes"));
+        assert!((100..140).all(|second| {
+            server
+                .verify(&keys, here, "POST", &target, at(second))
+                .is_none()
+        }));
+        assert!(server.seen.is_empty());
+    }
+}

@@ -1,0 +1,363 @@
+//! A pupil with a free afternoon, on a switch that shows him everything. He sends whole Ethernet frames, so every address is his.
+
+use std::io::{Read, Write};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use lanradio::station::random::Random;
+use lanradio::wire::control::{EndReason, Message, State};
+use lanradio::wire::seal::overhear;
+use nix::sys::signal::Signal;
+use socket2::{Domain, Socket, Type};
+
+use super::{await_line, listener, run, sender};
+use crate::lan::capture::{Capture, first_copies, media, open_tap};
+use crate::lan::net::{Host, Lan, ip_inside};
+use crate::lan::process::{HUNG, Node, wait_until};
+use crate::lan::{reference, wav};
+use crate::report::{Figure, Goal};
+use crate::takeover::song::Song;
+use crate::takeover::stalls::again_after_a_stall;
+use crate::{in_full, times};
+
+/// Where things are in an Ethernet frame with IPv4.
+const PROTOCOL: usize = 23;
+const TRANSPORT: usize = 34;
+const PAYLOAD: usize = TRANSPORT + 8;
+const UDP: u8 = 17;
+const TCP: u8 = 6;
+
+#[derive(Default)]
+struct Tape {
+    datagrams: Vec<Vec<u8>>,
+    /// Signed requests that he has sent again and got an answer to, and how many of these were served.
+    requests: (usize, usize),
+    sent: usize,
+}
+
+struct Pupil {
+    stop: Arc<AtomicBool>,
+    thread: Option<JoinHandle<Tape>>,
+}
+
+impl Pupil {
+    /// Records. If he has a `tape`, he also plays that in a loop, and answers each datagram with three of his own.
+    fn start(host: &Host, tape: Tape) -> Pupil {
+        let (host, stop) = (host.clone(), Arc::new(AtomicBool::new(false)));
+        let stopped = Arc::clone(&stop);
+        Pupil {
+            stop,
+            thread: Some(thread::spawn(move || {
+                host.enter(move || meddle(tape, &stopped))
+            })),
+        }
+    }
+
+    fn finish(mut self) -> Tape {
+        self.stop.store(true, Ordering::Relaxed);
+        self.thread.take().unwrap().join().unwrap()
+    }
+}
+
+impl Drop for Pupil {
+    fn drop(&mut self) {
+        self.stop.store(true, Ordering::Relaxed);
+    }
+}
+
+fn meddle(mut tape: Tape, stop: &AtomicBool) -> Tape {
+    let (mut tap, mut random, began) = (open_tap("lan0"), Random::new(7), Instant::now());
+    tap.set_read_timeout(Some(Duration::from_millis(4)))
+        .unwrap();
+    let mut yesterday = tape.datagrams.clone().into_iter().cycle();
+    let (mut buffer, mut requests) = (vec![0; 70_000], Vec::new());
+    while !stop.load(Ordering::Relaxed) && began.elapsed() < HUNG {
+        let mut out: Vec<Vec<u8>> = yesterday.next().into_iter().collect();
+        let length = tap.read(&mut buffer).unwrap_or_default();
+        let frame = &mut buffer[..length];
+        let protocol = (length > PAYLOAD && frame[12..15] == [8, 0, 0x45]).then(|| frame[PROTOCOL]);
+        // He leaves mDNS alone: that is open to all.
+        if protocol == Some(UDP) && frame[TRANSPORT..][..2] != 5_353u16.to_be_bytes() {
+            frame[PAYLOAD - 2..PAYLOAD].fill(0); // no checksum
+            tape.datagrams.push(frame.to_vec());
+            if !out.is_empty() {
+                let earlier = tape.datagrams[random.bits() as usize % tape.datagrams.len()].clone();
+                out.extend([frame.to_vec(), earlier, altered(frame, &mut random)]);
+            }
+        } else if protocol == Some(TCP) {
+            let request = &frame[TRANSPORT + usize::from(frame[TRANSPORT + 12] >> 4) * 4..];
+            let to = SocketAddr::from((
+                [frame[30], frame[31], frame[32], frame[33]],
+                u16::from_be_bytes([frame[36], frame[37]]),
+            ));
+            if request.len() < 1_000 && String::from_utf8_lossy(request).contains("signature=") {
+                requests.push((to, request.to_vec()));
+            }
+        }
+        tape.sent += out.iter().filter(|frame| tap.send(frame).is_ok()).count();
+    }
+    for status in requests
+        .iter()
+        .filter_map(|(to, request)| ask(*to, request))
+    {
+        tape.requests = (
+            tape.requests.0 + 1,
+            tape.requests.1 + usize::from(&status != b"HTTP/1.1 401"),
+        );
+    }
+    tape
+}
+
+/// The end of the station in place of a heartbeat, with the old tag; of all else, one bit changed.
+fn altered(frame: &[u8], random: &mut Random) -> Vec<u8> {
+    let mut frame = frame.to_vec();
+    if let Some(Message::Heartbeat(mut beat)) = overhear(&frame[PAYLOAD..]) {
+        (beat.state, beat.number) = (State::Over(EndReason::Stopped), beat.number | 1);
+        beat.name.pop(); // as long as before
+        let plain = Message::Heartbeat(beat).to_bytes();
+        frame[PAYLOAD + 1..][..plain.len()].copy_from_slice(&plain);
+    } else {
+        let at = random.within(PAYLOAD as u64..=frame.len() as u64 - 1) as usize;
+        frame[at] ^= 1 << random.within(0..=7);
+    }
+    frame
+}
+
+fn ask(to: SocketAddr, request: &[u8]) -> Option<[u8; 12]> {
+    let mut stream = TcpStream::connect(to).ok()?;
+    stream.write_all(request).ok()?;
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).ok().map(|()| status)
+}
+
+/// More silent connections than a server has places, from four addresses.
+fn occupy(pupil: &Host, server: SocketAddr) -> Vec<Socket> {
+    let own = |n: usize| Ipv4Addr::new(10, 77, 0, 200 + n as u8 % 4);
+    (0..4).for_each(|n| {
+        ip_inside(
+            &pupil.namespace,
+            &["addr", "replace", &format!("{}/24", own(n)), "dev", "lan0"],
+        )
+    });
+    let connect = move |n| {
+        let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        socket.bind(&SocketAddr::from((own(n), 0)).into()).unwrap();
+        socket.connect(&server.into()).unwrap();
+        thread::sleep(Duration::from_millis(1));
+        socket
+    };
+    pupil.enter(move || (0..400).map(connect).collect())
+}
+
+fn locked_hub(lan: Option<Lan>) -> Option<Lan> {
+    let lan = lan?;
+    lan.lock();
+    ip_inside(
+        &lan.switch,
+        &["link", "set", "sw", "type", "bridge", "ageing_time", "0"],
+    );
+    Some(lan)
+}
+
+/// An evening at which a room was muted, and the music paused and stopped.
+fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
+    let pupil = Pupil::start(pupil, Tape::default());
+    let mut room = listener(lan, 2, "room", "");
+    let mut sender = sender(lan, 0, "yesterday", "");
+    sender.await_event("joined", 1);
+    for command in ["volume room mute", "pause", "stop"] {
+        run(lan, 0, command).exits(0);
+    }
+    room.await_event("off_air", 1);
+    pupil.finish()
+}
+
+#[test]
+fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_over() {
+    again_after_a_stall(|| {
+        let Some(lan) = locked_hub(Lan::new(5)) else {
+            return;
+        };
+        let song = Song::of(times(25, 60));
+        let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
+        let mut room = lan.listen(2, "plain", &["--once", "--no-standby"]);
+        await_line(&room, "replays a recording");
+        assert!(room.events_named("on_air").is_empty());
+
+        let mut sender = lan.start(
+            0,
+            "sender",
+            &["send", "--http", "10.77.0.1:5030", &song.save(&lan, "song")],
+        );
+        room.await_event("tuned_in", 1);
+        let _held = occupy(&lan.hosts[4], "10.77.0.1:5030".parse().unwrap());
+        run(&lan, 3, "status").exits(0);
+        let mut heir = lan.listen(1, "heir", &["--once"]);
+        for command in ["stop", "next", "volume mute"] {
+            run(&lan, 4, &format!("{command} --no-key")).exits(1);
+        }
+        sender.await_event("safe", 1);
+        sender.signal(Signal::SIGKILL);
+        heir.await_event("took_over", 1);
+        run(&lan, 3, "play").exits(0);
+        wait_until("most of the song", || {
+            room.last_stat("received") as usize + 250 > song.payloads.len()
+        });
+        let tape = pupil.finish();
+        room.wait_for_code(0);
+        heir.wait_for_code(0);
+
+        reference::assert_same(
+            &wav::read_blocks(&lan.wav("plain")),
+            &reference::decode_payloads(song.payloads.iter()),
+            "plain",
+        );
+        assert_eq!(heir.last_stat("concealed"), 0);
+        assert!(
+            tape.sent > 5_000 && tape.requests.0 > 0 && tape.requests.1 == 0,
+            "{} {:?}",
+            tape.sent,
+            tape.requests
+        );
+        let by = &room.events_named("stats").pop().unwrap()["rejected_by"];
+        assert!(
+            ["replayed", "wrong_tag", "unproven"]
+                .iter()
+                .all(|reason| by[reason].as_u64() > Some(100)),
+            "{by}"
+        );
+        assert!(room.events_named("warning").len() <= 16);
+    });
+}
+
+#[test]
+fn yesterdays_listings_keep_no_listener_from_todays_station() {
+    let Some(lan) = locked_hub(Lan::new(4)) else {
+        return;
+    };
+    let _pupil = Pupil::start(&lan.hosts[3], yesterday(&lan, &lan.hosts[3]));
+    // This one's firewall lets in only multicast, and answers.
+    lan.hosts[2].nft("table inet wall { chain input { type filter hook input priority 0; ip daddr 10.77.0.3 ct state new drop; }; }");
+    let mut room = listener(&lan, 2, "today", "");
+    let _bar = sender(&lan, 1, "jazz", "--station bar");
+    assert_eq!(room.await_event("track", 1)["title"], "jazz");
+}
+
+/// CPU time of a node's main thread, in nanoseconds.
+fn cpu_ns(node: &Node) -> f64 {
+    let said = std::fs::read_to_string(format!("/proc/{}/schedstat", node.pid())).unwrap();
+    said.split(' ').next().unwrap().parse().unwrap()
+}
+
+fn figure(what: &str, unit: &'static str, values: Vec<f64>, goal: Option<Goal>, note: String) {
+    let made_by =
+        "LANRADIO_PROOF=1 cargo test --test program -- --nocapture what_the_tag_costs".into();
+    if in_full() {
+        Figure {
+            what: what.into(),
+            unit,
+            values,
+            goal,
+            note,
+            made_by,
+        }
+        .write()
+        .unwrap();
+    }
+}
+
+/// Two stations side by side with the same song, one with a passphrase.
+#[test]
+fn what_the_tag_costs() {
+    let (rounds, round) = (times(1, 7), Duration::from_secs(times(2, 5) as u64));
+    let song = Song::of(times(12, 70));
+    let start = |is_locked: bool| {
+        let lan = Lan::new(3)?;
+        if is_locked {
+            lan.lock();
+        }
+        let (capture, room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
+        let sender = lan.start(0, "sender", &["send", "--loop", &song.save(&lan, "song")]);
+        Some(([sender, room], capture, lan))
+    };
+    let (Some(mut open), Some(mut locked)) = (start(false), start(true)) else {
+        return;
+    };
+    open.0[0].await_event("safe", 1);
+    locked.0[0].await_event("safe", 1);
+    let more_ns = || [0, 1].map(|node| cpu_ns(&locked.0[node]) - cpu_ns(&open.0[node]));
+    let mut percent = [Vec::new(), Vec::new()];
+    for _ in 0..rounds {
+        let before = more_ns();
+        thread::sleep(round);
+        (0..2).for_each(|node| {
+            percent[node].push((more_ns()[node] - before[node]) / round.as_nanos() as f64 * 100.0)
+        });
+    }
+    let packets = [open.1.stop(), locked.1.stop()];
+    let [before, after] = packets.each_ref().map(|packets| {
+        let media: Vec<_> = packets
+            .iter()
+            .filter(|packet| packet.to.port() == 5_004)
+            .take(times(90, 1_500))
+            .collect();
+        media
+            .iter()
+            .map(|packet| packet.payload.len())
+            .sum::<usize>() as f64
+            / media.len() as f64
+    });
+    assert_eq!(
+        first_copies(media(&packets[1]))[0].opus,
+        song.payloads[0],
+        "nothing is hidden"
+    );
+    let more = (after / before - 1.0) * 100.0;
+    assert!((3.0..6.0).contains(&more), "{before} and {after} bytes");
+    figure(
+        "passphrase: more bytes in the stream",
+        "%",
+        vec![more],
+        Some(Goal::AtMost(6.0)),
+        format!("RTP packets of {before:.0} and {after:.0} bytes, captured"),
+    );
+    for (who, percent) in ["send", "listen"].into_iter().zip(percent) {
+        figure(
+            &format!("passphrase: more CPU for `{who}`"),
+            "%",
+            percent,
+            Some(Goal::AtMost(0.1)),
+            "of the main thread, beside an open station".into(),
+        );
+    }
+    let beat = packets[1]
+        .iter()
+        .find(|packet| matches!(overhear(&packet.payload), Some(Message::Heartbeat(_))));
+    flood(&locked.2.hosts[2], &mut locked.0[1], &beat.unwrap().payload);
+}
+
+/// What a wrong tag costs a listener: some 20,000 of them a second.
+fn flood(from: &Host, room: &mut Node, datagram: &[u8]) {
+    let (socket, count, before_ns) = (from.socket(), times(2_000, 200_000), cpu_ns(room));
+    for _ in 0..count / 20 {
+        (0..20).for_each(|_| _ = socket.send_to(datagram, "239.255.77.77:5006").unwrap());
+        thread::sleep(Duration::from_micros(800));
+    }
+    let us = (cpu_ns(room) - before_ns) / 1e3 / count as f64;
+    let stats = room.await_event("stats", room.events_named("stats").len() + 2);
+    assert_eq!(stats["rejected_by"]["wrong_tag"], count);
+    let note = format!(
+        "{count} in a flood, waking and reading included; {} frames concealed",
+        stats["concealed"]
+    );
+    figure(
+        "passphrase: CPU for a forged datagram",
+        "µs",
+        vec![us],
+        None,
+        note,
+    );
+}

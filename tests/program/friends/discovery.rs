@@ -1,0 +1,145 @@
+//! Do Avahi and VLC show the station: once, also after a takeover? And is it withdrawn at its end?
+
+use std::fs;
+
+use nix::sys::signal::Signal;
+
+use super::{OWN_MOUNTS, listener, run, sender};
+use crate::cli::support::cannot;
+use crate::interop::tools::{Tool, has};
+use crate::lan::capture::Capture;
+use crate::lan::net::Lan;
+use crate::lan::process::wait_until;
+
+/// An Avahi with a message bus of its own, which does not meet the machine's.
+const AVAHI: &str = "
+    mkdir -p /run/avahi-daemon && mount -t tmpfs none /run/avahi-daemon || exit
+    export DBUS_SYSTEM_BUS_ADDRESS=$(dbus-daemon --session --fork --print-address --address=unix:abstract=avahi)
+    avahi-daemon --daemonize --no-drop-root --no-chroot --no-rlimits
+    while sleep 2; do avahi-browse --resolve --parsable --terminate _lanradio._tcp | grep ^=; done &
+    exec stdbuf -oL avahi-browse --all --resolve --parsable --no-db-lookup --no-fail";
+
+/// The lines of a tool's log that have all these words.
+fn count(lan: &Lan, tool: &str, words: &[&str]) -> usize {
+    let log = fs::read_to_string(lan.dir.join(format!("{tool}.log")))
+        .unwrap()
+        .replace("\\032", " ");
+    log.lines()
+        .filter(|line| words.iter().all(|word| line.contains(word)))
+        .count()
+}
+
+#[test]
+fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
+    if !has("avahi-browse") {
+        return cannot("mDNS", "avahi-browse");
+    }
+    let Some(lan) = Lan::new(3) else { return };
+    fs::write(lan.dir.join("avahi.sh"), AVAHI).unwrap();
+    let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&lan, "avahi", words) > 0);
+    let mut room = listener(&lan, 1, "kitchen", "--station bar --mpd");
+    room.await_event("stats", 4); // its announcements are over: Avahi has to ask
+    let _avahi = Tool::with_words(
+        &lan,
+        2,
+        "avahi",
+        "env",
+        &[&OWN_MOUNTS[..], &[&lan.path("avahi.sh")]].concat(),
+    );
+    sees(&["+;", "bar on kitchen;_http._tcp"]);
+    let mut studio = sender(&lan, 0, "studio", "--station bar");
+    sees(&[
+        "=;",
+        "bar on studio;_lanradio._tcp",
+        "10.77.0.1;",
+        "station=bar",
+        "role=leader",
+        "group=239.255.",
+    ]);
+    sees(&["=;", "bar on kitchen;_lanradio._tcp", "role=standby"]);
+    sees(&[
+        "=;",
+        "bar on kitchen;_http._tcp",
+        "10.77.0.2;7777",
+        "path=/",
+    ]);
+    sees(&["=;", "bar on kitchen;_mpd._tcp", "10.77.0.2;6600"]);
+
+    studio.await_event("safe", 1);
+    studio.signal(Signal::SIGINT);
+    sees(&["=;", "bar on kitchen;_lanradio._tcp", "role=leader"]);
+    sees(&["-;", "bar on studio;_lanradio._tcp"]);
+    assert_eq!(
+        [["+;", "_lanradio"], ["-;", "kitchen"]].map(|words| count(&lan, "avahi", &words)),
+        [2, 0]
+    );
+    run(&lan, 1, "stop --station bar").exits(0);
+    sees(&["-;", "bar on kitchen;_lanradio._tcp"]);
+    assert_eq!(
+        count(&lan, "avahi", &["-;", "kitchen;_http"]),
+        0,
+        "the page stays"
+    );
+    let _twin = lan.start(
+        1,
+        "twin",
+        &[
+            "listen",
+            "-o",
+            "null",
+            "--name",
+            "kitchen",
+            "--station",
+            "bar",
+        ],
+    );
+    sees(&[
+        "=;",
+        r"bar on kitchen \0402\041;_http._tcp",
+        "10.77.0.2;7778",
+    ]);
+    room.signal(Signal::SIGINT);
+    room.wait_for_code(0);
+    sees(&["-;", "bar on kitchen;_http._tcp"]);
+}
+
+#[test]
+fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
+    if !has("vlc") {
+        return cannot("SAP", "vlc");
+    }
+    let Some(lan) = Lan::new(4) else { return };
+    // It does not run as root.
+    let vlc = "--reuid=65534 --regid=65534 --clear-groups vlc --ignore-config --intf dummy --no-dbus -vv --services-discovery sap";
+    let _vlc = Tool::start(&lan, 3, "vlc", "setpriv", vlc);
+    let capture = Capture::start(&lan);
+    let _rooms =
+        [(1, "one"), (2, "two")].map(|(host, name)| listener(&lan, host, name, "--station bar"));
+    let mut studio = sender(&lan, 0, "studio", "--station bar");
+    wait_until("an entry", || count(&lan, "vlc", &["adding: bar"]) > 0);
+    studio.await_event("safe", 1);
+    studio.signal(Signal::SIGKILL);
+    let announced = || {
+        capture
+            .so_far()
+            .into_iter()
+            .filter(|packet| packet.to.port() == 9_875)
+    };
+    wait_until("the heir announces twice", || {
+        announced()
+            .filter(|packet| packet.from.ip() != lan.hosts[0].ip)
+            .count()
+            >= 6
+    });
+    let first = announced().next().unwrap().payload;
+    assert!(announced().all(|packet| packet.payload == first && packet.ttl == 1));
+    assert_eq!(
+        ["adding: bar", "removing: bar"].map(|line| count(&lan, "vlc", &[line])),
+        [1, 0]
+    );
+    run(&lan, 1, "stop --station bar").exits(0);
+    // VLC heeds none, as anybody could send it.
+    wait_until("a deletion", || {
+        announced().any(|packet| packet.payload[0] == 0x24)
+    });
+}

@@ -1,0 +1,384 @@
+//! Does the doctor find each fault that is made, and none that is not?
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use lanradio::wire::control::Message;
+use lanradio::wire::presence::Pong;
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+use super::{OWN_MOUNTS, json, listener, run_under, sender};
+use crate::cli::support::{Finished, Studio};
+use crate::lan::net::{self, Lan, inside, ip_inside};
+use crate::sound::server::Server;
+use crate::takeover::stalls::again_after_a_stall;
+
+const DOCTOR: &str = "doctor --json --duration 2s";
+/// The doctor's host.
+const HERE: usize = 1;
+
+struct Diagnosis(Value);
+
+impl Diagnosis {
+    fn of(finished: Finished) -> Diagnosis {
+        let (code, report) = (finished.code(), json(finished));
+        assert_eq!(code, Some(i32::from(report["ok"] != true)));
+        Diagnosis(report)
+    }
+
+    fn at(&self, level: &str) -> impl Iterator<Item = &Value> {
+        self.0["findings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(move |finding| finding["level"] == level)
+    }
+
+    /// These checks have problems, each with a remedy, and no others.
+    #[track_caller]
+    fn fails(self, checks: &[&str]) -> Diagnosis {
+        let found: BTreeSet<&str> = self
+            .at("problem")
+            .map(|finding| finding["check"].as_str().unwrap())
+            .collect();
+        assert_eq!(found, checks.iter().copied().collect(), "{:#}", self.0);
+        assert!(
+            self.at("problem")
+                .all(|finding| finding["remedy"].is_string())
+                && self.0["ok"] == checks.is_empty()
+        );
+        self
+    }
+
+    #[track_caller]
+    fn says(self, level: &str, words: &str) -> Diagnosis {
+        assert!(
+            self.at(level)
+                .any(|finding| finding.to_string().contains(words)),
+            "{words}: {:#}",
+            self.0
+        );
+        self
+    }
+}
+
+fn examine_under(lan: &Lan, wrapper: &[&str]) -> Diagnosis {
+    Diagnosis::of(run_under(lan, HERE, wrapper, &format!("{DOCTOR} -o null")))
+}
+
+fn examine(lan: &Lan) -> Diagnosis {
+    examine_under(lan, &[])
+}
+
+fn drop_at(lan: &Lan, host: usize, rule: &str) {
+    lan.hosts[host].nft(&format!(
+        "table inet wall {{ chain input {{ type filter hook input priority 0; {rule} drop; }}; }}"
+    ));
+}
+
+#[test]
+fn a_healthy_station_is_well_with_its_passphrase_and_not_without() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::new(3) else { return };
+        lan.lock();
+        examine(&lan)
+            .fails(&["others"])
+            .says("problem", "swallows multicast");
+        let _room = listener(&lan, 2, "room", "");
+        examine(&lan)
+            .fails(&[])
+            .says("ok", "room (10.77.0.3) is reached both ways");
+        let _studio = sender(&lan, 0, "studio", "");
+        let well = examine(&lan)
+            .fails(&[])
+            .says("ok", "packets of music")
+            .says("ok", "jitter");
+        assert!(
+            well.0["nodes"][1]["loss_percent"] == 0.0
+                && well.0["nodes"][0]["round_trip_ms"].as_f64() > Some(0.0)
+        );
+        examine_under(&lan, &["LANRADIO_NO_KEY=1"]).fails(&["key"]);
+        lan.hosts[HERE].stop_answers();
+        examine(&lan).fails(&["key"]).says("problem", "firewall");
+    });
+}
+
+#[test]
+fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::new(2) else { return };
+        let _studio = sender(&lan, 0, "studio", "");
+        for (host, rule, check, words) in [
+            (
+                HERE,
+                "ip protocol udp",
+                "firewall others",
+                "does not hear what it sends",
+            ),
+            (HERE, "udp dport 5004", "firewall", "UDP port 5004"),
+            (
+                HERE,
+                "ip saddr 10.77.0.1 ip daddr 224.0.0.0/4",
+                "multicast",
+                "multicast from studio",
+            ),
+            (
+                HERE,
+                "ip daddr 10.77.0.2 ip protocol udp",
+                "unicast",
+                "unicast from studio",
+            ),
+            (
+                0,
+                "ip daddr 224.0.0.0/4",
+                "multicast",
+                "multicast to studio",
+            ),
+            (
+                0,
+                "ip daddr 10.77.0.1 ip protocol udp",
+                "unicast",
+                "unicast to studio",
+            ),
+            (
+                0,
+                "ip protocol udp",
+                "firewall",
+                "hears nothing of this computer",
+            ),
+            (0, "ip protocol tcp", "firewall", "TCP port"),
+        ] {
+            drop_at(&lan, host, rule);
+            examine(&lan)
+                .fails(&check.split(' ').collect::<Vec<_>>())
+                .says("problem", words)
+                .says("problem", "ufw allow 5004:5035");
+            lan.hosts[host].nft("delete table inet wall");
+        }
+        drop_at(&lan, HERE, "udp dport 5004 numgen inc mod 5 0");
+        examine(&lan)
+            .fails(&["loss"])
+            .says("problem", "packets of music");
+        drop_at(
+            &lan,
+            0,
+            "ip daddr 10.77.0.1 ip protocol udp numgen inc mod 3 0",
+        );
+        let loss =
+            examine(&lan).says("problem", "and back, the loss").0["nodes"][0]["loss_percent"]
+                .as_f64();
+        assert!((25.0..45.0).contains(&loss.unwrap()));
+    });
+}
+
+#[test]
+fn a_far_computer_with_another_version_is_told_with_its_delay_and_jitter() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::new(2) else { return };
+        let (own, group) = (
+            lan.hosts[0].socket(),
+            lan.hosts[0].ear([239, 255, 77, 77].into(), 5_006),
+        );
+        own.set_nonblocking(true).unwrap();
+        let found = std::thread::scope(|scope| {
+            let doctor = scope.spawn(|| examine(&lan));
+            let (mut due, mut buffer, mut delays_ms) =
+                (Vec::new(), [0; 64], [150, 210].into_iter().cycle());
+            while !doctor.is_finished() {
+                for (socket, is_own) in [(&own, true), (&group, false)] {
+                    if let Ok((length, from)) = socket.recv_from(&mut buffer)
+                        && let Ok(Message::Ping(ping)) = Message::parse(&buffer[..length])
+                    {
+                        let delay_ms = if is_own { delays_ms.next().unwrap() } else { 0 };
+                        due.push((
+                            Instant::now() + Duration::from_millis(delay_ms),
+                            from,
+                            ping.number,
+                        ));
+                    }
+                }
+                for (_, to, number) in due.extract_if(.., |(at, ..)| *at <= Instant::now()) {
+                    let pong = Pong {
+                        number,
+                        name: "far".into(),
+                        version: "9.9.9".into(),
+                        wall_s: 0,
+                        http_port: 0,
+                        listens: false,
+                    };
+                    for to in [to, group.local_addr().unwrap()] {
+                        own.send_to(&Message::Pong(pong.clone()).to_bytes(), to)
+                            .unwrap();
+                    }
+                }
+                std::thread::sleep(Duration::from_millis(1));
+            }
+            doctor.join().unwrap()
+        });
+        let found = found
+            .fails(&["delay", "version"])
+            .says("problem", "--buffer")
+            .says("problem", "9.9.9");
+        let [delay, jitter] = ["round_trip_ms", "jitter_ms"]
+            .map(|field| found.0["nodes"][0][field].as_f64().unwrap());
+        assert!(
+            (150.0..260.0).contains(&delay) && (35.0..90.0).contains(&jitter),
+            "{delay} {jitter}"
+        );
+    });
+}
+
+#[test]
+fn interfaces_and_the_membership_are_explained() {
+    let Some(lan) = Lan::new(2) else { return };
+    let _room = listener(&lan, 0, "room", "");
+    let (here, unchosen) = (&lan.hosts[HERE], ["LANRADIO_INTERFACE="]);
+    let ip = |words: &str| ip_inside(&here.namespace, &words.split(' ').collect::<Vec<_>>());
+    [
+        "link add docker0 type veth peer name wlan0",
+        "addr add 10.78.0.2/24 dev wlan0",
+        "link set wlan0 up",
+    ]
+    .into_iter()
+    .for_each(ip);
+    examine_under(&lan, &unchosen)
+        .fails(&[])
+        .says("ok", "docker0 is not used: leads to containers")
+        .says("note", "--interface wlan0");
+    examine_under(&lan, &["LANRADIO_INTERFACE=eth9"])
+        .fails(&["interface"])
+        .says("problem", "eth9");
+    examine_under(&lan, &["LANRADIO_INTERFACE=wlan0"]).says("problem", "no carrier");
+    ["link del wlan0", "link set lan0 down"]
+        .into_iter()
+        .for_each(ip);
+    examine(&lan)
+        .fails(&["interface"])
+        .says("problem", "switched off");
+    examine_under(&lan, &unchosen)
+        .fails(&["interface"])
+        .says("problem", "there is no network");
+    net::run(
+        inside(&here.namespace, "sh")
+            .args(["-c", "echo 0 > /proc/sys/net/ipv4/igmp_max_memberships"]),
+    );
+    examine_under(&lan, &["LANRADIO_INTERFACE=lo"])
+        .fails(&["membership"])
+        .says("problem", "igmp_max_memberships");
+}
+
+#[test]
+fn a_querier_is_heard_and_a_user_is_told_what_the_kernel_refuses_him() {
+    const AS_USER: [&str; 2] = ["setpriv", "--bounding-set=-net_admin,-net_raw"];
+    let Some(lan) = Lan::new(2) else { return };
+    examine(&lan)
+        .says("note", "no querier")
+        .says("ok", "buffers have 4096 KiB");
+    let most: usize = fs::read_to_string("/proc/sys/net/core/rmem_max")
+        .unwrap()
+        .trim()
+        .parse()
+        .unwrap();
+    let limited = examine_under(&lan, &AS_USER)
+        .fails(&["others"])
+        .says("note", "only root");
+    if most < 4 << 20 {
+        limited.says("note", &format!("{} KiB, not 4096", most >> 10));
+    }
+    let bridge = |words: &str| {
+        ip_inside(
+            &lan.switch,
+            &format!("link set sw type bridge {words}")
+                .split(' ')
+                .collect::<Vec<_>>(),
+        )
+    };
+    [
+        "mcast_igmp_version 3 mcast_query_interval 100 mcast_startup_query_interval 100",
+        "mcast_snooping 1",
+        "mcast_querier 1",
+    ]
+    .into_iter()
+    .for_each(bridge);
+    examine(&lan).says("ok", "there is a querier");
+    bridge("mcast_igmp_version 2");
+    examine_under(&lan, &AS_USER).says("ok", "there is a querier");
+}
+
+#[test]
+fn a_full_disk_is_found() {
+    let Some(lan) = Lan::new(2) else { return };
+    let fill = r#"d=$0.d; mkdir $d && mount -t tmpfs -o size=4k none $d && echo full > $d/file && TMPDIR=$d XDG_STATE_HOME=$d exec "$@""#;
+    fs::write(lan.path("fill"), fill).unwrap();
+    let found = examine_under(&lan, &[&OWN_MOUNTS[..], &[&lan.path("fill")]].concat());
+    found
+        .fails(&["disk", "others"])
+        .says("problem", "no song can be added")
+        .says("problem", "not remembered");
+}
+
+#[test]
+fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
+    if !crate::sound::has_sound_server() {
+        return;
+    }
+    let (studio, mut server) = (Studio::new(), Server::start());
+    let examine = |server: &Server, more: &str| {
+        Diagnosis::of(crate::sound::start(&studio, server, 1, &format!("{DOCTOR} {more}")).finish())
+    };
+    examine(&server, "").fails(&[]).says("ok", "48000 Hz");
+    examine(&server, "-o attic")
+        .fails(&["sound"])
+        .says("problem", "attic");
+    server.control("set-sink-mute lr 1");
+    examine(&server, "")
+        .fails(&["sound"])
+        .says("problem", "is muted");
+    server.signal(Signal::SIGSTOP);
+    examine(&server, "")
+        .fails(&["sound"])
+        .says("problem", "does not answer");
+    server.kill();
+    crate::sound::start(&studio, &server, 1, "listen --volume 0 --timeout 1s")
+        .finish()
+        .exits(3);
+    examine(&server, "")
+        .fails(&["sound"])
+        .says("problem", "plug it in")
+        .says("problem", "muted in lanradio");
+}
+
+#[test]
+fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
+    let studio = Studio::new();
+    let (source, plugin) = (
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/program/friends/card.c"),
+        studio.path("card.so"),
+    );
+    net::run(
+        Command::new("cc")
+            .args(["-shared", "-fPIC", "-DPIC", source, "-lasound", "-o"])
+            .arg(&plugin),
+    );
+    fs::write(
+        studio.path("asound.conf"),
+        format!("pcm_type.card.lib {plugin:?}\npcm.default.type card\n"),
+    )
+    .unwrap();
+    let home = studio.dir.to_str().unwrap();
+    let env = [
+        ("ALSA_CONFIG_PATH", "./asound.conf"),
+        ("XDG_STATE_HOME", home),
+        ("CARD_BUSY", "1"),
+    ];
+    let examine = |env| Diagnosis::of(studio.start_with(env, DOCTOR).finish());
+    examine(&env[..2]).fails(&[]).says("note", "44100 Hz");
+    examine(&env)
+        .fails(&["sound"])
+        .says("problem", "in use by another program");
+    let _room = studio.listener("listen -o null");
+    examine(&env).says("note", "may be lanradio listen");
+}

@@ -1,0 +1,113 @@
+//! Does a station keep pranksters out, is it found, and does it say what is wrong?
+
+mod adversary;
+mod discovery;
+mod doctor;
+mod passphrase;
+mod stations;
+mod watching;
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use serde_json::Value;
+
+use crate::cli::sound::{tone, wav};
+use crate::cli::support::{Finished, Process};
+use crate::lan::net::Lan;
+use crate::lan::process::{Node, binary, on, wait_until};
+
+/// Runs a script with mounts of its own. In a chroot `/` is no mount point, at which `unshare` would give up.
+const OWN_MOUNTS: [&str; 6] = [
+    "unshare",
+    "--mount",
+    "--propagation=unchanged",
+    "sh",
+    "-c",
+    "mount --make-rprivate / 2>/dev/null; . \"$0\"",
+];
+
+/// `lanradio LINE` on a host, to its end, after the words of a `wrapper`.
+fn run_under(lan: &Lan, host: usize, wrapper: &[&str], line: &str) -> Finished {
+    let mut command = on(&lan.hosts[host], "env");
+    command
+        .args(wrapper)
+        .arg(binary())
+        .args(line.split_whitespace());
+    command
+        .stdout(std::process::Stdio::piped())
+        .stderr(std::process::Stdio::piped());
+    Process::spawn(command).finish()
+}
+
+fn run(lan: &Lan, host: usize, line: &str) -> Finished {
+    run_under(lan, host, &[], line)
+}
+
+fn text(finished: Finished) -> String {
+    String::from_utf8(finished.stdout).unwrap().trim().into()
+}
+
+fn json(finished: Finished) -> Value {
+    serde_json::from_slice(&finished.stdout).unwrap()
+}
+
+/// A sender that is on air with a tone called `title`, over and over.
+fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Node {
+    let song = lan.path(&format!("{title}.wav"));
+    std::fs::write(&song, wav(48_000, &tone(8_000, 440.0), &[])).unwrap();
+    let mut words = vec![
+        "send",
+        "--loop",
+        "--complexity",
+        "0",
+        "--name",
+        title,
+        &song,
+    ];
+    words.extend(flags.split_whitespace());
+    let mut node = lan.start(host, title, &words);
+    node.await_event("track", 1);
+    node
+}
+
+/// A listener that has joined its group.
+fn listener(lan: &Lan, host: usize, name: &str, flags: &str) -> Node {
+    let mut words = vec!["listen", "--output", "null", "--name", name];
+    words.extend(flags.split_whitespace());
+    let node = lan.start(host, name, &words);
+    await_line(&node, "on lan0");
+    node
+}
+
+fn await_line(node: &Node, text: &str) {
+    wait_until(text, || node.stderr().contains(text));
+}
+
+/// The word after `text` in what a process says.
+fn said_after(process: &Process, text: &str) -> String {
+    process.wait_stderr(text);
+    let said = process.stderr();
+    said.split_once(text)
+        .unwrap()
+        .1
+        .split_whitespace()
+        .next()
+        .unwrap()
+        .into()
+}
+
+/// Status and body of the answer to a request such as `GET /status`.
+fn http(address: &str, request: &str, password: &str) -> (u16, String) {
+    let mut stream = TcpStream::connect(address).unwrap();
+    let head = format!(
+        "{request} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {password}\r\n\r\n"
+    );
+    stream.write_all(head.as_bytes()).unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    (
+        answer[9..12].parse().unwrap(),
+        answer.split_once("\r\n\r\n").unwrap().1.into(),
+    )
+}

@@ -1,0 +1,347 @@
+//! What do people see of the passphrase: making it, typing it, changing it, and getting it wrong?
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::process::{Command, Stdio};
+
+use super::{await_line, http, listener, run, run_under, said_after, sender, text};
+use crate::cli::support::{Finished, Process, Studio, feed, named};
+use crate::lan::net::Lan;
+use crate::lan::process::wait_until;
+use crate::takeover::stalls::again_after_a_stall;
+
+fn typed(studio: &Studio, line: &str, words: &str) -> Finished {
+    let mut command = studio.command(line.split_whitespace());
+    command.stdin(Stdio::piped());
+    let mut process = Process::spawn(command);
+    feed(&mut process, words.into());
+    process.finish()
+}
+
+fn on_air(flags: &str) -> (Studio, Process) {
+    let studio = Studio::new();
+    studio.run("key").exits(0);
+    studio.tone("tone.wav", 8_000, 440.0);
+    let sender = studio.start(&format!(
+        "send tone.wav --loop --complexity 0 --events - {flags}"
+    ));
+    sender.wait_event("track");
+    (studio, sender)
+}
+
+#[test]
+fn six_words_are_made_once_kept_private_and_the_same_however_they_are_written() {
+    let studio = Studio::new();
+    let words = text(studio.run("key").exits(0).says(&["lanradio.key"]));
+    assert_eq!(words.split(' ').count(), 6);
+    assert_eq!(text(studio.run("key")), words);
+    assert_ne!(text(studio.run("key --key-file other")), words);
+    assert_eq!(
+        fs::metadata(studio.path("lanradio.key"))
+            .unwrap()
+            .permissions()
+            .mode()
+            & 0o777,
+        0o600
+    );
+
+    typed(
+        &studio,
+        "key enter --key-file typed",
+        &words.to_uppercase().replace(' ', " - "),
+    )
+    .exits(0)
+    .says_not(&["mistyped"]);
+    let saved = format!("\u{feff}# ours\r\n\r\n {words} \r\n");
+    fs::write(studio.path("notepad"), &saved).unwrap();
+    fs::write(
+        studio.path("powershell"),
+        saved
+            .encode_utf16()
+            .flat_map(u16::to_le_bytes)
+            .collect::<Vec<_>>(),
+    )
+    .unwrap();
+    for file in ["typed", "notepad", "powershell"] {
+        assert_eq!(
+            text(
+                studio
+                    .start_with(&[("LANRADIO_KEY_FILE", file)], "key")
+                    .finish()
+            ),
+            words
+        );
+    }
+    typed(&studio, "key enter", "\n")
+        .exits(1)
+        .says(&["no passphrase"]);
+    assert_eq!(text(studio.run("key")), words);
+    typed(&studio, "key enter", "open sesame\n")
+        .exits(0)
+        .says(&["mistyped"]);
+    // By Argon2's and BLAKE3's own implementations: later releases have to make the same keys.
+    assert_eq!(text(studio.run("key api")), "49ga3vk9mmkfsqdz");
+}
+
+#[test]
+fn a_key_file_that_is_of_no_use_never_means_an_open_station() {
+    let studio = Studio::new();
+    studio
+        .run("listen -o null --control key")
+        .exits(1)
+        .says(&["needs a passphrase"]);
+    for file in ["absent", ".", "/dev/zero"] {
+        studio
+            .run(&format!("listen -o null --key-file {file}"))
+            .exits(1)
+            .says(&[file, "key"]);
+    }
+    fs::write(studio.path("lanradio.key"), "").unwrap();
+    studio.run("listen -o null").exits(1).says(&["no key file"]);
+}
+
+#[test]
+fn the_prompt_shows_nothing_and_keeps_nothing() {
+    let (studio, _sender) = on_air("");
+    let words = text(studio.run("key"));
+    fs::remove_file(studio.path("lanradio.key")).unwrap();
+    let plain = studio.command([""; 0]);
+    let mut terminal = Command::new("script");
+    terminal.args([
+        "-qec",
+        &format!("{} status --ask-key", plain.get_program().display()),
+        "/dev/null",
+    ]);
+    terminal.envs(
+        plain
+            .get_envs()
+            .filter_map(|(name, value)| Some((name, value?))),
+    );
+    terminal.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut asking = Process::spawn(terminal);
+    asking.wait_stdout_bytes("Passphrase: ".len());
+    // The echo is switched off a moment after the prompt.
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    feed(&mut asking, format!("{words}\n").into());
+    let shown = text(asking.finish().exits(0));
+    assert!(
+        shown.contains("sent by") && !shown.contains(&words) && !studio.has("lanradio.key"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn a_wrong_passphrase_and_none_are_told_on_both_sides() {
+    let (studio, sender) = on_air("");
+    studio.run("key --key-file wrong").exits(0);
+    studio
+        .run("stop --key-file wrong")
+        .exits(1)
+        .says(&["another passphrase", "lanradio key enter"]);
+    studio
+        .run("listen -o null --key-file wrong --timeout 3s")
+        .exits(3)
+        .says(&["another passphrase"]);
+    for line in ["stop", "next", "send tone.wav"] {
+        studio
+            .run(&format!("{line} --no-key"))
+            .exits(1)
+            .says(&["has a passphrase, and this computer has none"]);
+    }
+    let outsider = studio.start("listen -o null --no-key --once --events -");
+    outsider.wait_event("tuned_in");
+    outsider.wait_stderr("can only listen");
+    sender.wait_stderr("has another passphrase");
+    sender.wait_stderr("has no passphrase");
+    studio.run("stop").exits(0);
+    let heard = outsider.finish().exits(0).says(&["tone"]).events();
+    assert!(named(&heard, "replica").is_empty());
+    assert_eq!(
+        sender
+            .finish()
+            .exits(0)
+            .stderr
+            .matches("has no passphrase")
+            .count(),
+        1
+    );
+}
+
+#[test]
+fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
+    again_after_a_stall(|| {
+        let (studio, sender) = on_air("");
+        for file in ["room", "old"] {
+            fs::copy(studio.path("lanradio.key"), studio.path(file)).unwrap();
+        }
+        let room = studio.start("listen -o null --no-standby --once --key-file room --events -");
+        room.wait_event("tuned_in");
+        let (mut new, old_password) = (String::new(), text(studio.run("key api")));
+        for (step, [here, there]) in [["next", "enter-next"], ["switch"; 2], ["retire"; 2]]
+            .iter()
+            .enumerate()
+        {
+            let has_read =
+                |node: &Process| node.stderr().matches("key file has changed").count() > step;
+            let printed = text(studio.run(&format!("key {here}")).exits(0));
+            if step == 0 {
+                new = printed;
+            }
+            wait_until(here, || has_read(&sender));
+            studio.run("status --key-file room").exits(0);
+            typed(&studio, &format!("key {there} --key-file room"), &new).exits(0);
+            wait_until(there, || has_read(&room));
+        }
+        fs::rename(studio.path("room"), studio.path("away")).unwrap();
+        room.wait_stderr("the keys of before count");
+        fs::rename(studio.path("away"), studio.path("room")).unwrap();
+        studio
+            .run("status --key-file old")
+            .exits(1)
+            .says(&["old key"]);
+        assert_eq!(
+            http(
+                &said_after(&sender, "http://"),
+                "GET /status",
+                &old_password
+            )
+            .0,
+            401
+        );
+        assert_eq!(text(studio.run("key --key-file room")), new);
+        studio.run("stop").exits(0);
+        let stats = named(&room.finish().exits(0).events(), "stats")
+            .pop()
+            .unwrap();
+        assert!(
+            stats["concealed"] == 0 && stats["received"].as_u64() > Some(200),
+            "{stats}"
+        );
+    });
+}
+
+#[test]
+fn each_password_opens_its_own_door_and_no_other() {
+    let (studio, sender) = on_air("--mpd=127.0.0.1:0");
+    let [page, api, mpd, metrics] =
+        ["page", "api", "mpd", "metrics"].map(|of| text(studio.run(&format!("key {of}"))));
+    let address = said_after(&sender, "http://");
+    for (request, expected) in [
+        ("GET /", [200; 5]),
+        ("GET /metrics", [401, 401, 200, 401, 200]),
+        ("GET /status", [401, 401, 200, 401, 401]),
+        ("POST /api/v1/resume", [401, 401, 200, 401, 401]),
+        ("PUT /empty.mp3", [401, 401, 400, 401, 401]),
+        ("POST /programme", [401; 5]),
+    ] {
+        let got =
+            ["", &page, &api, &mpd, &metrics].map(|password| http(&address, request, password).0);
+        assert_eq!(got, expected, "{request}");
+    }
+    let port = said_after(&sender, ", port ");
+    let mut babbler = std::net::TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
+    assert!(std::io::Write::write_all(&mut babbler, &b"noidle\n".repeat(4 << 20)).is_err());
+    for (login, is_let_in) in [
+        (String::new(), false),
+        (api + "@", false),
+        (mpd + "@", true),
+    ] {
+        let host = format!("--host={login}127.0.0.1");
+        let said = Command::new("mpc")
+            .args([&host, "--port", &port, "pause"])
+            .output()
+            .unwrap();
+        assert_eq!(said.status.success(), is_let_in, "{said:?}");
+        assert_eq!(text(studio.run("queue")).contains("paused"), is_let_in);
+    }
+}
+
+#[test]
+fn guests_of_a_station_with_a_passphrase_look_and_add_and_are_no_nodes() {
+    for (control, pause) in [("guests", 403), ("everyone", 200)] {
+        let (studio, sender) = on_air(&format!("--control {control}"));
+        let address = said_after(&sender, "http://");
+        let requests = [
+            "GET /api/v1/queue",
+            "PUT /empty.mp3",
+            "POST /api/v1/pause",
+            "POST /stop",
+            "POST /programme",
+        ];
+        assert_eq!(
+            requests.map(|request| http(&address, request, "").0),
+            [200, 400, pause, 401, 401]
+        );
+        studio.run("stop").exits(0);
+    }
+}
+
+#[test]
+fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
+    const IN_1970: [&str; 3] = ["DONT_FAKE_MONOTONIC=1", "faketime", "1970-01-02"];
+    let Some(lan) = Lan::new(2) else { return };
+    lan.lock();
+    let mut sender = sender(&lan, 0, "song", "");
+    std::thread::scope(|scope| {
+        let room = scope.spawn(|| run_under(&lan, 1, &IN_1970, "listen -o null --once --events -"));
+        sender.await_event("safe", 1);
+        let examined = text(run(&lan, 0, "doctor -o null --duration 2s"));
+        run_under(&lan, 1, &IN_1970, "stop").exits(0);
+        let heard = room
+            .join()
+            .unwrap()
+            .exits(0)
+            .says(&["clock says 1970", "work all the same"]);
+        assert_eq!(named(&heard.events(), "tuned_in").len(), 1);
+        assert!(
+            examined.contains("days; the music does not mind"),
+            "{examined}"
+        );
+    });
+    assert!(
+        text(run_under(&lan, 1, &IN_1970, "doctor -o null --duration 2s").exits(1))
+            .contains("PROBLEM  the clock says 1970")
+    );
+}
+
+#[test]
+#[ignore = "make proof builds the program of then"]
+fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
+    let program = std::env::var("LANRADIO_RELEASED").expect("a program of 6c19b42");
+    let Some(lan) = Lan::new(3) else { return };
+    lan.lock();
+    let (new, mut room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));
+    let mut old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});
+    old.await_event("tuned_in", 1);
+    await_line(&old, "release");
+    await_line(
+        &new,
+        "10.77.0.2 has no passphrase, or a lanradio that is too old",
+    );
+    assert!(
+        !lan.start_program(&program, 1, "stop", &["stop"], |_| {})
+            .wait()
+            .success()
+    );
+    run(&lan, 0, "stop").exits(0);
+    room.await_event("off_air", 1);
+    drop((new, old));
+
+    let mut old = lan.start_program(
+        &program,
+        1,
+        "open",
+        &["send", "--loop", &lan.path("song.wav")],
+        |_| {},
+    );
+    old.await_event("track", 1);
+    run(&lan, 0, "status")
+        .exits(1)
+        .says(&["too old", "--no-key"]);
+    assert!(text(run(&lan, 0, "stations")).contains("song"));
+    assert!(
+        text(run(&lan, 0, "doctor --no-key -o null --duration 2s").exits(1))
+            .contains("older version")
+    );
+    assert_eq!(room.events_named("tuned_in").len(), 1);
+}
