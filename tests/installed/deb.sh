@@ -117,6 +117,15 @@ await "the volume of before" says 55 on_laptop volume
 await "its complaint" says 'sound device' inside journalctl --boot -u lanradio-listen
 says NRestarts=0 inside systemctl show lanradio-listen || fail "it has ended"
 
+echo "a passphrase that only root can read holds for both services"
+inside lanradio key --quiet --key-file /etc/lanradio.key >"$work/key"
+inside systemctl stop lanradio-listen 'lanradio-send@*'
+on_laptop stop || true
+inside systemctl start lanradio-listen 'lanradio-send@home-ann-My Music'
+await "its room, with the key" on_laptop volume --key-file "$work/key" Kitchen 44
+! on_laptop stop || fail "it is stopped without the key"
+rm "$root/etc/lanradio.key"
+
 echo "removing it leaves what the user wrote"
 rm "$heard"
 inside apt-get -qq remove lanradio >/dev/null
