@@ -3,6 +3,7 @@
 #
 #   scripts/fuzz.sh SECONDS [TARGET...]
 #   scripts/fuzz.sh 0          builds them only
+#   FUZZ_RUNS=N scripts/fuzz.sh …   ends each after N inputs, if that comes first
 #
 # The flags are those of `cargo fuzz run -s none`: libFuzzer is led by coverage; the address sanitizer, which needs
 # nightly, has nothing to find in a crate that denies unsafe code. What a run learns stays in fuzz/target/corpus; the
@@ -29,7 +30,7 @@ fuzz() { # fuzz TARGET: its log lies beside the targets
     local name=$1 learned=$target_dir/corpus/$1 seeds=fuzz/corpus/$1
     mkdir -p "$learned" fuzz/artifacts
     [ -d "$seeds" ] || seeds=
-    "$target_dir/$host/release/examples/$name" -max_total_time="$seconds" -max_len=2048 -rss_limit_mb=1024 -timeout=30 \
+    "$target_dir/$host/release/examples/$name" -max_total_time="$seconds" -runs="${FUZZ_RUNS:--1}" -max_len=2048 -rss_limit_mb=1024 -timeout=30 \
         -artifact_prefix="fuzz/artifacts/$name-" -print_final_stats=1 "$learned" $seeds </dev/null >"$target_dir/$name.log" 2>&1
 }
 
@@ -52,8 +53,9 @@ while [ $# -gt 0 ]; do
             continue
         fi
         runs=$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")
-        echo "fuzz target $name: ${runs:-?} inputs in $seconds s, nothing found"
-        [ -z "${FUZZ_REPORT:-}" ] || echo "$name ${runs:-?} $seconds" >>"$FUZZ_REPORT"
+        took=$(sed -n 's/^Done .* runs in \([0-9]*\) .*/\1/p' "$log")
+        echo "fuzz target $name: ${runs:-?} inputs in $took s, nothing found"
+        [ -z "${FUZZ_REPORT:-}" ] || echo "$name ${runs:-?} $took" >>"$FUZZ_REPORT"
     done
     [ -z "$failed" ] || exit 1
 done

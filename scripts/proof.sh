@@ -72,7 +72,7 @@ tests_table() { # one line for each test binary, from cargo test's own output; t
 fuzz_table() {
     echo '| fuzz target | seconds | inputs | found |'
     echo '|---|---:|---:|---|'
-    awk '{ printf "| %s | %d | %d | nothing |\n", $1, $3, $2 }' "$work/fuzz.rows"
+    awk '{ printf "| %s | %d | %d | nothing |\n", $1, $3, $2 }' "$work"/fuzz{-before,-behind,}.rows
 }
 
 bench_table() { # criterion puts the time on a line of its own after a long name
@@ -105,7 +105,7 @@ figures_table() {
     echo '| figure | measured: median (least to most of n) | goal | remarks | made by |'
     echo '|---|---|---|---|---|'
     # Of a figure that was made twice, the later one.
-    cat "$work"/{takeover-figures,insync,repair,systems}{.before,}.rows "$work"/{debian,ubuntu,sim}.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
+    cat "$work"/{takeover-figures,insync,repair,tag,locked-tuning,systems}{.before,}.rows "$work"/{debian,ubuntu,sim}.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
     # The bench encode_ratio prints: 48000 Hz WAV, 60 s: 620 ms, bare libopus 570 ms, ratio 1.088; ...
     local ratio leads stands simulates clock
     ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$work/bench.log" | tail -n 1)
@@ -167,7 +167,7 @@ wait "$builds"
     step repair-table "${idle[@]}" cargo test --release --locked --test sim repaired_in_time # 75 million frames
     "${idle[@]}" cargo bench --no-run --locked --quiet
 } &
-LANRADIO_RELEASED=$logs/released/lanradio program_step released --ignored lan::released
+LANRADIO_RELEASED=$logs/released/lanradio program_step released --ignored lan::released the_first_release_listens
 measured="random_instants buffer_of_100_ms quiet_station tenth_of_all_packets"
 # shellcheck disable=SC2086 # a list of words
 program_step takeover-figures --test-threads=1 $measured
@@ -193,7 +193,13 @@ LANRADIO_BINARY=$release program_step insync insync::
 LANRADIO_BINARY=$release program_step copy late_standby # three minutes are encoded and copied in three seconds
 # What is measured in milliseconds waits until it is alone by itself.
 LANRADIO_BINARY=$release program_step repair --test-threads=4 repair::
-FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}"
+LANRADIO_BINARY=$release program_step tag what_the_tag_costs
+LANRADIO_LOCKED=1 LANRADIO_BINARY=$release program_step locked-tuning comes_in_the_middle
+LANRADIO_LOCKED=1 LANRADIO_PROOF= LANRADIO_BINARY=$release program_step locked --test-threads=4 takeover::
+# 10⁸ inputs for what stands before the key, and as many for the parsers behind it. Whole nodes are too slow for that.
+FUZZ_REPORT=$work/fuzz-before.rows FUZZ_RUNS=25000000 step fuzz-before scripts/fuzz.sh 3600 gate signature directory mdns
+FUZZ_REPORT=$work/fuzz-behind.rows FUZZ_RUNS=25000000 step fuzz-behind scripts/fuzz.sh 3600 media control rtcp block
+FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}" player foreign plan node http mpd
 step bench cargo bench --locked
 figures=(cargo bench --locked --bench figures --)
 step figures-1 "${figures[@]}" steady wav mp3 memory
