@@ -164,13 +164,18 @@ fn events_tell_the_story(played: &Played) {
 
 /// RTCP on port + 1: reports from the start on, a BYE at the end. Heartbeats on port + 2. How often is asked in virtual time.
 fn controls_are_where_they_belong(lan: &Lan, packets: &[Packet]) {
-    let own = packets
+    for packet in packets
         .iter()
-        .filter(|packet| packet.to.ip().is_multicast());
-    assert!(
-        own.clone().all(|packet| packet.ttl == 1),
-        "no router passes it on"
-    );
+        .filter(|packet| packet.to.ip().is_multicast())
+    {
+        // The group of mDNS is never routed, and RFC 6762 asks for 255 there.
+        let is_mdns = packet.to.ip() == std::net::Ipv4Addr::new(224, 0, 0, 251);
+        assert_eq!(
+            packet.ttl,
+            if is_mdns { 255 } else { 1 },
+            "no router passes it on"
+        );
+    }
     let of_sender = |port: u16| {
         let ours = packets
             .iter()

@@ -625,7 +625,8 @@ impl Reports {
             return;
         };
         for record in records.chunks(length).take(usize::from(count)) {
-            let ours = [&[239, 255, 77, 77][..], &[0xff, 0x15]];
+            let ipv6 = std::net::Ipv6Addr::new(0xff15, 0, 0, 0, 0, 0, 0xcc52, 1);
+            let ours = [&[239, 255, 77, 77][..], &ipv6.octets()];
             if !ours.iter().any(|group| record[4..].starts_with(group)) {
                 continue;
             }
