@@ -195,7 +195,8 @@ LANRADIO_BINARY=$release program_step copy late_standby # three minutes are enco
 LANRADIO_BINARY=$release program_step repair --test-threads=4 repair::
 LANRADIO_BINARY=$release program_step tag what_the_tag_costs
 LANRADIO_LOCKED=1 LANRADIO_BINARY=$release program_step locked-tuning comes_in_the_middle
-LANRADIO_LOCKED=1 LANRADIO_PROOF= LANRADIO_BINARY=$release program_step locked --test-threads=4 takeover::
+# All hosts have the passphrase here, so none is a guest or a stranger: those are in the suite friends.
+LANRADIO_LOCKED=1 LANRADIO_PROOF= LANRADIO_BINARY=$release program_step locked --test-threads=4 takeover:: --skip guests_look --skip strangers::
 # 10⁸ inputs for what stands before the key, and as many for the parsers behind it. Whole nodes are too slow for that.
 FUZZ_REPORT=$work/fuzz-before.rows FUZZ_RUNS=25000000 step fuzz-before scripts/fuzz.sh 3600 gate signature directory mdns
 FUZZ_REPORT=$work/fuzz-behind.rows FUZZ_RUNS=25000000 step fuzz-behind scripts/fuzz.sh 3600 media control rtcp block
