@@ -124,7 +124,7 @@ on_laptop stop || true
 inside systemctl start lanradio-listen 'lanradio-send@home-ann-My Music'
 await "its room, with the key" on_laptop volume --key-file "$work/key" Kitchen 44
 ! on_laptop stop || fail "it is stopped without the key"
-rm "$root/etc/lanradio.key"
+rm -r "$root/etc/lanradio.key" "$root/root/.local/state/lanradio" # root made them, not the package
 
 echo "removing it leaves what the user wrote"
 rm "$heard"
