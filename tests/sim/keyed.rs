@@ -153,3 +153,14 @@ fn with_the_key_the_same_adversary_gets_in() {
             .any(|broken| broken.invariant == "K1")
     );
 }
+
+/// A late heartbeat lets a lone listener join a leader that is gone, with neither a frame nor a plan.
+#[test]
+fn whoever_has_heard_one_heartbeat_and_no_more_does_not_wait_for_ever() {
+    let run = |world: &mut World| {
+        besiege(world);
+        prepare(world);
+        world.run_to_the_end(25 * SECOND);
+    };
+    runs(run, 514..515);
+}

@@ -123,9 +123,7 @@ impl Node {
             .base
             .map(|(index, _)| index)
             .max(self.history.top());
-        let Some(first) = heard.map(|index| index.plus(1)) else {
-            return;
-        };
+        let first = heard.map_or(FrameIndex(0), |index| index.plus(1));
         self.stop_covering();
         tracing::debug!(%first, "solo");
         self.set_cover_state(CoverState::Solo(CoverRun::beginning_at(first)));
