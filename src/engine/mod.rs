@@ -32,9 +32,9 @@ use crate::station::clock::StationClock;
 use crate::station::multicast_health::{self, MulticastHealth};
 use crate::station::node::{self, Frames, Node};
 use crate::time::Instant;
-use crate::wire::Term;
 use crate::wire::control::ControlError;
 use crate::wire::presence::Ping;
+use crate::wire::{StationId, Term};
 use askers::Askers;
 use playing::Held;
 pub use receive::{Datagram, Replica};
@@ -98,8 +98,8 @@ pub struct Engine {
     /// What the player gets if another leader is followed.
     held: Held,
     askers: Askers,
-    /// Term and number of the heartbeat that ended the last station.
-    ended: Option<(Term, u64)>,
+    /// The last station that ended, with term and number of the heartbeat that said so.
+    ended: Option<(StationId, Term, u64)>,
     /// What reached neither node nor player, by reason.
     refused: Statistics,
     /// A frame was taken that is played soon.

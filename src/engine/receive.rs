@@ -124,9 +124,9 @@ impl Engine {
             }
             // It was overtaken by the last one, and would revive the station.
             Message::Heartbeat(beat)
-                if self
-                    .ended
-                    .is_some_and(|(term, last)| beat.term == term && beat.number < last) =>
+                if self.ended.is_some_and(|(station, term, last)| {
+                    (beat.station, beat.term) == (station, term) && beat.number < last
+                }) =>
             {
                 return;
             }
@@ -155,7 +155,7 @@ impl Engine {
             && is_believed
             && leader == Some(beat.term)
         {
-            self.ended = Some((beat.term, beat.number));
+            self.ended = Some((beat.station, beat.term, beat.number));
         }
         if let Message::Hush(hush) = message
             && is_believed

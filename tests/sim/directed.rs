@@ -204,3 +204,20 @@ fn a_tenth_of_all_packets_lost_for_ten_minutes_is_no_reason_to_claim() {
     let in_full = std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1");
     runs(ten_minutes_of_loss, 0..if in_full { 20 } else { 2 });
 }
+
+/// Terms and the numbers of heartbeats begin anew with each station.
+#[test]
+fn the_heir_of_one_station_is_followed_in_the_same_term_of_the_next() {
+    let mut world = World::new(1);
+    world.add_listener(true);
+    world.add_listener(false);
+    for frames in [600, 200] {
+        world.add_sender(&Feed::of(&[frames]));
+        world.run_for(3 * SECOND);
+        world.strike(&Fault::Crash(world.hosts.len() - 1));
+        world.run_for(15 * SECOND);
+        let followed = world.hosts[1].engine.node.followed_term();
+        assert_eq!(followed, None, "it has heard the end\n{}", world.told());
+    }
+    assert_eq!(world.told().matches("1 term 2.0").count(), 2);
+}
