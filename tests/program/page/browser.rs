@@ -44,6 +44,7 @@ impl Browser {
         }
         let mut driver = Command::new("chromedriver")
             .arg("--port=0")
+            .env("LC_ALL", "C.UTF-8") // or it finds no file with an umlaut
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
