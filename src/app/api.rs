@@ -45,6 +45,8 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
             Answer::Refused(500, "a command that nobody has taken".into())
         }
         What::MayUpload => may_upload(member),
+        What::MayAnnounce => content(json!({})),
+        What::OnAir(wanted) => Answer::OnAir(member.on_air(*wanted, now)),
         What::Upload(_) => Answer::Refused(500, "a song that nobody has taken".into()),
         What::Plan(digest) => match member.engine.node.plan_bytes(*digest) {
             Some(bytes) => Answer::Content {
@@ -209,7 +211,11 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
     let programme = node.programme();
     let mut planned = programme.songs_from(position);
     let paused = programme.wishes().paused;
-    let entry = if paused { None } else { planned.next() };
+    let entry = if paused && !programme.is_live() {
+        None
+    } else {
+        planned.next()
+    };
     let current = node.current_song();
     let listed = current.and_then(|(song, frames)| Some((programme.listed(song)?, frames)));
     let playing = match (listed, &entry) {
@@ -313,7 +319,8 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
     content(json!({
         "station": me.station.to_string(), "name": node.leader_name(),
         "term": super::events::term_json(term), "leader": term.leader.to_string(), "quorum": quorum,
-        "buffer_ms": buffer.as_millis() as u64, "playing": playing, "paused": paused, "queue": queue.collect::<Vec<_>>(),
+        "buffer_ms": buffer.as_millis() as u64, "playing": playing, "paused": paused, "live": programme.is_live_at(position),
+        "announcements": programme.overlay().voices_from(position).count(), "queue": queue.collect::<Vec<_>>(),
         "nodes": std::iter::once(own).chain(others).collect::<Vec<_>>(), "missing": missing.collect::<Vec<_>>(),
     }))
 }

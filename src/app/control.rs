@@ -187,6 +187,9 @@ pub(super) fn ask_leader(
             interface: session.interface().to_string(),
         }));
     };
+    if beat.succession.is_bridged() {
+        return Err(Unanswered::For(AppError::Refused("the station comes here by a bridge, to be heard; do this on the network where it is sent".into())));
+    }
     let port = beat.succession.http_port;
     if port == 0 {
         return Err(Unanswered::For(AppError::Refused(format!(

@@ -85,6 +85,8 @@ pub(super) struct DeviceFeed {
     /// Frames that were put into the ring.
     written: u64,
     output_latency: Option<Duration>,
+    /// The time that the buffer leaves the device, if that is short.
+    pub(super) budget: Option<Duration>,
     station_ppm: f64,
     missing_seen: u64,
     moves_seen: u32,
@@ -104,6 +106,7 @@ impl DeviceFeed {
             servo: Servo::default(),
             written: 0,
             output_latency: None,
+            budget: None,
             station_ppm: 0.0,
             missing_seen: 0,
             moves_seen: 0,
@@ -151,7 +154,9 @@ impl DeviceFeed {
             let fits = |output_latency: Duration| {
                 needed <= output_latency && output_latency - needed <= FRAME + LATENCY_STEP
             };
-            if !self.output_latency.is_some_and(fits) {
+            if let Some(budget) = self.budget.filter(|budget| needed - SLACK <= *budget) {
+                self.output_latency = Some(budget);
+            } else if !self.output_latency.is_some_and(fits) {
                 // Whole frames: then a block is to be written when a packet comes, and that costs no wake-up of its own.
                 let frames = needed.as_micros().div_ceil(FRAME.as_micros());
                 self.output_latency = Some(FRAME * u32::try_from(frames).unwrap_or(u32::MAX));

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use unicode_width::UnicodeWidthStr;
 
 use super::error::AppError;
+use crate::io::capture;
 use crate::io::device_names::OutputDevice;
 use crate::io::interface::{self, Choice, Interface, InterfaceError};
 use crate::io::sound::{self, SoundError};
@@ -22,9 +23,28 @@ pub fn run(group: IpAddr, wanted: Option<&str>) -> Result<String, AppError> {
     let chosen = interface::choose(group, wanted);
     let mut text = String::from("Sound devices (--output):\n");
     text += &outputs(sound::list());
+    text += "\nInputs (--input):\n";
+    text += &outputs(sound::input::list().map(with_sources));
     let _ = writeln!(text, "\nNetworks (--interface):");
     text += &networks(&interfaces, &chosen, group);
     Ok(text)
+}
+
+/// With what only a sound server has.
+fn with_sources(mut inputs: Vec<OutputDevice>) -> Vec<OutputDevice> {
+    let input = |id: &str, description: &str| OutputDevice {
+        id: id.into(),
+        description: description.into(),
+        is_default: false,
+    };
+    let sources = capture::sources();
+    inputs.extend(
+        sources
+            .first()
+            .map(|_| input(capture::SINK, "what this computer plays")),
+    );
+    inputs.extend(sources.iter().map(|source| input(source, "")));
+    inputs
 }
 
 fn outputs(devices: Result<Vec<OutputDevice>, SoundError>) -> String {

@@ -7,11 +7,14 @@
 //! Packets are handed over one by one through a bounded channel: a full channel is what slows an encoder down, so that whoever keeps the
 //! tracks decides how far ahead it may run.
 
+mod radio;
+
 use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::error::AppError;
+use crate::io::radio::{address_of, shown};
 use crate::io::system::files;
 use crate::io::{terminal, thread};
 use crate::media::opus::EncoderConfig;
@@ -25,6 +28,24 @@ use crate::wire::{TrackId, clip};
 
 /// Packets between an encoder and the tracks: 20 s, so that a sender that wakes every 20 ms never holds the encoder up.
 const CHANNEL_PACKETS: usize = 1_000;
+
+/// How sound is encoded.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Encoding {
+    /// Bitrate and effort.
+    pub config: EncoderConfig,
+    /// All is brought to the same loudness.
+    pub levels: bool,
+}
+
+/// What a radio plays from one of its frames on.
+#[derive(Debug)]
+pub struct Title {
+    pub(super) track: TrackId,
+    pub(super) frame: u64,
+    pub(super) title: String,
+    pub(super) artist: String,
+}
 
 /// What an encoder is to do when it has read a file.
 #[derive(Debug)]
@@ -59,6 +80,12 @@ pub enum Encoded {
     Apart([TrackId; 2], Apart),
     /// What leads from this track, the last one of a loop, into the first one.
     Lap([TrackId; 2], Apart),
+    /// The track has another title.
+    Title(Title),
+    /// It is a radio: nobody is to wait for its end.
+    Endless,
+    /// Nothing comes for now. By saying so an encoder learns whether it is still wanted.
+    Waiting,
     /// The file was read: what comes [`Next`]?
     Read,
     /// The track has no more frames.
@@ -82,20 +109,19 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// Starts encoding a file; `-` is standard input.
+    /// Starts encoding a file, or what is at an address; `-` is standard input.
     ///
     /// # Errors
     /// If the thread cannot be started.
-    pub fn start(
-        track: TrackId,
-        file: PathBuf,
-        config: EncoderConfig,
-    ) -> Result<Encoder, AppError> {
+    pub fn start(track: TrackId, file: PathBuf, encoding: Encoding) -> Result<Encoder, AppError> {
         let (to, encoded) = bounded(CHANNEL_PACKETS);
         let (next, asked) = bounded(1);
         thread::spawn("encoder", move || {
             // The receiver is gone when the sender has stopped: nothing is left to do.
-            let _: Result<(), SendError<Encoded>> = encode((track, file), config, &asked, &to);
+            let _: Result<(), SendError<Encoded>> = match address_of(&file) {
+                Some(address) => radio::encode(track, address, encoding, &to),
+                None => encode((track, file), encoding, &asked, &to),
+            };
         })?;
         Ok(Encoder { encoded, next })
     }
@@ -113,7 +139,7 @@ impl Encoder {
 
 fn encode(
     (mut track, mut file): (TrackId, PathBuf),
-    config: EncoderConfig,
+    encoding: Encoding,
     next: &Receiver<Next>,
     to: &Sender<Encoded>,
 ) -> Result<(), SendError<Encoded>> {
@@ -123,14 +149,14 @@ fn encode(
             text: format!("{}: {why}", name(&file)),
             skipped: true,
         };
-        match (open(&file), &mut sound) {
+        match (encoding.open(&file), &mut sound) {
             (Err(why), _) => to.send(skipped(why))?,
             (Ok(source), Some(sound)) => {
                 sound.go_on(Track::new(track, &file, &source), source, to)?
             }
             (Ok(source), none) => {
                 let track = Track::new(track, &file, &source);
-                match TrackEncoder::new(source, config) {
+                match TrackEncoder::new(source, encoding.config) {
                     Ok(encoder) => {
                         let before = None;
                         none.insert(Sound {
@@ -148,7 +174,7 @@ fn encode(
         match (next.recv().unwrap_or(Next::End), sound.take()) {
             (Next::File(id, path), still) => ((track, file), sound) = ((id, path), still),
             (Next::Lap(first, file), Some(sound)) => {
-                sound.go_round(&file, first, to)?;
+                sound.go_round(encoding.open(&file).ok(), first, to)?;
                 break;
             }
             (Next::End, Some(sound)) => {
@@ -225,14 +251,14 @@ impl Sound {
         Ok(())
     }
 
-    /// After this file the list begins again, with `file`.
+    /// After this file the list begins again, with `source`.
     fn go_round(
         self,
-        file: &Path,
+        source: Option<Source>,
         first: TrackId,
         to: &Sender<Encoded>,
     ) -> Result<(), SendError<Encoded>> {
-        let Some(source) = open(file).ok().filter(|_| self.track.frames > 0) else {
+        let Some(source) = source.filter(|_| self.track.frames > 0) else {
             return self.finish(to);
         };
         match self.encoder.lap(source) {
@@ -284,6 +310,16 @@ impl Sound {
     }
 }
 
+impl Encoding {
+    fn open(self, file: &Path) -> Result<Source, String> {
+        let mut source = open(file)?;
+        if self.levels {
+            source.even_out(|| (!is_stdin(file)).then(|| Source::open(file).ok())?);
+        }
+        Ok(source)
+    }
+}
+
 /// A file in which there is sound; else why it cannot be played.
 pub(super) fn open(file: &Path) -> Result<Source, String> {
     let source = if is_stdin(file) {
@@ -321,7 +357,9 @@ pub(super) fn is_stdin(file: &Path) -> bool {
 pub(super) fn name(file: &Path) -> String {
     match is_stdin(file) {
         true => "stdin".into(),
-        false => terminal::sanitize(&file.display().to_string()),
+        false => {
+            address_of(file).map_or_else(|| terminal::sanitize(&file.display().to_string()), shown)
+        }
     }
 }
 

@@ -109,6 +109,8 @@ pub fn in_room(
     let purpose = Purpose {
         source: None,
         adding: None,
+        live: None,
+        announcement: None,
         speaker: Some(speaker),
         buffer: own.unwrap_or_default(),
         once: config.once,

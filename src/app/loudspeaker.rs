@@ -70,7 +70,11 @@ impl Loudspeaker {
             return;
         }
         match decision {
-            Decision::Leader { .. } => self.output.prepare(),
+            Decision::Leader { .. } => {
+                self.output
+                    .set_budget(selector.player().and_then(|player| player.device_budget()));
+                self.output.prepare();
+            }
             Decision::OffAir { .. } => {
                 // What plays next is a beginning, not the end of a hole.
                 self.decoder.end();

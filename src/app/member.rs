@@ -10,10 +10,13 @@ pub(super) mod covers;
 mod memory;
 mod multicast_health;
 pub(super) mod news;
+mod on_air;
 mod publicity;
+mod relays;
 mod servers;
 mod succession;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
@@ -25,7 +28,7 @@ use crossbeam_channel::Receiver;
 use super::console::Console;
 use super::error::AppError;
 use super::remotes::{Control, Remotes, ServerAt};
-use super::session::Session;
+use super::session::{CommonConfig, Session};
 use super::uploads::Uploads;
 use super::{absences, api};
 use crate::engine::{self, Engine, Output};
@@ -34,8 +37,9 @@ use crate::io::http_client::{Client, Fetched, Fetcher, Job};
 use crate::io::http_question::{NodeHandle, Question};
 use crate::io::http_server::HttpServer;
 use crate::io::mpd_server::MpdServer;
-use crate::io::random;
+use crate::io::{host, random};
 use crate::media::library::Library;
+use crate::media::mixer::{Desk, Mixer};
 use crate::playout::player;
 use crate::station::node::{self, Event, Fetch};
 use crate::station::programme::MAX_PLAN_BYTES;
@@ -87,12 +91,36 @@ pub struct MemberConfig {
     pub player: Option<player::Config>,
 }
 
+impl MemberConfig {
+    /// A member that receives and repairs the stream in order to pass it on, and is no room.
+    pub(super) fn passing_on(common: &CommonConfig, standby: bool) -> MemberConfig {
+        MemberConfig {
+            sends: false,
+            standby,
+            priority: 0,
+            cache_bytes: host::cache_mib() << 20,
+            http: common.http,
+            remotes: Remotes::default(),
+            quorum: common.quorum,
+            buffer: Duration::ZERO,
+            looped: false,
+            found: (StationId(0), FrameIndex(0)),
+            player: Some(player::Config::default()),
+        }
+    }
+}
+
 /// A node with what it holds, and its connections.
 pub struct Member {
     /// The state machines.
     pub engine: Engine,
     /// The frames.
     pub library: Library,
+    /// Makes those that are no frames of a track.
+    pub mixer: RefCell<Mixer>,
+    relays: relays::Running,
+    /// Songs that people send here are brought to the same loudness.
+    levels: bool,
     /// From which files this node's own tracks are made.
     pub files: BTreeMap<TrackId, PathBuf>,
     /// By which servers reach this thread.
@@ -219,6 +247,9 @@ impl Member {
         Ok(Member {
             engine,
             library: Library::new(config.cache_bytes),
+            mixer: RefCell::default(),
+            relays: relays::Running::new(),
+            levels: config.remotes.levels,
             files: BTreeMap::new(),
             handle,
             questions,
@@ -271,7 +302,8 @@ impl Member {
         self.attend_link(session, console);
         let now = session.clock.now();
         if !session.sockets.is_behind(now) {
-            self.engine.handle_timeout(now, &self.library);
+            self.engine
+                .handle_timeout(now, &Desk(&self.library, &self.mixer));
         }
         self.tell_news(session);
     }
@@ -422,6 +454,7 @@ impl Member {
         let own: BTreeSet<TrackId> = own.chain(listed.iter().map(|track| track.id)).collect();
         self.files.retain(|track, _| own.contains(track));
         needed.extend(planned.map(|entry| entry.track));
+        needed.extend(programme.overlay().voices.iter().map(|voice| voice.id));
         self.library.retain(|track| needed.contains(&track));
         // Who is no standby keeps no copies worth a word.
         let stays = self.engine.node.config().standby;

@@ -3,6 +3,7 @@
 //! * [`member`]: what both are: a node of the station, its frames, its connections; [`api`] answers requests
 //! * `participant`: the loop of [`send`] and [`listen`]: a member that may have a `music_source` (with the [`encoder`] on a thread of its
 //!   own) and a `loudspeaker`
+//! * `live_source` and `announcement` come before the music; [`relay`] and [`bridge`] carry it further
 //! * `loudspeaker`: `frame_decoder` and the [`output`], `external_rtp` for the streams of other programs; a [`speaker`] supervises a sound
 //!   device (`device_feed` is its way to it)
 //! * [`control`] asks a station's leader for `status` and `stop`, [`queue`] for other music, [`rooms`] for another volume; `table` is what people see of the first, [`listener_health`] says in
@@ -13,8 +14,10 @@
 //! * [`target`], [`session`], [`events`], [`console`], [`error`]: what every command has
 
 mod absences;
+mod announcement;
 #[doc(hidden)]
 pub mod api;
+pub mod bridge;
 pub mod console;
 pub mod control;
 mod debug;
@@ -36,6 +39,7 @@ pub mod key;
 pub mod listen;
 #[doc(hidden)]
 pub mod listener_health;
+mod live_source;
 mod loudspeaker;
 #[doc(hidden)]
 pub mod member;
@@ -45,6 +49,7 @@ pub mod output;
 pub mod page_address;
 mod participant;
 pub mod queue;
+pub mod relay;
 pub mod remotes;
 mod room;
 pub mod rooms;

@@ -3,6 +3,7 @@
 //! All songs are listed at once, and encoded one by one: what plays soon, and half an hour after it, at an easy pace as soon as there is no
 //! hurry. So a list may be as long as it likes. What is given to be handed over is encoded at once.
 
+mod listing;
 mod pace;
 
 use std::path::Path;
@@ -11,15 +12,13 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::console::Console;
-use super::encoder::{Encoded, Encoder, Next, is_stdin, name};
+use super::encoder::{Encoded, Encoder, Encoding, Next, Title, is_stdin, name};
 use super::error::AppError;
 use super::member::Member;
 use super::session::Session;
 use super::song_list::{self, Found, Songs};
-use crate::media::opus::EncoderConfig;
-use crate::media::track_encoder::{encoded_bytes_estimate, frames_of};
+use crate::io::radio::address_of;
 use crate::station::hints::Hints;
-use crate::station::playlist::MAX_TRACKS;
 use crate::time::Instant;
 use crate::wire::{FRAME, TrackId};
 use pace::EasyPace;
@@ -29,6 +28,10 @@ const MINUTE: u64 = 60 * 50;
 const READY: u64 = 30 * MINUTE;
 /// One that was begun is encoded to its end, unless that much is ready.
 const MOST_READY: u64 = 90 * MINUTE;
+/// An address is asked no sooner: a radio is to be heard as it is on air.
+const TUNES_IN: u64 = MINUTE / 4;
+/// Titles that wait: more than songs fit into what is ready.
+const MAX_TITLES: usize = 256;
 /// From here on there is no hurry.
 const ENOUGH: u64 = 2 * MINUTE;
 /// The song on air is hurried for so long: should this computer die, it is to be heard to its end.
@@ -39,21 +42,21 @@ const AT_ONCE: u64 = 75;
 const TAKE: u64 = 1_000;
 /// Encoders at a time: one for what comes next, others for what somebody has asked for meanwhile.
 const MAX_ENCODERS: usize = 4;
-/// Places of the queue that are left to others.
-const SPARE_PLACES: usize = 96;
 /// How soon it is looked again whether there is something to encode.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// Files, as far as they are encoded.
 pub(super) struct MusicSource {
     songs: Songs,
-    config: EncoderConfig,
+    encoding: Encoding,
     looped: bool,
     /// What is still to be listed; none once the list is through.
     found: Option<Receiver<Found>>,
     /// Standard input is to be listed next, as soon as it is known what comes through it.
     pipe: Option<TrackId>,
     encoders: Vec<Working>,
+    /// Titles of radios that have come, and are not on air yet.
+    titles: Vec<Title>,
     /// The loop is too long to be held or listed: its songs are listed anew in every lap.
     laps_anew: bool,
     /// Everything is encoded at once: somebody waits for it.
@@ -76,6 +79,7 @@ struct Working {
     /// It has read the file, and waits to be told what comes next.
     is_read: bool,
     is_over: bool,
+    is_endless: bool,
 }
 
 impl MusicSource {
@@ -85,12 +89,13 @@ impl MusicSource {
     /// If the system gives no thread.
     pub(super) fn start(
         songs: Songs,
-        config: EncoderConfig,
+        encoding: Encoding,
         looped: bool,
     ) -> Result<MusicSource, AppError> {
         Ok(MusicSource {
             found: Some(song_list::start(songs.clone())?),
-            config,
+            encoding,
+            titles: Vec::new(),
             looped,
             pipe: None,
             encoders: Vec::new(),
@@ -164,99 +169,45 @@ impl MusicSource {
             member.engine.node.drop_unencoded();
         }
         self.encoders.retain(|working| !working.is_over);
+        self.retitle(member);
         self.go_on(member)?;
         let node = &member.engine.node;
         self.is_open = self.found.is_some() || !self.encoders.is_empty() || node.has_to_encode();
         Ok(())
     }
 
-    fn list(
-        &mut self,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) -> Result<(), AppError> {
-        while self.pipe.is_none()
-            && let Some(found) = &self.found
-        {
-            let node = &mut member.engine.node;
-            if node.programme().list().tracks().len() + SPARE_PLACES >= MAX_TRACKS {
-                self.list_laps(member);
-                if self.is_urgent {
-                    self.end_list(member); // nobody waits for a place
-                }
-                return Ok(());
-            }
-            match found.try_recv() {
-                Ok(Found::Song {
-                    id,
-                    file,
-                    origin,
-                    title,
-                    artist,
-                    album,
-                    samples,
-                }) => {
-                    self.tracks += 1;
-                    node.list_track(origin, id, &title, &artist);
-                    let samples = samples.unwrap_or(0);
-                    let label = Hints {
-                        album,
-                        expected_frames: frames_of(samples),
-                        ..Hints::default()
-                    };
-                    node.label_track(id, &label);
-                    let bytes = encoded_bytes_estimate(samples, self.config);
-                    member.files.insert(id, file);
-                    if bytes > member.library.budget_bytes() / 2 {
-                        self.list_laps(member);
-                    }
-                }
-                Ok(Found::Pipe(id)) => {
-                    self.tracks += 1;
-                    self.pipe = Some(id);
-                    self.encode(id, Path::new("-"))?;
-                }
-                Ok(Found::Nothing(text)) => {
-                    self.skipped += 1;
-                    session.warn(console, &text);
-                }
-                Err(TryRecvError::Empty) => return Ok(()),
-                Err(TryRecvError::Disconnected) if self.laps_anew && !self.is_urgent => {
-                    if !node.has_listed(READY, &member.library) {
-                        self.songs.is_new = true;
-                        self.found = Some(song_list::start(self.songs.clone())?);
-                    }
-                    return Ok(());
-                }
-                Err(TryRecvError::Disconnected) => self.end_list(member),
-            }
-        }
-        Ok(())
-    }
-
-    fn end_list(&mut self, member: &mut Member) {
-        self.found = None;
-        member.engine.node.source_finished();
-    }
-
-    /// A loop of which not all can be listed or held is listed once, again and again.
-    fn list_laps(&mut self, member: &mut Member) {
-        let can_read_again = !self.reads_standard_input();
-        if self.looped && !self.laps_anew && can_read_again {
-            self.laps_anew = true;
-            member.engine.node.play_once();
-        }
-    }
-
     fn encode(&mut self, track: TrackId, file: &Path) -> Result<(), AppError> {
         self.encoders.push(Working {
-            encoder: Encoder::start(track, file.to_owned(), self.config)?,
+            encoder: Encoder::start(track, file.to_owned(), self.encoding)?,
             track,
             next: Some(track),
             is_read: false,
             is_over: false,
+            is_endless: false,
         });
         Ok(())
+    }
+
+    /// Gives radios the titles whose frames go on air.
+    fn retitle(&mut self, member: &mut Member) {
+        let node = &mut member.engine.node;
+        self.titles.retain(
+            |Title {
+                 track,
+                 frame,
+                 title,
+                 artist,
+             }| {
+                let is_due = *frame == 0
+                    || node
+                        .current_song()
+                        .is_some_and(|(song, played)| song == *track && played >= *frame);
+                if is_due {
+                    node.retitle(*track, title, artist);
+                }
+                !is_due
+            },
+        );
     }
 
     /// Says what is encoded next.
@@ -293,7 +244,13 @@ impl MusicSource {
         let Some(file) = member.files.get(&track) else {
             return Ok(()); // a pipe: it has an encoder already
         };
+        let is_address = address_of(file).is_some();
         match waiting {
+            Some(at) if is_address => {
+                self.encoders[at].go_on(Next::End);
+                Ok(())
+            }
+            None if is_address && ready >= TUNES_IN && !self.is_urgent => Ok(()),
             Some(at) => {
                 self.encoders[at].next = Some(track);
                 self.encoders[at].go_on(Next::File(track, file.clone()));
@@ -339,6 +296,20 @@ impl MusicSource {
                     self.encoders[at].is_over = true;
                     return;
                 }
+                Ok(Encoded::Endless) if self.is_urgent && self.songs.is_new => {
+                    let text = "a radio has no end, so it cannot be handed over; play it with lanradio send".into();
+                    self.encoders[at].is_over = true;
+                    self.take(
+                        at,
+                        Encoded::Problem {
+                            text,
+                            skipped: true,
+                        },
+                        member,
+                        (session, console),
+                    );
+                    return self.take(at, Encoded::TrackEnd, member, (session, console));
+                }
                 Ok(encoded) => self.take(at, encoded, member, (session, console)),
                 Err(TryRecvError::Empty) => return,
                 Err(TryRecvError::Disconnected) => {
@@ -358,6 +329,7 @@ impl MusicSource {
         let track = self.encoders[at].track;
         self.encoders[at].is_over = true;
         if member.files.contains_key(&track) {
+            self.titles.retain(|title| title.track != track);
             member.library.drop_tracks([track], 0);
             member.engine.node.track_dropped(track);
         } else {
@@ -375,7 +347,7 @@ impl MusicSource {
         self.hurry();
         let is_pipe = |working: &Working| {
             let track = working.next.unwrap_or(working.track);
-            !working.is_read && !member.files.contains_key(&track)
+            working.is_endless || !working.is_read && !member.files.contains_key(&track)
         };
         let Some(at) = self.encoders.iter().position(is_pipe) else {
             return;
@@ -387,7 +359,11 @@ impl MusicSource {
             self.take(at, encoded, member, (session, console));
         }
         self.take(at, Encoded::TrackEnd, member, (session, console));
-        self.encoders.remove(at); // its thread ends with the pipe, or with this process
+        // Its thread ends with the pipe, or with this process.
+        if let Some(track) = self.encoders.remove(at).next {
+            member.engine.node.track_begun(track);
+            member.engine.node.track_finished(track, 0, None);
+        }
         self.pipe = None;
     }
 
@@ -476,7 +452,15 @@ impl MusicSource {
                 }
                 session.warn(console, &text);
             }
-            Encoded::Read | Encoded::End => {}
+            Encoded::Title(title) => {
+                self.titles.dedup_by(|later, before| {
+                    (later.track, &later.title) == (before.track, &before.title)
+                });
+                self.titles.truncate(MAX_TITLES);
+                self.titles.push(title);
+            }
+            Encoded::Endless => working.is_endless = true,
+            Encoded::Waiting | Encoded::Read | Encoded::End => {}
         }
     }
 }

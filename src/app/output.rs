@@ -194,6 +194,13 @@ impl Output {
         }
     }
 
+    /// The buffer leaves a sound device so much time; none: any.
+    pub(super) fn set_budget(&mut self, budget: Option<Duration>) {
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.set_budget(budget);
+        }
+    }
+
     /// It is to be heard at this volume from now on.
     pub fn set_volume(&mut self, volume: Volume) {
         self.gain.set(volume);

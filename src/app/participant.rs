@@ -13,8 +13,10 @@ mod tuning;
 
 use std::time::Duration;
 
+use super::announcement::Announcement;
 use super::console::Console;
 use super::error::AppError;
+use super::live_source::LiveSource;
 use super::loudspeaker::Loudspeaker;
 use super::member::{HANDING_OVER, Member};
 use super::music_source::MusicSource;
@@ -24,7 +26,7 @@ use crate::io::keys::Keys;
 use crate::playout::recent::Recent;
 use crate::station::node::HEARTBEAT;
 use crate::time::Instant;
-use crate::wire::StationId;
+use crate::wire::{FRAME, StationId};
 
 pub use adding::Place;
 pub(super) use adding::{Added, Adding};
@@ -33,9 +35,14 @@ use status_report::Told;
 const SECOND: Duration = Duration::from_secs(1);
 
 /// What a participant is there for.
+#[derive(Default)]
 pub(super) struct Purpose {
     /// What it has to send.
     pub(super) source: Option<MusicSource>,
+    /// Sound that comes in here as it is made.
+    pub(super) live: Option<LiveSource>,
+    /// What it has to say over the music.
+    pub(super) announcement: Option<Announcement>,
     /// What is on air is heard here.
     pub(super) speaker: Option<Loudspeaker>,
     /// So long after its due time a frame is heard, as long as no station says that.
@@ -57,6 +64,8 @@ pub(super) struct Participant {
     source: Option<MusicSource>,
     speaker: Option<Loudspeaker>,
     adding: Option<Adding>,
+    live: Option<LiveSource>,
+    announcement: Option<Announcement>,
     keys: Option<Keys>,
     buffer: Duration,
     once: bool,
@@ -105,6 +114,8 @@ pub(super) fn run(
         source: purpose.source,
         speaker: purpose.speaker,
         adding: purpose.adding,
+        live: purpose.live,
+        announcement: purpose.announcement,
         keys: None,
         buffer: purpose.buffer,
         once: purpose.once,
@@ -143,6 +154,13 @@ impl Participant {
             if let Some(source) = &mut self.source {
                 source.feed(&mut self.member, (&mut self.session, console))?;
             }
+            if let Some(live) = &mut self.live {
+                live.feed(&mut self.member, &mut self.session, console)?;
+            }
+            if let Some(announcement) = &mut self.announcement {
+                announcement.feed(&mut self.member, &self.session, console)?;
+            }
+            self.member.relay(&mut self.session, console)?;
             self.introduce();
             self.obey_keys(console);
             self.member.turn(&mut self.session, console);
@@ -186,10 +204,20 @@ impl Participant {
         let wishes = [
             engine.poll_timeout(),
             (self.source.as_ref()).and_then(|source| source.looks_at(now)),
+            self.is_speaking().then_some(now + FRAME),
             self.gives_up_at(),
         ];
         let until = wishes.into_iter().flatten().fold(next_second, Instant::min);
         self.session.wait(until, engine.is_media_urgent());
+    }
+
+    /// Whether live sound or an announcement may still come from here.
+    fn is_speaking(&self) -> bool {
+        self.live.as_ref().is_some_and(LiveSource::is_open)
+            || self
+                .announcement
+                .as_ref()
+                .is_some_and(Announcement::is_open)
     }
 
     fn gives_up_at(&self) -> Option<Instant> {
@@ -225,8 +253,19 @@ impl Participant {
         let asked = self.session.signals.stop_asked()
             || self.session.events.is_closed()
             || output.is_some_and(|output| output.is_closed());
+        if let Some(announcement) = self
+            .announcement
+            .as_mut()
+            .filter(|announcement| asked && announcement.is_open())
+        {
+            announcement.end();
+            return Ok(()); // what was said is heard to its end
+        }
         if asked {
             self.stopped = true;
+            if let Some(live) = &mut self.live {
+                live.end(&mut self.member, &self.session);
+            }
             if let Some(source) = &mut self.source {
                 source.end_standard_input(&mut self.member, (&mut self.session, console));
             }
@@ -264,7 +303,9 @@ impl Participant {
 
     /// What this node came to send is over, and others send, or could go on with what plays.
     fn notice_own_end(&mut self, now: Instant, console: &mut dyn Console) {
-        let Some(source) = &self.source else { return };
+        let Some(source) = self.source.as_ref().filter(|_| !self.is_speaking()) else {
+            return;
+        };
         let node = &mut self.member.engine.node;
         let leads = node.has_led_to_own_end();
         let over = !source.is_open() && (node.has_followed_to_own_end() || leads);
@@ -283,7 +324,10 @@ impl Participant {
 
     /// Every file turned out to be unplayable before anything was sent.
     fn has_nothing_to_play(&self) -> bool {
-        let source = self.source.as_ref();
+        let source = self
+            .source
+            .as_ref()
+            .filter(|_| self.live.is_none() && self.announcement.is_none());
         source.is_some_and(|source| !source.is_open() && source.tracks() == 0)
     }
 
@@ -306,6 +350,7 @@ impl Participant {
         if self.source.is_some() {
             self.every_second(console);
         }
+        self.member.end_relay(&mut self.session);
         if outcome.is_ok() {
             self.member.engine.say_goodbye();
         }

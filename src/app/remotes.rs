@@ -13,6 +13,8 @@ pub struct Remotes {
     pub mpd: ServerAt,
     /// Who may do what.
     pub control: Control,
+    /// What they send is brought to the same loudness.
+    pub levels: bool,
 }
 
 /// What people may do who are no members: who have no key, or at an open station are not at one of its computers.

@@ -3,8 +3,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::announcement::Announcement;
+pub use super::announcement::Speech;
 use super::console::Console;
+use super::encoder::Encoding;
 use super::error::AppError;
+use super::live_source::LiveSource;
 use super::loudspeaker::Loudspeaker;
 use super::member::{Member, MemberConfig};
 use super::music_source::MusicSource;
@@ -16,6 +20,7 @@ use super::room::Room;
 use super::session::{CommonConfig, Session};
 use super::song_list::Songs;
 use super::target::Target;
+pub use crate::io::capture::Input;
 use crate::io::sockets::Join;
 use crate::io::sound::DeviceChoice;
 use crate::io::{host, system};
@@ -47,29 +52,37 @@ pub struct SendConfig {
 /// # Errors
 /// If it cannot begin, if another station is on air, or if a file could not be played.
 pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    run_with(
-        config,
-        &Target::default(),
-        false,
-        Room::default(),
-        &Remotes::default(),
-        console,
-    )
+    run_with(config, &Target::default(), &Options::default(), console)
 }
 
-/// The same, controlled by `remotes`; if it `replaces`, in the place of everything on air that goes on without its sender.
+/// What `send` can be told beyond [`SendConfig`], which cannot grow: programs build it by its fields.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// Its music takes the place of everything on air that goes on without its sender.
+    pub replaces: bool,
+    /// All songs are brought to the same loudness.
+    pub levels: bool,
+    /// Sound that comes before the queue.
+    pub live: Option<Input>,
+    /// Files that play when there is nothing else.
+    pub fallback: Vec<PathBuf>,
+    /// The volume here, if it listens.
+    pub room: Room,
+    /// What people control it by.
+    pub remotes: Remotes,
+}
+
+/// The same with all options.
 ///
 /// # Errors
 /// As above.
 pub fn run_with(
     config: &SendConfig,
     target: &Target,
-    replaces: bool,
-    room: Room,
-    remotes: &Remotes,
+    options: &Options,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, target, (replaces, None), room, remotes, console)
+    start(config, target, options, Errand::None, console)
 }
 
 /// Adds the files to what is on air, and is done when others have copied them. If nothing is on air, they play at those who listen.
@@ -79,48 +92,79 @@ pub fn run_with(
 pub fn add(
     config: &SendConfig,
     target: &Target,
+    options: &Options,
     place: Place,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    hand_over(
-        config,
-        target,
-        Adding::new(place, Box::new(|_| {})),
-        console,
-    )
-}
-
-pub(super) fn hand_over(
-    config: &SendConfig,
-    target: &Target,
-    adding: Adding,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     start(
         config,
         target,
-        (false, Some(adding)),
-        Room::default(),
-        &Remotes::default(),
+        options,
+        Errand::Add(Adding::new(place, Box::new(|_| {}))),
         console,
     )
 }
 
-fn start(
+/// Speaks over what is on air, after a chime if it `chimes`, and is done when that was heard.
+///
+/// # Errors
+/// As above, and if the station does not take it.
+pub fn announce(
     config: &SendConfig,
     target: &Target,
-    (replaces, adding): (bool, Option<Adding>),
-    room: Room,
-    remotes: &Remotes,
+    options: &Options,
+    (speech, chimes): (&Speech, bool),
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
+    let encoding = Encoding {
+        config: config.encoder,
+        levels: options.levels,
+    };
+    let announcement = Announcement::start(speech, None, chimes, encoding, Box::new(|_, _| {}))?;
+    start(
+        config,
+        target,
+        options,
+        Errand::Announce(announcement),
+        console,
+    )
+}
+
+/// What a node has come for that leaves when it is done.
+pub(super) enum Errand {
+    None,
+    Add(Adding),
+    Announce(Announcement),
+}
+
+pub(super) fn start(
+    config: &SendConfig,
+    target: &Target,
+    options: &Options,
+    errand: Errand,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let (room, remotes) = (options.room, &options.remotes);
+    let (adding, announcement) = match errand {
+        Errand::None => (None, None),
+        Errand::Add(adding) => (Some(adding), None),
+        Errand::Announce(announcement) => (None, Some(announcement)),
+    };
     // Before there is a node, which would be missed while a slow disk tells of many files.
     let songs = Songs {
         files: config.files.clone(),
+        fallback: options.fallback.clone(),
         is_new: adding.is_some(),
         name: adding.as_ref().and_then(|adding| adding.name.clone()),
     };
-    let source = MusicSource::start(songs, config.encoder, config.looped)?;
+    let source = MusicSource::start(
+        songs,
+        Encoding {
+            config: config.encoder,
+            levels: options.levels,
+        },
+        config.looped,
+    )?;
     let device = OutputConfig::Device(DeviceChoice::Default);
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
     let begun = Session::await_network(&config.common, target, Join::ALL, None, console)?;
@@ -128,12 +172,18 @@ fn start(
         return Ok(());
     };
     session.judge_buffer(Some(config.buffer), console);
+    let live = options
+        .live
+        .as_ref()
+        .map(|input| LiveSource::start(input, config.listens, console))
+        .transpose()?;
     let volume = room.first_volume(100, memory.as_mut(), &session, console);
     let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, &session);
     let speaker = config.listens.then(open).transpose()?;
     let member = MemberConfig {
         sends: true,
-        standby: true,
+        // Who only speaks has no use for the music; but with a quorum, only a standby can found a station.
+        standby: announcement.is_none() || config.common.quorum.is_some(),
         priority: 0,
         cache_bytes: host::cache_mib() << 20,
         http: config.common.http,
@@ -154,13 +204,16 @@ fn start(
     if speaker.is_some() {
         member.engine.node.set_volume(volume, room.most);
     }
-    if replaces {
+    member.mixer.get_mut().config = config.encoder;
+    if options.replaces {
         member.engine.node.replace_lists();
     }
     let purpose = Purpose {
         source: Some(source),
         speaker,
         adding,
+        live,
+        announcement,
         buffer: config.buffer,
         once: false,
         timeout: None,

@@ -9,7 +9,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use super::encoder::{is_stdin, name, open, title_of};
 use super::error::AppError;
 use crate::io::origin::Origins;
-use crate::io::{random, thread};
+use crate::io::{radio, random, thread};
 use crate::station::hints::Origin;
 use crate::wire::TrackId;
 
@@ -35,6 +35,8 @@ pub enum Found {
         album: String,
         /// Its length in samples at 48 kHz, if the file says; it may be an estimate.
         samples: Option<u64>,
+        /// It plays only when there is nothing else.
+        is_fallback: bool,
     },
     /// Whatever comes through standard input: nobody can look into it beforehand.
     Pipe(TrackId),
@@ -47,6 +49,8 @@ pub enum Found {
 pub struct Songs {
     /// In order; `-` is standard input.
     pub files: Vec<PathBuf>,
+    /// What plays when there is nothing else.
+    pub fallback: Vec<PathBuf>,
     /// They are played also if the same files are in the queue already.
     pub is_new: bool,
     /// What they are called if their tags do not say it; none: by their files.
@@ -70,11 +74,23 @@ pub fn start(songs: Songs) -> Result<Receiver<Found>, AppError> {
 fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
     let mut origins = Origins::new();
     let called = songs.name.as_deref().map(Path::new);
-    for file in songs.files {
+    let queued = songs.files.len();
+    for (at, file) in songs.files.into_iter().chain(songs.fallback).enumerate() {
+        let is_fallback = at >= queued;
         let called = called.unwrap_or(&file).to_owned();
         let found = match random::track_id().map(TrackId) {
             Err(error) => Found::Nothing(format!("{}: {error}", name(&file))),
             Ok(id) if is_stdin(&file) => Found::Pipe(id),
+            Ok(id) if radio::address_of(&file).is_some() => Found::Song {
+                id,
+                title: name(&file),
+                file,
+                origin: None,
+                artist: String::new(),
+                album: String::new(),
+                samples: None,
+                is_fallback,
+            },
             Ok(id) => match open(&file) {
                 Err(why) => Found::Nothing(format!("{}: {why}", name(&called))),
                 Ok(source) => {
@@ -88,6 +104,7 @@ fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
                         artist,
                         album: source.all_tags().album.clone().unwrap_or_default(),
                         samples: source.known_samples(),
+                        is_fallback,
                     }
                 }
             },

@@ -5,6 +5,8 @@
 //! block for seconds happens there. While there is no device, blocks are dropped, so that the sound is at its right
 //! place of the timeline when the device returns.
 
+mod remembered;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -15,7 +17,6 @@ use super::debug;
 use super::device_feed::{DeviceFeed, Due, InStep};
 use super::error::AppError;
 use crate::io::clock::Clock;
-use crate::io::device_memory::DeviceMemory;
 use crate::io::device_names::NameError;
 use crate::io::sound::{self, DeviceChoice, Feed, OpenDevice, SoundError};
 use crate::io::sound_callback::DeviceHealth;
@@ -25,6 +26,7 @@ use crate::media::opus::FRAME_VALUES;
 use crate::playout::device_clock::Learned;
 use crate::playout::device_supervisor::{Action, DeviceSupervisor, Health};
 use crate::time::Instant;
+use remembered::Remembered;
 
 /// Reports that wait for the listener; it reads them with every block and once a second.
 const MAX_REPORTS: usize = 16;
@@ -36,11 +38,10 @@ const LAST_PERIOD: Duration = Duration::from_millis(50);
 const WAKE_AFTER_US: u64 = 1_000_000;
 /// How long before it is heard a block is written while no device has said how long it takes.
 const USUAL_LATENCY: Duration = Duration::from_millis(200);
-/// What is known of a device is written down when its rate has changed by this much, in ppm, and no more often than this.
-const NEWS_PPM: f64 = 0.5;
+/// With less than this, a device would run dry all the time.
+const LEAST_LATENCY: Duration = Duration::from_millis(40);
 /// So well, in ppm, a device's rate is known if it may be another one.
 const UNSURE_PPM: f64 = 15.0;
-const REMEMBER_EVERY: Duration = Duration::from_secs(60);
 /// The device's clock is compared with ours so often: they differ where the machine was suspended, and by what NTP corrects ours.
 const COMPARE_EVERY: Duration = Duration::from_secs(1);
 
@@ -82,6 +83,8 @@ struct Shared {
     wanted_at_us: AtomicU64,
     /// When to end, in µs of the local clock; `u64::MAX`: not yet.
     end_at_us: AtomicU64,
+    /// The time that the device may take, in ms; 0: as much as usual.
+    budget_ms: AtomicU64,
     /// What is known of the device: how much slower than nominal it is, in parts per billion (`i64::MIN`: nothing), and the standard
     /// deviation of that.
     slow_ppb: AtomicI64,
@@ -89,6 +92,13 @@ struct Shared {
 }
 
 impl Shared {
+    fn budget(&self) -> Option<Duration> {
+        Some(Duration::from_millis(
+            self.budget_ms.load(Ordering::Relaxed),
+        ))
+        .filter(|budget| !budget.is_zero())
+    }
+
     /// What the listener's thread knows of the device.
     fn learn(&self, learned: Learned) {
         let ppb = |ppm: f64| ppm * 1e3;
@@ -141,6 +151,7 @@ impl Speaker {
         let shared = Arc::new(Shared {
             wanted_at_us: AtomicU64::new(0),
             end_at_us: AtomicU64::new(u64::MAX),
+            budget_ms: AtomicU64::new(0),
             slow_ppb: AtomicI64::new(i64::MIN),
             sigma_ppb: AtomicU64::new(0),
         });
@@ -168,6 +179,18 @@ impl Speaker {
         let before_us = self.shared.wanted_at_us.swap(now_us, Ordering::Relaxed);
         if now_us.saturating_sub(before_us) > WAKE_AFTER_US {
             self.supervisor.wake();
+        }
+    }
+
+    /// The buffer leaves the device so much time, or any. For less than usual it is opened anew, if a device can do with that at all.
+    pub fn set_budget(&mut self, budget: Option<Duration>) {
+        let budget = budget.filter(|budget| (LEAST_LATENCY..USUAL_LATENCY).contains(budget));
+        if budget != self.shared.budget() {
+            self.shared.budget_ms.store(
+                budget.unwrap_or_default().as_millis() as u64,
+                Ordering::Relaxed,
+            );
+            self.last_latency = budget.unwrap_or(USUAL_LATENCY);
         }
     }
 
@@ -294,6 +317,7 @@ fn supervise(
     let mut device: Option<OpenDevice> = None;
     let mut remembered = Remembered::new();
     let mut compare_at = Instant::default();
+    let mut budget = None;
     loop {
         let now = clock.now();
         let end_at_us = shared.end_at_us.load(Ordering::Relaxed);
@@ -311,6 +335,11 @@ fn supervise(
             watch.handle_health(now, health_of(&device.health));
             remembered.look(device, shared, now);
         }
+        if std::mem::replace(&mut budget, shared.budget()) != budget && device.is_some() {
+            tell(Report::Released);
+            device = None;
+            watch.handle_found();
+        }
         watch.handle_timeout(now);
         while let Some(action) = watch.poll_action() {
             if matches!(action, Action::Lost { .. } | Action::Release) {
@@ -321,7 +350,7 @@ fn supervise(
             }
             let report = perform(
                 action,
-                choice,
+                (choice, budget),
                 (&mut watch, &remembered),
                 &mut device,
                 &clock,
@@ -350,7 +379,7 @@ fn supervise(
 /// Does what the watch decided; what there is to report.
 fn perform(
     action: Action,
-    choice: &DeviceChoice,
+    (choice, budget): (&DeviceChoice, Option<Duration>),
     (watch, remembered): (&mut DeviceSupervisor, &Remembered),
     device: &mut Option<OpenDevice>,
     clock: &Clock,
@@ -374,8 +403,9 @@ fn perform(
             Ok(()) => watch.handle_found().then_some(Report::Found),
             Err(error) => waiting(watch, error.to_string()),
         },
-        Action::Open => match usable(sound::open(choice, debug::device_hz()), remembered) {
-            Ok((open, feed)) => {
+        Action::Open => match usable(sound::open(choice, debug::device_hz(), budget), remembered) {
+            Ok((open, mut feed)) => {
+                feed.budget = budget;
                 open.compare_clocks(clock);
                 let is_news = watch.handle_opened(clock.now());
                 let told = news("opened", open.name.clone(), None);
@@ -425,51 +455,6 @@ trait Named {
 impl Named for OpenDevice {
     fn name(&self) -> &str {
         &self.name
-    }
-}
-
-/// What is known of devices, on disk.
-struct Remembered {
-    memory: DeviceMemory,
-    /// What was written last.
-    kept_ppm: f64,
-    look_at: Instant,
-}
-
-impl Remembered {
-    fn new() -> Remembered {
-        Remembered {
-            memory: DeviceMemory::of_user(),
-            kept_ppm: f64::INFINITY,
-            look_at: Instant::default(),
-        }
-    }
-
-    /// A device is opened, maybe another one than before.
-    fn begin(&mut self, now: Instant) {
-        (self.kept_ppm, self.look_at) = (f64::INFINITY, now + REMEMBER_EVERY);
-    }
-
-    /// Writes down what was learned of the device, now and then.
-    fn look(&mut self, device: &OpenDevice, shared: &Shared, now: Instant) {
-        if now >= self.look_at {
-            self.look_at = now + REMEMBER_EVERY;
-            self.keep(Some(device), shared);
-        }
-    }
-
-    fn keep(&mut self, device: Option<&OpenDevice>, shared: &Shared) {
-        let Some((device, learned)) = device.zip(shared.learned()) else {
-            return;
-        };
-        if (self.kept_ppm - learned.slow_ppm).abs() < NEWS_PPM {
-            return;
-        }
-        self.kept_ppm = learned.slow_ppm;
-        if let Err(error) = self.memory.keep(&device.name, device.rate, learned) {
-            // It is learned anew the next time; nobody has to do anything about it.
-            tracing::debug!(%error, "not remembered");
-        }
     }
 }
 

@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use crossbeam_channel::{Sender, unbounded};
 
+use super::announcement::Announcement;
 use super::console::{Console, Status};
+use super::encoder::Encoding;
 use super::error::AppError;
 use super::participant::{Added, Adding, Place};
-use super::send::{self, SendConfig};
+use super::send::{self, Errand, Options, SendConfig, Speech};
 use super::session::CommonConfig;
 use super::target::Target;
 use crate::io::thread::{self, ThreadError};
@@ -25,30 +27,44 @@ const BUFFER: Duration = Duration::from_millis(500);
 
 /// Hands songs over, one after the other. (Their number is limited where they come in.)
 #[derive(Debug)]
-pub(super) struct Uploads(Sender<(Box<Upload>, (CommonConfig, Target))>);
+pub(super) struct Uploads {
+    songs: Sender<(Box<Upload>, (CommonConfig, Target))>,
+    levels: bool,
+}
 
 impl Uploads {
-    /// Starts the thread; this computer `holds` the station's music or does not.
+    /// Starts the thread; this computer `holds` the station's music or does not, and `levels` what is sent to it.
     ///
     /// # Errors
     /// If the system gives none.
-    pub(super) fn start(holds: bool) -> Result<Uploads, ThreadError> {
+    pub(super) fn start(holds: bool, levels: bool) -> Result<Uploads, ThreadError> {
         let (to, songs) = unbounded::<(Box<Upload>, _)>();
         thread::spawn("uploads", move || {
             songs
                 .into_iter()
-                .for_each(|(song, station)| add(&song, station, holds));
+                .for_each(|(song, station)| add(&song, station, holds, levels));
         })?;
-        Ok(Uploads(to))
+        Ok(Uploads { songs: to, levels })
     }
 
     /// Takes a song for that station. What becomes of it, it tells itself.
     pub(super) fn take(&self, song: Box<Upload>, station: (CommonConfig, Target)) {
-        drop(self.0.send((song, station))); // if the thread is gone, so is the song, and whoever waits is told that
+        // Without a thread the song is dropped, and whoever waits is told that. An announcement waits behind no song.
+        let levels = self.levels;
+        match song.place {
+            uploads::Place::Over { .. } => drop(thread::spawn("announcement", move || {
+                add(&song, station, false, levels)
+            })),
+            _ => drop(self.songs.send((song, station))),
+        }
     }
 }
 
-fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool) {
+fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool, levels: bool) {
+    let options = Options {
+        levels,
+        ..Options::default()
+    };
     let config = SendConfig {
         common,
         files: vec![song.file.path().to_owned()],
@@ -58,6 +74,18 @@ fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool) {
         listens: false,
     };
     let place = match song.place {
+        uploads::Place::Over { chimes } => {
+            return announce(
+                song,
+                chimes,
+                SendConfig {
+                    files: Vec::new(),
+                    ..config
+                },
+                &target,
+                &options,
+            );
+        }
         uploads::Place::End => Place::End,
         uploads::Place::Next => Place::Next,
         uploads::Place::Before(song) => Place::Before(song),
@@ -81,12 +109,55 @@ fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool) {
     };
     let adding = Adding::new(place, Box::new(listener)).sent(name, holds, COPY_TIMEOUT);
     let mut problems = Problems::default();
-    if let Err(error) = send::hand_over(&config, &target, adding, &mut problems) {
+    if let Err(error) = send::start(
+        &config,
+        &target,
+        &options,
+        Errand::Add(adding),
+        &mut problems,
+    ) {
         let error = match (error, problems.0) {
             (AppError::Files(_), Some(problem)) => problem,
             (error, _) => error.to_string(),
         };
         song.tell(Told::Failed { error });
+    }
+}
+
+fn announce(upload: &Upload, chimes: bool, config: SendConfig, target: &Target, options: &Options) {
+    let (speech, told) = (Speech::File(upload.file.path().to_owned()), upload.teller());
+    let taken = move |id, frames: Option<u64>| {
+        told.tell(Told::Song {
+            id,
+            title: "Announcement".into(),
+            artist: String::new(),
+            duration_ms: frames.map(super::api::ms_of),
+        })
+    };
+    let encoding = Encoding {
+        config: config.encoder,
+        levels: options.levels,
+    };
+    let done = Announcement::start(
+        &speech,
+        Some(upload.name.as_ref()),
+        chimes,
+        encoding,
+        Box::new(taken),
+    )
+    .and_then(|announcement| {
+        send::start(
+            &config,
+            target,
+            options,
+            Errand::Announce(announcement),
+            &mut Problems::default(),
+        )
+    });
+    if let Err(error) = done {
+        upload.tell(Told::Failed {
+            error: error.to_string(),
+        });
     }
 }
 

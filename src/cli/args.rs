@@ -5,6 +5,7 @@
 mod care;
 mod common;
 mod remotes;
+mod sounds;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use crate::io::host;
 pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
 pub use remotes::RemoteArgs;
+pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -29,7 +31,8 @@ const SEND_EXAMPLES: &str = "\
 Examples:
   lanradio send first.mp3 second.flac      two songs, one after the other
   lanradio send --loop Music/              all music in a folder, over and over
-  ffmpeg -nostdin -i http://ADDRESS -f wav - | lanradio send -   internet radio
+  lanradio send https://ADDRESS            internet radio
+  lanradio send --input default            the microphone
 ";
 const ADD_EXAMPLES: &str = "\
 Examples:
@@ -95,6 +98,9 @@ pub enum Command {
     /// or GStreamer is played, too.
     #[command(before_help = LISTEN_EXAMPLES)]
     Listen(ListenArgs),
+    /// Say something over the music, in every room.
+    #[command(before_help = sounds::ANNOUNCE_EXAMPLES)]
+    Announce(AnnounceArgs),
     /// Show what plays, who listens, and how well.
     ///
     /// A ! marks listeners that hear gaps or no sound at all. The figures below them say why; -v shows the figures of every listener. They
@@ -137,6 +143,12 @@ pub enum Command {
     /// Print an SDP file, with which VLC, ffplay and other players can listen.
     #[command(before_help = SDP_EXAMPLES)]
     Sdp(SdpArgs),
+    /// Send the station to an Icecast server, for listeners anywhere.
+    ///
+    /// If this computer drops out, another one goes on with it. Ctrl-C ends it.
+    Relay(RelayArgs),
+    /// Carry the station into a second network.
+    Bridge(BridgeArgs),
     /// List sound devices and networks; a star marks the default ones.
     Devices(DevicesArgs),
     /// List the stations that are on air on this network.
@@ -158,8 +170,8 @@ pub enum Command {
 /// `lanradio send`.
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// Music files, folders or playlists (M3U, PLS, XSPF), played in order; - plays what comes through a pipe.
-    #[arg(required = true, value_name = "FILE")]
+    /// Music files, folders, playlists (M3U, PLS, XSPF) or addresses, played in order; - plays what comes through a pipe.
+    #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Start over when everything has been played.
     #[arg(long, env = "LANRADIO_LOOP", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
@@ -173,6 +185,9 @@ pub struct SendArgs {
     /// place within seconds, whoever sent it. Music whose `send` is still running stays.
     #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace: bool,
+    /// What comes before the queue, and after it.
+    #[command(flatten)]
+    pub order: OrderArgs,
     /// How it is encoded.
     #[command(flatten)]
     pub encoder: EncoderArgs,
@@ -196,6 +211,9 @@ pub struct EncoderArgs {
     /// How hard this computer works for that quality, 0 to 10; less suits a slow one.
     #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = 10, value_parser = clap::value_parser!(u8).range(0..=10))]
     pub complexity: u8,
+    /// Whether all is made equally loud.
+    #[command(flatten)]
+    pub loudness: LoudnessArgs,
 }
 
 /// `lanradio add`.
@@ -261,6 +279,9 @@ pub struct ListenArgs {
     /// The longest buffer that --buffer auto may choose (default 2s).
     #[arg(long, env = "LANRADIO_MAX_BUFFER", value_name = "DURATION", value_parser = values::buffer_limit, hide_short_help = true)]
     pub max_buffer: Option<Duration>,
+    /// Whether all is made equally loud.
+    #[command(flatten)]
+    pub loudness: LoudnessArgs,
     /// What people control it by.
     #[command(flatten)]
     pub remotes: RemoteArgs,
@@ -404,6 +425,9 @@ impl Command {
         match self {
             Command::Send(args) => &args.common,
             Command::Add(args) => &args.common,
+            Command::Announce(args) => &args.common,
+            Command::Relay(args) => &args.common,
+            Command::Bridge(args) => &args.common,
             Command::Listen(args) => &args.common,
             Command::Status(args) => &args.common,
             Command::Queue(args) | Command::Stations(args) => &args.common,

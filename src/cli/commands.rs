@@ -4,7 +4,9 @@ use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::args::{AddArgs, Command, CommonArgs, EncoderArgs, ListenArgs, RemoteArgs, SendArgs};
+use super::args::{
+    AddArgs, Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, SendArgs,
+};
 use super::conflicts::buffer_limits;
 use super::qr;
 use super::settings::Source;
@@ -14,11 +16,12 @@ use crate::app::control::{Form, Status};
 use crate::app::error::AppError;
 use crate::app::listen::{ListenConfig, Room};
 use crate::app::remotes::{Control, Remotes, ServerAt};
-use crate::app::send::{Place, SendConfig};
+use crate::app::send::{Input, Options, Place, SendConfig, Speech};
 use crate::app::session::CommonConfig;
 use crate::app::target::{Station, Target};
 use crate::app::{
-    control, describe, devices, doctor, key, listen, page_address, queue, rooms, send, stations,
+    bridge, control, describe, devices, doctor, key, listen, page_address, queue, relay, rooms,
+    send, stations,
 };
 use crate::io::key_file::{self, Phrases};
 use crate::io::passphrase::Passphrase;
@@ -31,6 +34,8 @@ use crate::station::random::Random;
 const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 /// Of what is left out, so many files are named.
 const NAMED: usize = 3;
+/// Songs of a fallback: they keep their places in the list, of which the queue needs most.
+const MAX_FALLBACK: usize = 1_000;
 
 /// Runs a command. `source` says where a flag has its value from.
 pub(super) fn run(
@@ -48,15 +53,53 @@ pub(super) fn run(
     };
     match command {
         Command::Send(args) => {
-            let (config, room) = (send_config(args, console)?, room(&args.remotes, false));
-            send::run_with(
+            let order = &args.order;
+            let pipe = order
+                .live
+                .clone()
+                .map(|path| Input::Pipe(path, order.live_rate));
+            let device = order
+                .input
+                .clone()
+                .filter(|_| source("input") > source("live"))
+                .map(Input::Device);
+            let options = Options {
+                replaces: args.replace,
+                live: device.or(pipe),
+                fallback: fallback(args, console)?,
+                room: room(&args.remotes, false),
+                remotes: remotes(&args.remotes, &args.encoder.loudness),
+                ..options(&args.encoder)
+            };
+            send::run_with(&send_config(args, console)?, &target()?, &options, console)
+        }
+        Command::Announce(args) => {
+            let speech = args.file.clone().map_or_else(
+                || Speech::Microphone(args.input.clone().unwrap_or_default()),
+                Speech::File,
+            );
+            let config = config_of((&[], &args.encoder, &args.common), console)?;
+            send::announce(
                 &config,
                 &target()?,
-                args.replace,
-                room,
-                &remotes(&args.remotes),
+                &options(&args.encoder),
+                (&speech, args.chime),
                 console,
             )
+        }
+        Command::Relay(args) => relay::run(
+            config,
+            &target()?,
+            args.server.parse().map_err(AppError::Refused)?,
+            args.password_file.as_deref(),
+            console,
+        ),
+        Command::Bridge(args) => {
+            let config = CommonConfig {
+                group: args.carried.unwrap_or(config.group),
+                ..config.clone()
+            };
+            bridge::run(&config, args.to.as_deref(), &target()?, console)
         }
         Command::Add(args) => {
             let place = match (args.at, args.next) {
@@ -65,7 +108,13 @@ pub(super) fn run(
                 (None, true) => Place::Next,
                 (None, false) => Place::End,
             };
-            send::add(&add_config(args, console)?, &target()?, place, console)
+            send::add(
+                &add_config(args, console)?,
+                &target()?,
+                &options(&args.encoder),
+                place,
+                console,
+            )
         }
         Command::Listen(args) => {
             let room = room(&args.remotes, source("volume") > Source::Default);
@@ -73,7 +122,7 @@ pub(super) fn run(
                 &listen_config(args),
                 &target()?,
                 room,
-                &remotes(&args.remotes),
+                &remotes(&args.remotes, &args.loudness),
                 console,
             )
         }
@@ -135,6 +184,7 @@ pub(super) fn run(
 fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, AppError> {
     let args = command.common();
     let station = match (&args.station, command) {
+        (_, Command::Bridge(args)) if args.carried.is_some() => Station::OfGroup,
         // Who types a group means that one, whatever a file says of names.
         (Some(name), _)
             if source("group") != Source::Typed || source("station") == Source::Typed =>
@@ -193,8 +243,42 @@ fn common_config(args: &CommonArgs) -> CommonConfig {
     }
 }
 
-fn remotes(args: &RemoteArgs) -> Remotes {
+fn options(args: &EncoderArgs) -> Options {
+    Options {
+        levels: !args.loudness.no_loudness,
+        ..Options::default()
+    }
+}
+
+/// The files that `--fallback` means.
+fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<PathBuf>, AppError> {
+    let Some(folder) = &args.order.fallback else {
+        return Ok(Vec::new());
+    };
+    let mut files = music_files::find(std::slice::from_ref(folder))?.files;
+    // Its absence would be noticed only when it is needed.
+    if !files.iter().any(|file| file.exists()) {
+        return Err(AppError::Files(format!(
+            "--fallback: there is no music in {}; name a folder on this computer",
+            folder.display()
+        )));
+    }
+    if args.shuffle {
+        Random::new(random::node_id()?).shuffle(&mut files);
+    }
+    if files.len() > MAX_FALLBACK {
+        console.warn(&format!(
+            "the fallback plays the first {MAX_FALLBACK} of {} songs",
+            files.len()
+        ));
+        files.truncate(MAX_FALLBACK);
+    }
+    Ok(files)
+}
+
+fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
     Remotes {
+        levels: !loudness.no_loudness,
         page: args.page.unwrap_or(ServerAt::OwnPort),
         names: args.http_name.clone(),
         mpd: args.mpd.unwrap_or_default(),
@@ -229,7 +313,11 @@ fn config_of(
     (files, encoder, common): (&[PathBuf], &EncoderArgs, &CommonArgs),
     console: &mut dyn Console,
 ) -> Result<SendConfig, AppError> {
-    let music = music_files::find(files)?;
+    let music = if files.is_empty() {
+        Default::default()
+    } else {
+        music_files::find(files)?
+    };
     if !music.left_out.is_empty() {
         let names = music.left_out.iter().take(NAMED);
         let names: Vec<_> = names.map(|path| path.display().to_string()).collect();

@@ -1,6 +1,6 @@
 //! Which values are good alone, and wrong together? They end the program with exit code 2, as clap's own errors do.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::error::{Error, ErrorKind};
@@ -10,6 +10,7 @@ use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
 use super::settings::{Settings, Source};
 use super::values::Buffer;
 use crate::app::output::OutputConfig;
+use crate::app::relay::Mount;
 use crate::io::terminal;
 use crate::playout::player::LEAST_WAIT;
 
@@ -83,6 +84,57 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
         }
         _ => Ok(()),
     }
+}
+
+/// Something has to be sent, and not two things where only one can be. A source may come from a file, so clap cannot demand it.
+pub(super) fn check_sources(
+    matches: &ArgMatches,
+    settings: &Settings,
+    command: &Command,
+) -> Result<(), Error> {
+    let source = |flag| settings.source(matches, flag);
+    let is_pipe = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
+    let text = match command {
+        Command::Send(SendArgs { files, order, .. }) => match (&order.input, &order.live) {
+            (None, None) if files.is_empty() && order.fallback.is_none() => {
+                "a <FILE> is required, or --input, --live or --fallback. Name files or folders, as in: lanradio send Music/"
+            }
+            (Some(_), Some(_)) if source("input") == source("live") => {
+                "--input and --live cannot be used together; start one lanradio send for each"
+            }
+            (_, live) if is_pipe(live) && files.iter().any(|file| file == Path::new("-")) => {
+                "a pipe can be played only once; write - only once"
+            }
+            (_, live) if is_pipe(live) && terminal::stdin_is_terminal() => {
+                "standard input is a terminal; write PROGRAM | lanradio send --live -"
+            }
+            _ if is_pipe(&order.fallback) => {
+                "a pipe cannot be played again and again; give --fallback a folder"
+            }
+            _ => return Ok(()),
+        },
+        Command::Announce(args) => match &args.file {
+            None if args.input.is_none() => "name a recording (FILE), or speak with --input",
+            Some(_) if source("input") == Source::Typed => {
+                "an announcement is a FILE or an --input, not both"
+            }
+            file if is_pipe(file) && terminal::stdin_is_terminal() => {
+                "standard input is a terminal; write PROGRAM | lanradio announce -"
+            }
+            _ => return Ok(()),
+        },
+        // Not by clap, which would repeat the password.
+        Command::Relay(args) => match args.server.parse::<Mount>() {
+            Ok(_) => return Ok(()),
+            Err(text) => return Err(error_of("relay", ErrorKind::ValueValidation, &text)),
+        },
+        _ => return Ok(()),
+    };
+    Err(error_of(
+        matches.subcommand_name().unwrap_or_default(),
+        ErrorKind::ValueValidation,
+        text,
+    ))
 }
 
 /// `auto` is a listener's, and its limits mean something with it only. A buffer beats limits from a weaker source.

@@ -53,8 +53,9 @@ pub fn main() -> ExitCode {
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let name = matches.subcommand_name().unwrap_or_default();
-    if let Err(error) =
-        check(name, &cli.command).and_then(|()| check_buffer(&matches, &settings, &cli.command))
+    if let Err(error) = check(name, &cli.command)
+        .and_then(|()| conflicts::check_sources(&matches, &settings, &cli.command))
+        .and_then(|()| check_buffer(&matches, &settings, &cli.command))
     {
         let _ = error.print();
         let _ = write!(std::io::stderr(), "{}", settings.in_use(&matches));
@@ -70,7 +71,12 @@ pub fn main() -> ExitCode {
         loudness(&matches, &settings, common).unwrap_or_else(|error| error.exit());
     let runs_long = matches!(
         cli.command,
-        Command::Send(_) | Command::Add(_) | Command::Listen(_)
+        Command::Send(_)
+            | Command::Add(_)
+            | Command::Listen(_)
+            | Command::Announce(_)
+            | Command::Relay(_)
+            | Command::Bridge(_)
     );
     let console = StderrConsole::new(common.color, quiet, verbose, runs_long);
     let mut console = match console {
@@ -117,7 +123,7 @@ fn command_line() -> clap::Command {
 /// Whether one of the flags that every command has changes nothing in this one.
 fn is_idle(command: &str, flag: &str) -> bool {
     match (command, flag) {
-        ("send" | "add" | "listen", _) => false,
+        ("send" | "add" | "listen" | "announce", _) | ("relay", "http") => false,
         ("key", _) => !matches!(flag, "what" | "key_file" | "quiet" | "color"),
         ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
         _ => matches!(flag, "buffer" | "quorum" | "http"),

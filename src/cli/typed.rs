@@ -148,9 +148,6 @@ pub(super) fn meant(error: &Error) -> Option<&'static str> {
     let is_of = |command: &str| usage.as_ref().is_some_and(|usage| usage.contains(command));
     let (sends, listens) = (is_of("lanradio send"), is_of("lanradio listen"));
     match (error.kind(), sends) {
-        (ErrorKind::MissingRequiredArgument, true) => {
-            Some("Name files or folders, as in: lanradio send Music/")
-        }
         (ErrorKind::UnknownArgument, true) if OF_LISTENERS.contains(&arg) => {
             Some("Each computer that listens has its own, as in: lanradio listen --volume 50")
         }

@@ -13,6 +13,7 @@
 
 mod askers;
 pub mod gate;
+mod inlet;
 mod playing;
 mod receive;
 mod roll_call;
@@ -31,8 +32,9 @@ use crate::station::attendance::{self, Attendance};
 use crate::station::clock::StationClock;
 use crate::station::multicast_health::{self, MulticastHealth};
 use crate::station::node::{self, Frames, Node};
+use crate::station::relays::Relays;
 use crate::time::Instant;
-use crate::wire::control::ControlError;
+use crate::wire::control::{ControlError, Message};
 use crate::wire::presence::Ping;
 use crate::wire::{StationId, Term};
 use askers::Askers;
@@ -93,6 +95,8 @@ pub struct Engine {
     pub multicast: MulticastHealth,
     /// Who listens, and who is missing.
     pub attendance: Attendance,
+    /// Who sends the station to which server.
+    pub relays: Relays,
     /// There is somebody to listen.
     plays: bool,
     /// What the player gets if another leader is followed.
@@ -120,6 +124,7 @@ impl Engine {
             selector: StationSelector::new(config.player.unwrap_or_default()),
             multicast: MulticastHealth::new(now, config.seed, config.is_down),
             attendance: Attendance::default(),
+            relays: Relays::default(),
             plays: config.player.is_some(),
             held: Held::default(),
             askers: Askers::default(),
@@ -153,6 +158,12 @@ impl Engine {
             self.node.handle_missing(&missing, self.now);
         }
         self.node.handle_timeout(self.now, frames);
+        for said in
+            self.relays
+                .handle_timeout(self.node.config().node, self.node.standby_rank(), self.now)
+        {
+            self.say(Message::Relaying(said));
+        }
         self.play_by_the_clock();
         // What this node sends itself is heard before it is missed.
         self.take_outputs_of_node();
@@ -187,6 +198,7 @@ impl Engine {
         let next = [
             self.node.poll_timeout(),
             self.multicast.poll_timeout(),
+            self.relays.poll_timeout(),
             plays,
         ];
         next.into_iter().flatten().min()

@@ -48,6 +48,16 @@ impl Engine {
                 Ok(Message::Ping(ping)) => {
                     self.outputs.push_back(Output::Ping(datagram.from, ping))
                 }
+                Ok(Message::Relaying(said)) => {
+                    if self
+                        .node
+                        .roster()
+                        .get(said.node)
+                        .is_some_and(|peer| peer.addr == datagram.from)
+                    {
+                        self.relays.handle_relaying(said, self.now);
+                    }
+                }
                 Ok(Message::Goodbye(goodbye)) => self.hear_goodbye(goodbye),
                 Ok(Message::Missing(told)) => self.hear_missing(datagram.from, &told),
                 Ok(message) => self.hear_control(datagram, &message),
@@ -197,7 +207,8 @@ impl Engine {
         }
     }
 
-    fn keep(&self, packet: &MediaPacket<'_>, replica: &mut dyn Replica) {
+    fn keep(&mut self, packet: &MediaPacket<'_>, replica: &mut dyn Replica) {
+        self.node.keep_mixed(packet);
         if let Some((track, k)) = self.node.place(packet) {
             replica.store(track, k, packet.payload);
         }

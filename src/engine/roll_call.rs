@@ -70,7 +70,7 @@ impl Engine {
         }
     }
 
-    fn say(&mut self, message: Message) {
+    pub(super) fn say(&mut self, message: Message) {
         self.outputs
             .push_back(Output::Node(node::Output::Control { to: None, message }));
     }

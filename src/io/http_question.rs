@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 
 use super::host;
 use super::news::NewsBoard;
+use super::on_air::{OnAir, Wanted};
 use super::passphrase::Passphrase;
 use super::uploads::Upload;
 use super::wait::Waker;
@@ -157,6 +158,10 @@ pub enum What {
     MayUpload,
     /// The same, when it is here. What becomes of it is told by the upload itself.
     Upload(Box<Upload>),
+    /// `POST /api/v1/announce`, before all of it has come. Then it is an upload.
+    MayAnnounce,
+    /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
+    OnAir(Wanted),
     /// `GET /metrics`: figures for Prometheus.
     Metrics,
     /// `POST /dismiss?name=NAME`: this listener is not missed any more; without a name, none is.
@@ -194,6 +199,8 @@ pub enum Answer {
         /// It.
         bytes: Vec<u8>,
     },
+    /// What is on air, if anything is.
+    OnAir(Option<OnAir>),
     /// A picture.
     Picture(Picture),
     /// The frames of a file are all there; they are asked for piece by piece.

@@ -13,6 +13,7 @@ mod cover;
 pub(super) mod door;
 mod events;
 mod guard;
+mod listening;
 mod pace;
 mod page;
 pub(super) mod places;
@@ -53,6 +54,8 @@ pub struct Limits {
     pub nodes: usize,
     /// For pages, which keep theirs to hear what changes.
     pub pages: usize,
+    /// For those who listen to `/stream.opus`.
+    pub streams: usize,
     /// For all else that people want.
     pub people: usize,
     /// Bytes of a request's head.
@@ -76,7 +79,8 @@ pub struct Limits {
 impl Default for Limits {
     fn default() -> Limits {
         Limits {
-            connections: 320,
+            connections: 384,
+            streams: 64,
             nodes: 32,
             pages: 200,
             people: 64,
@@ -331,7 +335,7 @@ impl Client {
             Answer::Content { kind, bytes } => content(kind, bytes),
             Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
             Answer::Picture(picture) => cover::picture(picture),
-            Answer::File { .. } => refused(500, "a file where there is none"),
+            Answer::File { .. } | Answer::OnAir(_) => refused(500, "a file where there is none"),
             Answer::Refused(status, why) => refused(status, &why),
         }
     }

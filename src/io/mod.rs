@@ -4,6 +4,7 @@
 //! Nothing here knows the protocol. Each file wraps one thing and turns its failures into an error that names the action,
 //! the object and the remedy.
 
+pub mod capture;
 pub mod clock;
 mod datagram;
 pub mod device_memory;
@@ -15,6 +16,7 @@ pub mod host;
 pub mod http_client;
 pub mod http_question;
 pub mod http_server;
+pub mod icecast;
 pub mod interface;
 pub mod interface_watch;
 pub mod key_file;
@@ -25,12 +27,14 @@ pub mod mpd_server;
 pub mod music_files;
 pub mod neighbours;
 pub mod news;
+pub mod on_air;
 pub mod origin;
 pub mod passphrase;
 pub mod pcm_stdout;
 mod playlists;
 pub mod qr_code;
 pub mod querier;
+pub mod radio;
 pub mod random;
 pub mod room_memory;
 pub mod settings_files;

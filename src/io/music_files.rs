@@ -47,7 +47,7 @@ pub struct MusicFiles {
 /// Why there is nothing to play.
 #[derive(Debug, thiserror::Error)]
 pub enum MusicError {
-    /// An address on the internet.
+    /// An address that is neither HTTP nor HTTPS.
     #[error("to play what is at an address, let ffmpeg fetch it: {}", pipe_of(.0))]
     Address(String),
     /// Only pictures, texts, and folders and playlists without music were named.
@@ -116,7 +116,7 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
 
 /// The path that a word means.
 fn meant(word: &Path) -> Result<PathBuf, MusicError> {
-    if word == Path::new("-") || word.exists() {
+    if word == Path::new("-") || super::radio::address_of(word).is_some() || word.exists() {
         return Ok(word.to_owned());
     }
     let text = word.to_string_lossy();
@@ -163,7 +163,7 @@ fn is_address(text: &str) -> bool {
 }
 
 /// What plays an address, ready to be pasted into a shell.
-fn pipe_of(address: &str) -> String {
+pub(super) fn pipe_of(address: &str) -> String {
     let quoted = console::quoted(address);
     format!("ffmpeg -nostdin -v error -i {quoted} -f wav - | lanradio send -")
 }

@@ -6,6 +6,8 @@
 //!
 //! [`sound_callback`]: super::sound_callback
 
+pub mod input;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -45,6 +47,22 @@ pub enum DeviceChoice {
     Default,
     /// A name, or its beginning.
     Named(String),
+}
+
+/// Whether a device records or plays.
+#[derive(Clone, Copy)]
+enum Way {
+    In,
+    Out,
+}
+
+impl Way {
+    fn default(self, host: &cpal::Host) -> Option<cpal::Device> {
+        match self {
+            Way::In => host.default_input_device(),
+            Way::Out => host.default_output_device(),
+        }
+    }
 }
 
 /// Why there is no sound.
@@ -122,7 +140,7 @@ pub struct Feed {
 /// # Errors
 /// If the system does not tell.
 pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
-    let listed = quietly(|| list_devices(&host()?))?;
+    let listed = quietly(|| list_devices(&host()?, Way::Out))?;
     let devices = listed.into_iter().map(|(device, _)| device);
     Ok(devices.filter(device_names::is_device).collect())
 }
@@ -132,7 +150,7 @@ pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
 /// # Errors
 /// If several do, or none, or if the system does not tell.
 pub fn resolve(wanted: &str) -> Result<OutputDevice, SoundError> {
-    let (device, _) = quietly(|| find(&host()?, wanted))?;
+    let (device, _) = quietly(|| find(&host()?, wanted, Way::Out))?;
     Ok(device)
 }
 
@@ -148,8 +166,12 @@ fn host() -> Result<cpal::Host, SoundError> {
     Err(device_error(SYSTEM, &none))
 }
 
-fn find(host: &cpal::Host, wanted: &str) -> Result<(OutputDevice, cpal::Device), SoundError> {
-    let (names, handles): (Vec<_>, Vec<_>) = list_devices(host)?.into_iter().unzip();
+fn find(
+    host: &cpal::Host,
+    wanted: &str,
+    way: Way,
+) -> Result<(OutputDevice, cpal::Device), SoundError> {
+    let (names, handles): (Vec<_>, Vec<_>) = list_devices(host, way)?.into_iter().unzip();
     let meant = device_names::find(&names, wanted)?;
     let mut pairs = names.iter().zip(handles);
     let (_, handle) = pairs
@@ -158,11 +180,18 @@ fn find(host: &cpal::Host, wanted: &str) -> Result<(OutputDevice, cpal::Device),
     Ok((meant.clone(), handle))
 }
 
-fn list_devices(host: &cpal::Host) -> Result<Vec<(OutputDevice, cpal::Device)>, SoundError> {
+fn list_devices(
+    host: &cpal::Host,
+    way: Way,
+) -> Result<Vec<(OutputDevice, cpal::Device)>, SoundError> {
     let failed = |error: cpal::Error| device_error(SYSTEM, &error);
     // The default one first; the system need not list it.
-    let default = host.default_output_device();
-    let listed = host.output_devices().map_err(failed)?;
+    let default = way.default(host);
+    let listed = match way {
+        Way::In => host.input_devices(),
+        Way::Out => host.output_devices(),
+    };
+    let listed = listed.map_err(failed)?;
     let mut devices: Vec<(OutputDevice, cpal::Device)> = Vec::new();
     for handle in default.into_iter().chain(listed) {
         let is_default = devices.is_empty();
@@ -190,7 +219,11 @@ pub fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
 
 /// Whether the system's mixer keeps the device silent; `false` where that cannot be told.
 pub fn is_muted(choice: &DeviceChoice) -> bool {
-    let muted = quietly(|| Ok(system::is_sound_muted(&chosen(&host()?, choice)?.1)));
+    let muted = quietly(|| {
+        Ok(system::is_sound_muted(
+            &chosen(&host()?, choice, Way::Out)?.1,
+        ))
+    });
     matches!(muted, Ok(Some(true)))
 }
 
@@ -200,7 +233,7 @@ pub fn is_muted(choice: &DeviceChoice) -> bool {
 /// As [`check`].
 pub fn rate(choice: &DeviceChoice) -> Result<u32, SoundError> {
     quietly(|| {
-        let (device, name) = chosen(&host()?, choice)?;
+        let (device, name) = chosen(&host()?, choice, Way::Out)?;
         let told = device.default_output_config();
         Ok(told
             .map_err(|error| device_error(&name, &error))?
@@ -209,29 +242,35 @@ pub fn rate(choice: &DeviceChoice) -> Result<u32, SoundError> {
 }
 
 /// Opens a device and starts it, at its own rate if no other is asked for; it plays silence until something is put into its ring.
+/// With a `budget`, it gets a buffer that is short enough for sound to pass in that time.
 ///
 /// # Errors
 /// If it is not there, is busy, or cannot be used.
 pub fn open(
     choice: &DeviceChoice,
     asked_hz: Option<u32>,
+    budget: Option<Duration>,
 ) -> Result<(OpenDevice, Feed), SoundError> {
     quietly(|| {
         let host = host()?;
-        let (device, name) = chosen(&host, choice)?;
-        start_device(&device, name, asked_hz)
+        let (device, name) = chosen(&host, choice, Way::Out)?;
+        start_device(&device, name, asked_hz, budget)
     })
 }
 
-fn chosen(host: &cpal::Host, choice: &DeviceChoice) -> Result<(cpal::Device, String), SoundError> {
+fn chosen(
+    host: &cpal::Host,
+    choice: &DeviceChoice,
+    way: Way,
+) -> Result<(cpal::Device, String), SoundError> {
     match choice {
         DeviceChoice::Default => {
             let none = || refused(DEFAULT, NOT_THERE);
-            let device = host.default_output_device().ok_or_else(none)?;
+            let device = way.default(host).ok_or_else(none)?;
             Ok((device, DEFAULT.to_owned()))
         }
         DeviceChoice::Named(wanted) => {
-            let (name, device) = find(host, wanted)?;
+            let (name, device) = find(host, wanted, way)?;
             Ok((device, name.id))
         }
     }
@@ -241,14 +280,18 @@ fn start_device(
     device: &cpal::Device,
     name: String,
     asked_hz: Option<u32>,
+    budget: Option<Duration>,
 ) -> Result<(OpenDevice, Feed), SoundError> {
     let failed = |error: cpal::Error| device_error(&name, &error);
     let supported = device.default_output_config().map_err(failed)?;
+    let wanted = budget.map_or(BUFFER_FRAMES, |budget| {
+        (budget.as_secs_f32() / 4.0 * supported.sample_rate() as f32) as u32
+    });
     let frames = match supported.buffer_size() {
         SupportedBufferSize::Range { min, max } if system::SOUND_BUFFER_IS_LIMITED => {
-            BUFFER_FRAMES.clamp(*min, (*max).max(*min))
+            wanted.clamp(*min, (*max).max(*min))
         }
-        _ => BUFFER_FRAMES,
+        _ => wanted,
     };
     let mut config = supported.config();
     config.buffer_size = BufferSize::Fixed(frames);

@@ -13,6 +13,12 @@ pub struct ThreadError {
     source: io::Error,
 }
 
+/// Lets a thread that has no deadlines, and nobody to wake it, wait before it tries something again.
+#[expect(clippy::disallowed_methods, reason = "never the main thread")]
+pub fn rest(time: std::time::Duration) {
+    std::thread::sleep(time);
+}
+
 /// Starts `body` on its own thread. Linux shows the first 15 bytes of `name`, so keep it that short.
 #[expect(
     clippy::disallowed_methods,

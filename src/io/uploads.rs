@@ -33,6 +33,11 @@ pub enum Place {
     Next,
     /// Before this one.
     Before(TrackId),
+    /// Nowhere: it is an announcement, over the music.
+    Over {
+        /// A chime comes first.
+        chimes: bool,
+    },
 }
 
 /// What becomes of it.

@@ -4,13 +4,19 @@
 //! says what it is called and how it looks ([`picture`]). [`track_encoder`] turns that into Opus packets, [`library`] keeps them, with those
 //! that were copied from others ([`track`], [`copied_track`]) and with `covers`, [`opus`] holds the encoder and the decoder with the settings every node shares. Files are read
 //! only through `Source::open` or a reader that the caller hands in. [`apart`] measures in a recording how far two players are from
-//! each other.
+//! each other. `loudness` levels tracks, `live` paces sound that is only being made, and `mixer` lays a `voice` over either.
 
 pub mod apart;
 pub mod copied_track;
 pub mod device_rate;
 pub mod downmix;
 pub mod library;
+#[doc(hidden)]
+pub mod live;
+#[doc(hidden)]
+pub mod loudness;
+#[doc(hidden)]
+pub mod mixer;
 pub mod ogg_export;
 pub mod opus;
 pub mod picture;
@@ -35,6 +41,7 @@ mod passed_over;
 mod readers;
 mod silent;
 pub(crate) mod text;
+pub(crate) mod voice;
 mod vorbis;
 
 /// The sample rate of everything behind a `Source`, in Hz.

@@ -26,7 +26,7 @@ impl OggOpus {
     pub fn new(title: &str, artist: &str, frames: u64) -> OggOpus {
         let mut writer = PacketWriter::new(Vec::new());
         // Writing to memory cannot fail, here and below.
-        let _ = writer.write_packet(head(), SERIAL, PacketWriteEndInfo::EndPage, 0);
+        let _ = writer.write_packet(head(PRE_SKIP), SERIAL, PacketWriteEndInfo::EndPage, 0);
         let _ = writer.write_packet(tags(title, artist), SERIAL, PacketWriteEndInfo::EndPage, 0);
         OggOpus {
             writer,
@@ -65,11 +65,68 @@ impl OggOpus {
     }
 }
 
+/// A stream without an end. Each title begins a logical stream of its own, as Icecast has it, and no sample is skipped there.
+pub struct OggChain {
+    writer: PacketWriter<'static, Vec<u8>>,
+    serial: u32,
+    /// Title and artist; none before the first packet.
+    title: Option<(String, String)>,
+    written: u64,
+    /// The newest packet waits, since it may be the one that ends its stream.
+    last: Option<Vec<u8>>,
+}
+
+impl OggChain {
+    /// `serial` is drawn at random.
+    pub fn new(serial: u32) -> OggChain {
+        OggChain {
+            writer: PacketWriter::new(Vec::new()),
+            serial,
+            title: None,
+            written: 0,
+            last: None,
+        }
+    }
+
+    /// Appends packets of this title and artist, or of the same as before; the pages that are ready.
+    pub fn push(&mut self, title: Option<(String, String)>, packets: Vec<Vec<u8>>) -> Vec<u8> {
+        let title = title.or_else(|| self.title.clone()).unwrap_or_default();
+        if !packets.is_empty() && self.title.as_ref() != Some(&title) {
+            self.write_last(PacketWriteEndInfo::EndStream);
+            (self.serial, self.written) = (self.serial.wrapping_add(1), 0);
+            for header in [head(0), tags(&title.0, &title.1)] {
+                let _ =
+                    self.writer
+                        .write_packet(header, self.serial, PacketWriteEndInfo::EndPage, 0);
+            }
+            self.title = Some(title);
+        }
+        for (left, packet) in (0..packets.len()).rev().zip(packets) {
+            self.write_last(if left == 0 {
+                PacketWriteEndInfo::EndPage
+            } else {
+                PacketWriteEndInfo::NormalPacket
+            });
+            self.last = Some(packet);
+        }
+        std::mem::take(self.writer.inner_mut())
+    }
+
+    fn write_last(&mut self, info: PacketWriteEndInfo) {
+        if let Some(packet) = self.last.take() {
+            self.written += 1;
+            let _ = self
+                .writer
+                .write_packet(packet, self.serial, info, self.written * FRAME);
+        }
+    }
+}
+
 /// RFC 7845 section 5.1.
-fn head() -> Vec<u8> {
+fn head(pre_skip: u16) -> Vec<u8> {
     let mut head = b"OpusHead".to_vec();
     head.extend([1, CHANNELS]);
-    head.extend(PRE_SKIP.to_le_bytes());
+    head.extend(pre_skip.to_le_bytes());
     head.extend(SAMPLE_RATE.to_le_bytes());
     head.extend(0i16.to_le_bytes()); // output gain
     head.push(0); // channel mapping family

@@ -5,6 +5,9 @@
 //! instead of in the middle of the programme. After that everything that can be decoded is delivered first; an error
 //! comes once, after the last sample before it.
 
+mod opening;
+mod survey;
+
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{Cursor, ErrorKind, Read, Seek};
@@ -18,12 +21,12 @@ use symphonia::core::packet::Packet;
 use symphonia::core::units::Duration;
 
 use super::SAMPLE_RATE;
-use super::aac::FirstFrames;
 use super::container::{Chosen, check_rate, choose, is_mp4, probe};
 use super::downmix::Downmix;
 use super::edits::{Edit, Window};
 use super::format_hints::{FILE_HEAD_BYTES, HEAD_BYTES, read_head};
 use super::guard::guarded;
+use super::loudness::Leveller;
 use super::resample::{Resampler, interleave, samples_at_48k};
 pub use super::source_error::SourceError;
 use super::tags::AllTags;
@@ -59,6 +62,7 @@ pub struct Source {
     skipped_seconds: f64,
     /// Packets in a row that could not be decoded.
     bad_packets: u32,
+    leveller: Option<Box<Leveller>>,
     state: State,
 }
 
@@ -183,7 +187,7 @@ impl Source {
                 State::Ended => return Ok(0),
             }
         }
-        Ok((out.len() - start) / 2)
+        Ok(self.level(&mut out[start..]))
     }
 
     /// From now on [`Source::read`] keeps back at the end what may depend on a sound that comes next: nothing at 48 kHz, else the
@@ -196,12 +200,15 @@ impl Source {
     pub fn read_tail(&mut self, out: &mut Vec<f32>) -> usize {
         let start = out.len();
         self.flush(out);
-        (out.len() - start) / 2
+        self.level(&mut out[start..])
     }
 
     /// Goes on, before its first sample is read, where `before` has ended, as if both were one file. Says how many pairs of
     /// `before` are still to come; where the rates differ, they are appended to `out` instead.
     pub fn follow(&mut self, mut before: Source, out: &mut Vec<f32>) -> u64 {
+        if let (Some(leveller), Some(before)) = (&mut self.leveller, &before.leveller) {
+            leveller.gain = before.gain; // a step would click
+        }
         if self.playing.rate() != before.playing.rate() {
             before.read_tail(out);
             return 0;
@@ -242,77 +249,12 @@ impl Source {
             delivered_seconds: 0.0,
             skipped_seconds: 0.0,
             bad_packets: 0,
+            leveller: None,
             state: State::Ended,
         };
         let primed = guarded(|| source.prime());
         primed.unwrap_or_else(|what| Err(SourceError::NotAudio { what }))?;
         Ok(source)
-    }
-
-    /// Leaves out what an MP4's edit list, or iTunes's tag, leaves out.
-    fn apply(&mut self, edits: &[Edit]) {
-        let of_track = |edit: &&Edit| edit.track_id == Some(self.chosen.track_id);
-        let edit = self.edit.as_ref().or(edits.iter().find(of_track));
-        let (Some(edit), rate @ 1..) = (edit, self.playing.rate()) else {
-            return;
-        };
-        let edit = edit.at_rate(rate);
-        // Opus skips its run-up by itself.
-        let skip = edit.skip.saturating_sub(self.chosen.hidden);
-        let keep = edit.keep.unwrap_or(u64::MAX);
-        let length = &mut self.chosen.length;
-        // A damaged list would leave out everything.
-        if length.known.is_none_or(|samples| skip < samples) {
-            self.window = Window { skip, keep };
-            length.known = length.known.map(|samples| (samples - skip).min(keep));
-        }
-    }
-
-    /// Looks at the first packets of an AAC track, and keeps what the reader answered, errors included, for when it is due.
-    ///
-    /// # Errors
-    /// `Codec`, for HE-AAC that only its frames give away.
-    fn refuse_he_aac(&mut self) -> Result<(), SourceError> {
-        let mut first = FirstFrames::default();
-        while self.chosen.decoder.is_aac() {
-            let next = guarded(|| self.format.next_packet());
-            let more = match &next {
-                Ok(Ok(Some(packet))) if packet.track_id != self.chosen.track_id => continue,
-                Ok(Ok(Some(packet))) => first.look(&packet.data),
-                _ => false,
-            };
-            self.ahead.push_back(next);
-            if !more {
-                break;
-            }
-        }
-        match first.are_he_aac() {
-            true => Err(SourceError::Codec("HE-AAC".to_owned())),
-            false => Ok(()),
-        }
-    }
-
-    /// Decodes the first packet; a file in which there are packets and not a good one among them is not audio. A file
-    /// with a header and no sound is left to `read`.
-    fn prime(&mut self) -> Result<(), SourceError> {
-        self.refuse_he_aac()?;
-        self.state = match self.step() {
-            Ok(Step::Decoded) => {
-                self.adapt(&mut Vec::new())?;
-                State::Primed
-            }
-            Ok(Step::End) if self.bad_packets > 0 => {
-                return Err(SourceError::NotAudio {
-                    what: "no part of it can be decoded".to_owned(),
-                });
-            }
-            Ok(Step::End) => self.truncation().map_or(State::Ended, State::Failed),
-            Err(SourceError::Broken { cause, .. }) => {
-                return Err(SourceError::NotAudio { what: cause });
-            }
-            Err(error) => return Err(error),
-        };
-        Ok(())
     }
 
     /// Does `work`; if it panics, the source ends there.
@@ -419,6 +361,11 @@ impl Source {
         self.chosen = choose(self.format.as_ref())?;
         self.chosen.length = length;
         self.chosen.length.exact = false;
+        self.format.metadata().skip_to_latest();
+        let (tags, _) = super::tags::read(self.format.as_mut(), self.chosen.track_id, None);
+        if tags.names.title.is_some() {
+            self.tags.names = tags.names;
+        }
         Ok(())
     }
 

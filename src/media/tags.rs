@@ -12,6 +12,7 @@ use symphonia::core::meta::{
 };
 
 use super::edits::Edit;
+use super::loudness::Level;
 use super::picture::Picture;
 
 /// The most bytes of one tag that are kept: a line on a screen, and a part of a 1,200-byte datagram.
@@ -36,6 +37,8 @@ pub struct AllTags {
     pub album: Option<String>,
     /// The front cover, or what there is instead.
     pub cover: Option<Picture>,
+    /// How loud it says that it is.
+    pub(crate) level: Level,
 }
 
 /// A text as it may be shown or sent: control characters (and the marks that turn the direction of writing) removed,
@@ -76,6 +79,7 @@ impl AllTags {
             },
             album: self.album.or(others.album),
             cover: self.cover.or(others.cover),
+            level: self.level.or(others.level),
         }
     }
 }
@@ -89,6 +93,8 @@ pub(super) enum Field {
     Artist,
     AlbumArtist,
     Album,
+    /// Any other, as `NAME=value`.
+    Other,
 }
 
 /// What a reader of ours found in one tag, as symphonia's readers say it.
@@ -100,6 +106,11 @@ pub(super) fn revision(
     for (field, text) in fields {
         let (text, name) = (Arc::new(text), format!("{field:?}"));
         let standard = match field {
+            Field::Other => {
+                let (name, value) = text.split_once('=').unwrap_or_default();
+                builder.add_tag(Tag::new_from_parts(name, Arc::new(value.to_owned()), None));
+                continue;
+            }
             Field::Title => StandardTag::TrackTitle(text.clone()),
             Field::WholeTitle | Field::Album => StandardTag::Album(text.clone()),
             Field::Artist => StandardTag::Artist(text.clone()),
@@ -157,6 +168,7 @@ struct Names {
     artists: Vec<String>,
     album_artists: Vec<String>,
     albums: Vec<String>,
+    level: Level,
     /// What the artists' field is called: another one may list them again.
     artists_key: Option<String>,
 }
@@ -173,6 +185,7 @@ impl Names {
             (_, RawValue::String(text)) if key == "TITLE" => (Field::Title, text),
             (_, RawValue::String(text)) if key.ends_with("@TITLE") => (Field::WholeTitle, text),
             (_, RawValue::String(text)) if key.ends_with("@ALBUM") => (Field::Album, text),
+            (_, RawValue::String(text)) => return self.level.read_tag(key, text),
             (_, RawValue::StringList(texts)) => return self.add_list(key, texts),
             _ => return,
         };
@@ -201,11 +214,13 @@ impl Names {
             Field::Artist => &mut self.artists,
             Field::AlbumArtist => &mut self.album_artists,
             Field::Album => &mut self.albums,
+            Field::Other => return,
         };
         names.extend(clean(text).filter(|text| !names.contains(text)));
     }
 
     fn replace_by(&mut self, later: Names) {
+        self.level = later.level.or(self.level);
         let kinds = [
             (&mut self.titles, later.titles),
             (&mut self.whole_titles, later.whole_titles),
@@ -233,6 +248,7 @@ impl Names {
                 artist: joined(&self.artists).or_else(|| joined(&self.album_artists)),
             },
             cover: None,
+            level: self.level,
         }
     }
 }

@@ -16,6 +16,9 @@ pub const BLOCK_PACKETS: usize = block::BLOCK_FRAMES as usize;
 /// The most frames a track may have: 2³² (994 days), so that an index within a track always fits 32 bits.
 pub const MAX_FRAMES: u64 = block::MAX_TRACK_FRAMES;
 
+/// Hashes of dropped blocks that are kept at least.
+const KEPT_DIGESTS: usize = 8 * 3_600;
+
 /// A BLAKE3 hash.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Digest(pub [u8; 32]);
@@ -58,6 +61,8 @@ pub struct Track {
     open: Building,
     /// Hash of every finished block, dropped ones included: 32 bytes for a second of music.
     block_digests: Vec<Digest>,
+    /// How many of the first of these were hashed and let go, and their hash so far: a radio plays for months.
+    folded: Option<Box<(usize, blake3::Hasher)>>,
     digest: Option<Digest>,
 }
 
@@ -86,6 +91,7 @@ impl Track {
             dropped: 0,
             open: Building::default(),
             block_digests: Vec::new(),
+            folded: None,
             digest: None,
         }
     }
@@ -126,7 +132,11 @@ impl Track {
             self.close_block();
         }
         self.open = Building::default();
-        let mut hasher = blake3::Hasher::new();
+        let mut hasher = self
+            .folded
+            .as_ref()
+            .map(|folded| folded.1.clone())
+            .unwrap_or_default();
         for block in &self.block_digests {
             hasher.update(&block.0);
         }
@@ -193,6 +203,13 @@ impl Track {
             self.blocks.pop_front();
             self.dropped += 1;
         }
+        if self.block_digests.len() >= self.blocks.len() + 2 * KEPT_DIGESTS {
+            let (count, hasher) = &mut **self.folded.get_or_insert_default();
+            self.block_digests
+                .drain(..KEPT_DIGESTS)
+                .for_each(|block| _ = hasher.update(&block.0));
+            *count += KEPT_DIGESTS;
+        }
     }
 
     /// The first frame that was not dropped.
@@ -200,9 +217,11 @@ impl Track {
         (self.dropped * BLOCK_PACKETS) as u64
     }
 
-    /// The hash of block `k` (frames 50·k to 50·k + 49), once it is finished.
+    /// The hash of block `k` (frames 50·k to 50·k + 49), once it is finished; of dropped blocks, for eight hours at least.
     pub fn block_digest(&self, k: usize) -> Option<Digest> {
-        self.block_digests.get(k).copied()
+        self.block_digests
+            .get(k.checked_sub(self.folded.as_ref().map_or(0, |folded| folded.0))?)
+            .copied()
     }
 
     /// The hash of the whole track, once it is finished.

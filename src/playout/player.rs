@@ -36,7 +36,7 @@ use super::tracks::Tracks;
 use crate::time::Instant;
 use crate::wire::control::{EndReason, State, TrackInfo};
 use crate::wire::ids::{Numbering, ShortTerm};
-use crate::wire::{FRAME, FrameIndex, StationId, Term};
+use crate::wire::{FRAME, FrameIndex, Slot, StationId, Term};
 use buffering::Buffering;
 use queue::Queue;
 
@@ -392,6 +392,18 @@ impl Player {
     /// The track that plays.
     pub fn track(&self) -> Option<&TrackInfo> {
         self.position().and_then(|index| self.tracks.at(index))
+    }
+
+    /// The frame that is due in `slot`; none while the station is idle.
+    pub fn index_in(&self, slot: Slot) -> Option<FrameIndex> {
+        self.runs
+            .index_at(slot)
+            .filter(|index| self.runs.slot(*index) == Some(slot))
+    }
+
+    /// The track of frame `index`.
+    pub fn track_at(&self, index: FrameIndex) -> Option<&TrackInfo> {
+        self.tracks.at(index)
     }
 
     /// How far in its track the playing frame is.

@@ -2,8 +2,10 @@
 
 use super::apart::{BEGINNING, BEGINNING_FRAMES, ENDING, LAP, pieces_of};
 use super::cover::Cover;
+use super::mix::Recipe;
 use super::playlist::ListedTrack;
-use crate::wire::TrackId;
+use crate::time::Instant;
+use crate::wire::{FrameIndex, TrackId};
 
 /// Where the encoded frames are.
 pub trait Frames {
@@ -16,6 +18,20 @@ pub trait Frames {
     /// Whether there is room for a picture, beside the music.
     fn has_room_for(&self, _cover: Cover) -> bool {
         true
+    }
+    /// Mixes frame `index`, for which the recipes of its neighbours may be needed, too. What is not held is silence. Live sound is used up by
+    /// this, so it is taken only with `live_due`, the time at which the frame is due. None where nothing can be mixed.
+    fn mix(
+        &self,
+        _index: FrameIndex,
+        _recipe: &dyn Fn(FrameIndex) -> Recipe,
+        _live_due: Option<Instant>,
+    ) -> Option<Vec<u8>> {
+        None
+    }
+    /// Whether live sound flows, and not all of its next frame has come yet.
+    fn is_live_late(&self) -> bool {
+        false
     }
 }
 

@@ -97,12 +97,19 @@ pub enum Turns {
     Over,
     /// Never, and nobody is to see it: somebody took it out. It is remembered so that its sender does not send it again.
     Removed,
+    /// Again and again, whenever there is nothing else.
+    Fallback,
 }
 
 impl Turns {
     /// Whether it has a turn still.
     pub fn comes(self) -> bool {
         !matches!(self, Turns::Over | Turns::Removed)
+    }
+
+    /// Whether it comes again when it was played: in a loop, or in the fallback.
+    pub fn recurs(self) -> bool {
+        self.is_repeated() || self == Turns::Fallback
     }
 
     /// Whether it comes in every lap.

@@ -7,6 +7,7 @@
 //! * [`playlist`]: the tracks in play order, who encodes each, and the loop
 //! * [`hints`]: what a plan says beyond what the first release knew; [`wishes`]: what of it people have asked for
 //! * [`frames`]: which of a track's frames a node holds
+//! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
 //! * [`frame_history`]: which frames were on air lately
@@ -15,6 +16,7 @@
 //! * [`multicast_health`]: does what is sent to all still reach this node?
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: what was lost on the way, asked for and answered
+//! * [`relays`]: who sends the station to a server; [`outlet`]: what a bridge is to the other network
 //! * [`node`]: one node: founding, following, covering, claiming, leading, the end
 //!
 //! Nothing here knows a socket, thread, clock, file or random source: `now` is an argument, actions are return values.
@@ -28,12 +30,15 @@ pub mod directory;
 pub mod frame_history;
 pub mod frames;
 pub mod hints;
+pub mod mix;
 pub mod multicast_health;
 pub mod node;
+pub mod outlet;
 pub mod pacing;
 pub mod playlist;
 pub mod programme;
 pub mod random;
+pub mod relays;
 pub mod repair;
 pub mod roster;
 pub mod wishes;

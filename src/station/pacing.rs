@@ -78,9 +78,14 @@ impl Pacer {
         Slot(self.run.starts_at.0 + index.since(self.run.first))
     }
 
+    /// When a frame of this run is due.
+    pub fn due_at(&self, index: FrameIndex) -> Instant {
+        self.clock.local(self.slot(index))
+    }
+
     /// When the next frame is due.
     pub fn poll_timeout(&self) -> Instant {
-        self.clock.local(self.slot(self.next))
+        self.due_at(self.next)
     }
 }
 

@@ -6,6 +6,7 @@
 //! which a track could wait that is to be played once: such *guests* come between its tracks, as soon as something of them is there.
 
 mod edits;
+mod fallback;
 mod guests;
 
 use std::num::NonZeroU16;
@@ -54,9 +55,9 @@ impl ListedTrack {
         self.frames.or(expected.filter(|frames| *frames > 0))
     }
 
-    /// Whether people see it: there is something of it, and nobody took it out.
+    /// Whether people see it in the queue: there is something of it, nobody took it out, and it is no fallback.
     pub fn is_shown(&self) -> bool {
-        !self.is_empty() && !self.is_removed()
+        !self.is_empty() && !self.is_removed() && !self.is_fallback()
     }
 
     /// Whether somebody took it out.
@@ -104,7 +105,7 @@ impl PlayList {
             let turns = &mut track.hints.turns;
             *turns = match *turns {
                 Turns::Once if !looped => Turns::Once,
-                Turns::Over | Turns::Removed => *turns,
+                Turns::Over | Turns::Removed | Turns::Fallback => *turns,
                 _ if at < planned => Turns::Over,
                 _ => Turns::Once,
             };
@@ -324,7 +325,10 @@ impl PlayList {
         let again = self.tracks.iter().filter(|_| self.looped);
         let again = again.filter(|track| !self.is_passed(track));
         let repeated = self.wishes.repeated.and_then(|id| self.track(id));
-        self.waiting().chain(again).chain(repeated)
+        self.waiting()
+            .chain(again)
+            .chain(repeated)
+            .chain(self.fallback())
     }
 
     /// Takes the next track to plan: one of which a frame is there. Empty tracks are passed over.
@@ -372,7 +376,7 @@ impl PlayList {
         let is_over = self.settled() == self.tracks.len();
         let goes_on =
             || wishes.paused || wishes.next.or(wishes.repeated.map(|id| (id, 0))).is_some();
-        self.open.is_empty() && is_over && !goes_on()
+        self.open.is_empty() && is_over && !goes_on() && self.fallback().next().is_none()
     }
 
     /// Whether the length of everything is known: nothing will be waited for.
@@ -406,10 +410,10 @@ impl PlayList {
         self.tracks.retain(|track| {
             let over = match looped {
                 true => is_over(track) && !track.is_empty() && Some(at) != last,
-                false => at + MAX_PLAYED < planned && all_before,
+                false => at + MAX_PLAYED < planned && all_before && !track.is_fallback(),
             };
             let goes = over && !is_needed(track.id) && !wanted.contains(&Some(track.id));
-            all_before &= goes;
+            all_before &= goes || track.is_fallback();
             gone += usize::from(goes && at < planned);
             at += 1;
             !goes
@@ -432,7 +436,7 @@ impl PlayList {
     /// Takes tracks out of what is still to come. `false` if none of them was.
     pub(super) fn take_out(&mut self, is_gone: impl Fn(TrackId) -> bool) -> bool {
         let (planned, looped) = (self.cursor, self.looped);
-        let (mut at, mut changed) = (0, false);
+        let (mut at, mut changed) = (0, self.retire_fallback(&is_gone));
         self.tracks.retain_mut(|track| {
             let comes = (looped || at >= planned) && track.hints.turns.comes();
             let goes = comes && is_gone(track.id);
@@ -449,7 +453,7 @@ impl PlayList {
 
     /// Whether the cursor does not stop at a track.
     fn is_passed(&self, track: &ListedTrack) -> bool {
-        track.is_empty() || track.is_removed() || self.looped && !track.hints.turns.comes()
+        !track.is_shown() || self.looped && !track.hints.turns.comes()
     }
 
     /// Moves the cursor over tracks that have no turn, and back to the start of a lap.

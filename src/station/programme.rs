@@ -6,6 +6,7 @@
 //! different terms can both make "version 4" (trace 1).
 
 mod changes;
+mod interruptions;
 mod joints;
 
 use std::cell::OnceCell;
@@ -350,6 +351,8 @@ impl Programme {
     /// Whether every track of the list is planned and no other one will come.
     pub fn is_exhausted(&self) -> bool {
         self.list.is_exhausted()
+            && !self.is_live()
+            && self.overlay().voices_from(self.end).next().is_none()
     }
 
     /// The list's word on a track: who encodes it, how long it is.
@@ -361,6 +364,13 @@ impl Programme {
     pub fn slot(&self, index: FrameIndex) -> Option<Slot> {
         let run = self.run_at(index)?;
         Some(Slot(run.starts_at.0 + index.since(run.first)))
+    }
+
+    /// The frame that is due in `slot`; none while the station is idle.
+    pub fn index_in(&self, slot: Slot) -> Option<FrameIndex> {
+        let run = self.runs.iter().rfind(|run| run.starts_at <= slot)?;
+        Some(run.first.plus(slot.0 - run.starts_at.0))
+            .filter(|index| run.end.is_none_or(|end| *index < end))
     }
 
     /// The run that `index` belongs to.

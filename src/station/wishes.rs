@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use super::mix::Overlay;
 use crate::wire::TrackId;
 use crate::wire::command::Outcome;
 
@@ -22,6 +23,10 @@ pub struct Wishes {
     pub repeated: Option<TrackId>,
     /// What is planned next, from which of its frames on. It has had its turn in the list.
     pub next: Option<(TrackId, u64)>,
+    /// Where the fallback goes on: the song, and its frame. None: with its first song.
+    pub fallback: Option<(TrackId, u64)>,
+    /// Announcements, and the fades of what is interrupted.
+    pub overlay: Overlay,
     /// By their numbers, the commands that were done, and what came of them; the newest last.
     done: VecDeque<(u64, Outcome)>,
 }
@@ -50,6 +55,7 @@ impl Wishes {
     pub(super) fn bounded(mut self) -> Wishes {
         let excess = self.done.len().saturating_sub(REMEMBERED);
         self.done.drain(..excess);
+        self.overlay.bound();
         self
     }
 }

@@ -83,6 +83,15 @@ pub enum Change {
     Shuffle,
     /// Play again what was played, or not.
     Repeat(Repeat),
+    /// Speak over the music. Said again, it tells the length that was not known.
+    Announce {
+        /// The track.
+        voice: TrackId,
+        /// Who has it.
+        owner: NodeId,
+        /// Its length; none while it grows.
+        frames: Option<u64>,
+    },
 }
 
 /// What is played again.
@@ -118,4 +127,10 @@ pub enum Refusal {
     /// That place is far beyond what is encoded of the song.
     #[error("the song is not ready that far yet; seek in steps of 15 minutes, or try again later")]
     NotReady,
+    /// Live sound comes before the queue.
+    #[error("live sound is on air; skip it first (lanradio next)")]
+    Live,
+    /// No more can wait.
+    #[error("too many announcements wait; try again when one is over")]
+    TooManyVoices,
 }

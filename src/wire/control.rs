@@ -10,11 +10,13 @@ use thiserror::Error;
 
 use super::command::{Change, Command, Done, Hush};
 use super::election::{
-    Confirm, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest, VoteResponse,
+    Confirm, LeadRequest, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest,
+    VoteResponse,
 };
 use super::ids::{FRAME_MICROS, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 use super::presence::{Goodbye, MAX_ABSENCES, Missing, Ping, Pong};
 use super::probe::{Probe, Time};
+use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 use super::report::NodeReport;
 use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
@@ -75,6 +77,10 @@ pub enum Message {
     Ping(Ping),
     /// "I do".
     Pong(Pong),
+    /// "Let me lead".
+    Lead(LeadRequest),
+    /// "I send this station to a server".
+    Relaying(Relaying),
 }
 
 /// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
@@ -244,7 +250,7 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 21;
+    const VARIANTS: u32 = 23;
     /// The one that may be longer than the others.
     const REPAIR: u32 = 7;
 
@@ -303,7 +309,10 @@ impl Message {
             }
             Message::Reply(reply) => within(reply.plan.0 < 1 << 24, "plan"),
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
-            Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) => Ok(()),
+            Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) | Message::Lead(_) => Ok(()),
+            Message::Relaying(relaying) => {
+                within(relaying.target.len() <= MAX_TARGET_BYTES, "target")
+            }
             Message::Pong(pong) => within(
                 pong.name.len().max(pong.version.len()) <= MAX_NAME_BYTES,
                 "name",

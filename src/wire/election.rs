@@ -61,6 +61,24 @@ pub struct Succession {
     pub held_to: Option<TrackId>,
 }
 
+impl Succession {
+    /// What a bridge says: nobody takes over, nothing can be copied, and more support it than a station has nodes.
+    #[must_use]
+    pub fn bridged(&self) -> Succession {
+        Succession {
+            first: self.first,
+            offer: self.offer,
+            supporters: u16::MAX,
+            ..Succession::default()
+        }
+    }
+
+    /// Whether a bridge has said it.
+    pub fn is_bridged(&self) -> bool {
+        self.supporters == u16::MAX && self.http_port == 0
+    }
+}
+
 impl Default for Succession {
     fn default() -> Succession {
         Succession {
@@ -87,6 +105,19 @@ pub struct Offer {
     /// With a quorum, once the successor has accepted: until when, in microseconds on the station clock, the others have promised
     /// to vote for nobody else. That promise is the successor's from its first frame on.
     pub lease_until_us: Option<u64>,
+}
+
+/// "Let me lead: I have live sound", by unicast to the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeadRequest {
+    /// Which station.
+    pub station: StationId,
+    /// Who asks.
+    pub node: NodeId,
+    /// The plan that it holds.
+    pub plan: PlanDigest,
+    /// For how many milliseconds it has had that sound: the newer one goes first.
+    pub live_for_ms: u64,
 }
 
 /// How far a node could take over, in its own words.

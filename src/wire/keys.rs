@@ -21,6 +21,8 @@ pub enum Purpose {
     Control,
     /// Requests to the node API, and their answers.
     Http,
+    /// The password of a relay, which is encrypted.
+    Relay,
 }
 
 /// Who gets in by a password, without knowing the passphrase.
@@ -40,7 +42,7 @@ pub enum Password {
 #[derive(Clone, PartialEq, Eq)]
 pub struct Key {
     secret: [u8; 32],
-    by_purpose: [[u8; 32]; 3],
+    by_purpose: [[u8; 32]; 4],
 }
 
 impl Key {
@@ -50,6 +52,7 @@ impl Key {
             "lanradio 2026 media",
             "lanradio 2026 control",
             "lanradio 2026 http",
+            "lanradio 2026 relay",
         ];
         let by_purpose = contexts.map(|context| derive_key(context, &secret));
         Key { secret, by_purpose }

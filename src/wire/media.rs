@@ -38,6 +38,16 @@ impl Flags {
     /// A sound ends with this frame: decoders may start afresh with the next one.
     pub const LAST_OF_TRACK: Flags = Flags(8);
 
+    /// Live sound, or music that was faded or spoken over: no frame of a track.
+    pub const MIXED: Flags = Flags(16);
+    /// It has crossed a bridge, and crosses no other.
+    pub const BRIDGED: Flags = Flags(32);
+
+    /// Whether another node than the leader has sent it.
+    pub const fn stands_in(self) -> bool {
+        self.has(Flags::COVER) || self.has(Flags::SOLO)
+    }
+
     /// Whether all bits of `other` are set.
     pub const fn has(self, other: Flags) -> bool {
         self.0 & other.0 == other.0

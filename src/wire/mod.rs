@@ -31,6 +31,7 @@ pub mod mpd;
 pub mod opus;
 pub mod presence;
 pub mod probe;
+pub mod relay;
 pub mod repair;
 pub mod report;
 pub mod room;

@@ -259,7 +259,7 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
     ] {
         let ids = [TrackId([1; 16]), TrackId([2; 16])];
         let [first, second] = &files;
-        let encoder = Encoder::start(ids[0], first.clone(), EncoderConfig::default()).unwrap();
+        let encoder = Encoder::start(ids[0], first.clone(), Default::default()).unwrap();
         let mut next = vec![
             match looped {
                 true => Next::Lap(ids[0], first.clone()),

@@ -54,6 +54,8 @@ impl Running {
         let child = command
             .args(arguments)
             .env("LANRADIO_INTERFACE", "lo")
+            // What is heard is compared with the file.
+            .env("LANRADIO_NO_LOUDNESS", "1")
             .env("LANRADIO_GROUP", group)
             .current_dir(folder)
             .stdin(Stdio::null())

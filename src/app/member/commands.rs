@@ -30,12 +30,20 @@ impl Member {
         let from = question.from.ip();
         let may_stop = || self.engine.may_stop(from, own, now);
         Some(match question.what {
-            What::Change { .. } | What::Volume { .. } | What::Stop | What::Dismiss(_)
+            What::Change { .. }
+            | What::Volume { .. }
+            | What::Stop
+            | What::Dismiss(_)
+            | What::MayAnnounce
                 if is_guest =>
             {
                 "guests only add songs here; do this at a computer that sends or listens"
             }
-            What::Change { .. } | What::Volume { .. } | What::MayUpload | What::Dismiss(_)
+            What::Change { .. }
+            | What::Volume { .. }
+            | What::MayUpload
+            | What::MayAnnounce
+            | What::Dismiss(_)
                 if !may_stop() && !is_neighbour(from) =>
             {
                 "only computers on this network change the queue; run lanradio there"
@@ -82,7 +90,7 @@ impl Member {
     fn take_upload(&mut self, mut question: Question, session: &Session) {
         if self.uploads.is_none() {
             let holds = self.engine.node.config().standby;
-            match Uploads::start(holds) {
+            match Uploads::start(holds, self.levels) {
                 Ok(uploads) => self.uploads = Some(uploads),
                 Err(error) => return question.answer(Answer::Refused(503, error.to_string())),
             }

@@ -51,9 +51,12 @@ impl Member {
         let node = &self.engine.node;
         let position = node.play_position();
         let is_repeated = node.programme().list().is_looped();
+        let is_half_full = self.library.bytes_held() > self.library.budget_bytes() / 2;
         let first = position.minus(KEPT_FRAMES);
         let entry = node.programme().tracks_from(position).next();
-        if let Some(entry) = entry.filter(|_| !is_repeated) {
+        if let Some(entry) =
+            entry.filter(|entry| !is_repeated || entry.frames.is_none() && is_half_full)
+        {
             let played = entry.from + first.since(entry.first);
             self.library.forget_before(entry.track, played);
         }

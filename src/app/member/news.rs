@@ -15,6 +15,7 @@ use crate::app::session::Session;
 use crate::io::news::{News, Queue, Role, Room, Rooms, Song, SongState};
 use crate::io::terminal::sanitize;
 use crate::station::Node;
+use crate::station::mix::LIVE;
 use crate::time::Instant;
 use crate::wire::command::Repeat;
 use crate::wire::room::Volume;
@@ -108,7 +109,27 @@ pub(in crate::app) fn queue(member: &Member, now: Instant) -> Queue {
     let coming: BTreeSet<TrackId> = list.waiting().map(|track| track.id).collect();
     let planned = programme.tracks_from(node.play_position());
     let planned: BTreeSet<TrackId> = planned.map(|entry| entry.track).collect();
-    let songs = list.tracks().iter().filter(|track| track.is_shown());
+    // Of the fallback, people see what plays.
+    let fallback = playing
+        .and_then(|(song, _)| list.track(song))
+        .filter(|song| song.is_fallback());
+    let songs = list
+        .tracks()
+        .iter()
+        .filter(|track| track.is_shown())
+        .chain(fallback);
+    let live = programme
+        .track_at(node.play_position())
+        .filter(|_| playing.is_some_and(|(song, _)| song == LIVE));
+    let live = live.map(|live| Song {
+        id: LIVE,
+        title: sanitize(&live.title),
+        artist: sanitize(&live.artist),
+        album: None,
+        cover: None,
+        duration_ms: None,
+        state: SongState::Playing,
+    });
     let songs = songs.map(|track| {
         let (album, cover) = member.labels(&track.hints);
         Song {
@@ -126,9 +147,9 @@ pub(in crate::app) fn queue(member: &Member, now: Instant) -> Queue {
         }
     });
     Queue {
-        songs: songs.collect::<Vec<_>>().into(),
+        songs: songs.chain(live).collect::<Vec<_>>().into(),
         position_ms: playing.map(|(_, frames)| ms_of(frames)),
-        paused: wishes.paused,
+        paused: wishes.paused && !programme.is_live(),
         repeat: match (wishes.repeated.is_some(), list.is_looped()) {
             (true, _) => Repeat::One,
             (false, true) => Repeat::All,

@@ -179,13 +179,13 @@ impl Participant {
                 station,
                 addr,
             } => {
-                let what = title_of(&title, &artist);
+                let what = title_of(&title, &artist); let yours = if self.is_speaking() { "you are heard in a moment" } else { "your music joins the programme" };
                 let what = if what.is_empty() {
                     String::new()
                 } else {
                     format!(" with \"{what}\"")
                 };
-                let text = format!("{name} is on air{what}: your music joins the programme");
+                let text = format!("{name} is on air{what}: {yours}");
                 console.note(&sanitize(&text));
                 console.detail(&format!("station {station}, led from {addr}"));
             }
@@ -221,7 +221,8 @@ impl Participant {
             Event::Found => console.note(
                 "music that was sent from here before is still playing; only songs that are new are added (--replace plays this list instead)",
             ),
-            Event::Idle => console.note("waiting for more music to send"),
+            Event::LiveSkipped => { console.note("somebody has skipped the live sound"); if let Some(live) = &mut self.live { live.end(&mut self.member, &self.session); } }
+Event::Idle if self.announcement.is_none() => console.note("waiting for more music to send"),
             Event::Done => {
                 self.done = true;
                 if self.departs {

@@ -18,7 +18,7 @@ impl Participant {
         // What is typed may be meant for a file called "-"; and who only adds songs is about to go.
         let reads_stdin =
             (self.source.as_ref()).is_some_and(|source| source.reads_standard_input());
-        if reads_stdin || self.adding.is_some() {
+        if reads_stdin || self.adding.is_some() || self.announcement.is_some() {
             return;
         }
         match Keys::start(&self.session.signals, self.session.waiter.waker()) {

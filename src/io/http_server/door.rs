@@ -19,7 +19,7 @@ use crate::wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 /// Where clients get what they sign with.
 pub(in crate::io) const NONCE: &str = "/nonce";
 /// What is the same at every station.
-const PUBLIC: [&str; 3] = ["/", "/qr.svg", NONCE];
+const PUBLIC: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
 /// More than any answer that a node asks for.
 const MAX_ANSWER_BYTES: usize = 8 << 20;
 
@@ -87,6 +87,8 @@ impl Door {
             None if has(Password::Api) || reads && path == "/metrics" && has(Password::Metrics) => {
                 Pass::Password
             }
+            // Anybody may listen, as on the group: an old radio cannot show a key.
+            None if reads && path == super::listening::STREAM => Pass::Guest,
             None if self.node.is_locked()
                 || ["/stop", "/programme", "/dismiss"].contains(&path) =>
             {

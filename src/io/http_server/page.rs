@@ -27,6 +27,8 @@ static PAGE: LazyLock<String> = LazyLock::new(|| {
         include_str!("page/rooms.js"),
         include_str!("page/queue.js"),
         include_str!("page/add.js"),
+        include_str!("page/announce.js"),
+        include_str!("page/here.js"),
     );
     include_str!("page/page.html")
         .replace("{{style}}", include_str!("page/style.css"))
@@ -46,7 +48,7 @@ pub(super) async fn page(State(client): State<Client>) -> Response {
     let nonce = format!("{one:016x}{other:016x}");
     // `http:` for the way to another node when this one is gone.
     let policy = format!(
-        "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src 'self' data:; connect-src 'self' http:; \
+        "default-src 'none'; script-src 'nonce-{nonce}' 'wasm-unsafe-eval'; style-src 'nonce-{nonce}'; img-src 'self' data:; connect-src 'self' http:; \
          frame-ancestors 'none'; base-uri 'none'; form-action 'none'"
     );
     let mut response = content(
@@ -59,6 +61,14 @@ pub(super) async fn page(State(client): State<Client>) -> Response {
     }
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
+}
+
+/// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when somebody wants to listen. See the licence beside it.
+pub(super) async fn decoder() -> Response {
+    content(
+        "text/javascript; charset=utf-8",
+        include_str!("page/opus-decoder.min.js"),
+    )
 }
 
 #[derive(Deserialize)]

@@ -19,6 +19,7 @@ struct Pool {
     any: Arc<Semaphore>,
     nodes: Arc<Semaphore>,
     pages: Arc<Semaphore>,
+    streams: Arc<Semaphore>,
     people: Arc<Semaphore>,
 }
 
@@ -29,6 +30,7 @@ impl Pool {
             any: places(limits.connections),
             nodes: places(limits.nodes),
             pages: places(limits.pages),
+            streams: places(limits.streams),
             people: places(limits.people),
         })
     }
@@ -86,6 +88,7 @@ impl Visitor {
         let (own, all) = (&self.own, &self.all);
         match path {
             "/api/v1/events" => take(&own.pages, &all.pages),
+            super::listening::STREAM => take(&own.streams, &all.streams),
             path if is_for_nodes(path) => take(&own.nodes, &all.nodes),
             _ => take(&own.people, &all.people),
         }

@@ -13,7 +13,9 @@ use axum::response::Response;
 use axum::routing::{get, post, put};
 
 use super::body::{self, Unread};
-use super::{Client, JSON, What, commands, cover, events, guard, page, refused, track_id, upload};
+use super::{
+    Client, JSON, What, commands, cover, events, guard, listening, page, refused, track_id, upload,
+};
 use crate::wire::PlanDigest;
 
 /// The longest reason of axum's that is passed on.
@@ -45,7 +47,14 @@ pub(super) fn router(client: Client) -> Router {
             "/api/v1/rooms",
             get(|client| ask(client, What::Rooms)),
         )
-        .route("/metrics", get(|client| ask(client, What::Metrics))).route("/dismiss", post(dismiss)).route("/api/v1/events", get(events::events))
+        .route("/metrics", get(|client| ask(client, What::Metrics)))
+        .route("/dismiss", post(dismiss))
+        .route("/opus-decoder.js", get(page::decoder))
+        .route(listening::STREAM, get(listening::stream))
+        .route("/api/v1/time", get(listening::time))
+        .route("/api/v1/sound", get(listening::sound))
+        .route("/api/v1/announce", post(upload::announce).put(upload::announce))
+        .route("/api/v1/events", get(events::events))
         .route("/api/v1/songs", post(upload::upload))
         .route("/api/v1/songs/{name}", put(upload::upload))
         .route("/{name}", put(upload::upload).fallback(no_such_path))

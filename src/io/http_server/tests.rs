@@ -26,6 +26,7 @@ const SHORT: Limits = Limits {
     nodes: 6,
     pages: 6,
     people: 6,
+    streams: 6,
     head_bytes: 8 << 10,
     body_bytes: 1_000,
     file_bytes: 1_000_000,

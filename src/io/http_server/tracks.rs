@@ -64,7 +64,7 @@ impl Client {
             } => (bytes, next, complete),
             Answer::Refused(status, why) => return refused(status, &why),
             Answer::Content { kind, bytes } => return content(kind, bytes),
-            Answer::File { .. } | Answer::Picture(_) => {
+            Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) => {
                 return refused(500, "a file where frames were asked for");
             }
         };

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use tokio::sync::mpsc::Receiver;
 
 use super::guard::is_form;
-use super::{Answer, Client, Limits, What, content, refused, track_id};
+use super::{Answer, Client, JSON, Limits, What, content, refused, track_id};
 use crate::io::spool::{Spool, SpoolError};
 use crate::io::terminal::sanitize;
 use crate::io::uploads::{Place, Told, Upload};
@@ -44,6 +44,7 @@ pub(super) struct Wanted {
     name: String,
     next: Option<String>,
     before: Option<String>,
+    chime: Option<String>,
 }
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
@@ -62,14 +63,49 @@ pub(super) async fn upload(
     };
     match told {
         Ok(told) => answer(told).await,
-        Err((status, why)) => {
-            // Who asks first sends nothing then.
-            if !headers.contains_key(header::EXPECT) {
-                let _all_or_not = tokio::time::timeout(READS_ON, read_on(&mut pieces)).await;
-            }
-            refused(status, &why)
-        }
+        Err(refusal) => refuse(refusal, &headers, pieces).await,
     }
+}
+
+/// `POST /api/v1/announce`, or `PUT`: answered as soon as the station has it.
+pub(super) async fn announce(
+    State(client): State<Client>,
+    Query(wanted): Query<Wanted>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    let chimes = wanted
+        .chime
+        .is_some_and(|said| !["0", "false", "no", "off"].contains(&&*said.to_lowercase()));
+    let mut pieces = body.into_data_stream();
+    match client
+        .take(
+            "the announcement",
+            Place::Over { chimes },
+            &headers,
+            &mut pieces,
+        )
+        .await
+    {
+        Ok(mut told) => match told.recv().await {
+            Some(Told::Failed { error }) => refused(422, &error),
+            Some(taken) => content(JSON, serde_json::to_string(&taken).unwrap_or_default()),
+            None => refused(503, "the announcement was not made; try again"),
+        },
+        Err(refusal) => refuse(refusal, &headers, pieces).await,
+    }
+}
+
+async fn refuse(
+    (status, why): Refusal,
+    headers: &HeaderMap,
+    mut pieces: BodyDataStream,
+) -> Response {
+    // Who asks first sends nothing then.
+    if !headers.contains_key(header::EXPECT) {
+        let _all_or_not = tokio::time::timeout(READS_ON, read_on(&mut pieces)).await;
+    }
+    refused(status, &why)
 }
 
 /// Reads on a little: a browser reads no answer before it has sent all of a file.
@@ -114,7 +150,13 @@ impl Client {
             let why = "a song is no form: send the file itself, as curl -T does, or with the header X-Lanradio: 1";
             return Err((415, why.into()));
         }
-        let may_upload = self.ask(What::MayUpload).await;
+        let may_upload = self
+            .ask(if matches!(place, Place::Over { .. }) {
+                What::MayAnnounce
+            } else {
+                What::MayUpload
+            })
+            .await;
         let uploads = Arc::clone(&self.shared.uploads);
         let Ok(among_uploads) = uploads.try_acquire_owned() else {
             let why = "too many songs at a time are on their way; send this one when another one is there";
@@ -232,7 +274,12 @@ mod tests {
         let some = |text: &str| Some(text.to_owned());
         let place = |next, before| {
             let name = String::new();
-            place_of(&Wanted { name, next, before })
+            place_of(&Wanted {
+                name,
+                next,
+                before,
+                chime: None,
+            })
         };
         let song = "ab".repeat(16);
         assert_eq!(place(None, None), Ok(Place::End));

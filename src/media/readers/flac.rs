@@ -292,6 +292,10 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
             b"ARTIST" => Field::Artist,
             b"ALBUMARTIST" | b"ALBUM ARTIST" => Field::AlbumArtist,
             b"ALBUM" => Field::Album,
+            name if name.ends_with(b"_GAIN") || name.ends_with(b"_PEAK") => {
+                found.push((Field::Other, comment));
+                continue;
+            }
             _ => continue,
         };
         found.push((field, &comment[is + 1..]));

@@ -76,7 +76,10 @@ pub(super) fn read(tag: &[u8]) -> MetadataRevision {
         let extended = (flags & 0x40 != 0 && version > 2).then(|| extended_header(&body, version));
         let frames = &body[extended.unwrap_or(0).min(body.len())..];
         let frames = || frames_of(frames, version, frame_flags);
-        (texts(frames()), frames().filter_map(picture).collect())
+        (
+            [texts(frames()), frames().filter_map(user_text).collect()].concat(),
+            frames().filter_map(picture).collect(),
+        )
     });
     let (texts, pictures) = fields.unwrap_or_default();
     let mut tag = revision(VERSION_2, texts);
@@ -134,6 +137,19 @@ fn picture((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<Visual> {
         .chunks(letter)
         .position(|letter| letter.iter().all(|byte| *byte == 0))?;
     Some(visual(u32::from(*shows), rest.get((end + 1) * letter..)?))
+}
+
+/// A text with a name of its own, as those of ReplayGain are.
+fn user_text((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<(Field, String)> {
+    let (kind, text) = content
+        .split_first()
+        .filter(|_| matches!(name, b"TXXX" | b"TXX"))?;
+    let text = read_text(*kind, text, encoding_rs::UTF_8)
+        .replacen('\0', "=", 1)
+        .replace(['\0', '\u{FEFF}'], "");
+    text.to_ascii_uppercase()
+        .contains("_TRACK_")
+        .then_some((Field::Other, text))
 }
 
 /// A field's content: its encoding's number, then the text.

@@ -93,6 +93,14 @@ impl Player {
         }
     }
 
+    /// How long a sound device may take, in whole milliseconds, for this listener to be in step; none if the buffer adapts.
+    pub fn device_budget(&self) -> Option<Duration> {
+        self.buffering
+            .adaptive
+            .is_none()
+            .then(|| Duration::from_millis((self.goal() - LEAST_WAIT).as_millis() as u64))
+    }
+
     /// How much later than it should this listener is heard, as its device takes longer than the buffer leaves it.
     pub fn behind(&self) -> Duration {
         (self.wait() + self.config.output_latency).saturating_sub(self.goal())

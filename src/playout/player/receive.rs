@@ -7,7 +7,7 @@ use crate::playout::store::{CAPACITY, FrameInfo, Via};
 use crate::wire::Slot;
 use crate::wire::control::Heartbeat;
 use crate::wire::ids::PlanDigest;
-use crate::wire::media::MediaPacket;
+use crate::wire::media::{Flags, MediaPacket};
 
 /// The window: frames are accepted from the next one to be decided up to this many after it.
 const WINDOW: u64 = CAPACITY as u64;
@@ -310,7 +310,13 @@ impl Player {
             streamed: head.via == Via::Stream,
         };
         let held = self.frames.info(index);
-        if held.is_some_and(|held| held.term >= head.term || held.plan == head.plan) {
+        // Live sound that was only late takes the place of what was covered with.
+        let is_original = head.flags.has(Flags::MIXED) && !head.flags.stands_in();
+        let gives_way =
+            |held: &FrameInfo| is_original && held.flags.stands_in() && held.term == head.term;
+        if held.is_some_and(|held| {
+            (held.term >= head.term || held.plan == head.plan) && !gives_way(&held)
+        }) {
             self.count_duplicate(head.via);
             if streamed {
                 self.frames.note_streamed(index);

@@ -18,7 +18,7 @@ use crate::station::frames::parts;
 use crate::station::playlist::ListedTrack;
 use crate::station::programme::{PlanError, Programme};
 use crate::time::Instant;
-use crate::wire::media::MediaPacket;
+use crate::wire::media::{Flags, MediaPacket};
 use crate::wire::{NodeId, PlanDigest, TrackId, at_port};
 
 /// How long an answer is waited for.
@@ -158,7 +158,7 @@ impl Node {
     pub(super) fn copy(&mut self, frames: &dyn Frames) -> Option<Instant> {
         match &self.role {
             Role::Following(_) if self.config.standby || self.fetches => {}
-            Role::Following(_) if self.watched => return self.copy_plan(),
+            Role::Following(_) if self.watched || self.config.sends => return self.copy_plan(),
             Role::Leading(_) => {}
             _ => return None,
         }
@@ -213,10 +213,20 @@ impl Node {
             self.roster.is_alive(*owner, now) || self.may_be_had(*track, *owner)
         };
         let wanted = {
-            let mut missing = self.missing(frames).take(LOOK_AT).filter(can_be_had);
+            let mut missing = self
+                .missing_voices(frames)
+                .chain(self.missing(frames))
+                .take(LOOK_AT)
+                .filter(can_be_had);
             let first = missing.next();
             let gives_way = first.filter(|(track, ..)| self.gives_way(*track, frames));
-            let other = gives_way.and_then(|_| missing.find(|(track, ..)| !self.grows(*track)));
+            let other = gives_way.and_then(|(first, ..)| {
+                let is_voice = self.programme.overlay().voice(first).is_some();
+                missing.find(|(track, ..)| match is_voice {
+                    true => self.programme.overlay().voice(*track).is_none(),
+                    false => !self.grows(*track),
+                })
+            });
             other.or(first)
         };
         let ahead = wanted.or_else(|| self.first_missing(frames));
@@ -242,6 +252,9 @@ impl Node {
 
     /// Whether a track lets a later one be copied. One that grows always lacks something, so it takes turns once the next seconds are here.
     fn gives_way(&self, track: TrackId, frames: &dyn Frames) -> bool {
+        if self.programme.overlay().voice(track).is_some() {
+            return self.copying.last == Some(track);
+        }
         let next = self.play_position();
         self.copying.last == Some(track)
             && self.grows(track)
@@ -281,7 +294,21 @@ impl Node {
         let later = self.programme.list().to_come();
         let later = later.filter(move |track| until.is_none() && !track.hints.is_unencoded);
         let whole = later.flat_map(|track| parts(track).map(move |part| (track.owner, part, None)));
+        // What was played of a radio may be gone.
+        let wanted = self
+            .programme
+            .wishes()
+            .next
+            .filter(|_| until.is_none())
+            .and_then(|(id, from)| {
+                let listed = self
+                    .programme
+                    .listed(id)
+                    .filter(|listed| !listed.hints.is_unencoded)?;
+                Some((listed.owner, (id, from, listed.frames), None))
+            });
         planned
+            .chain(wanted)
             .chain(whole)
             .filter_map(move |(owner, (track, from, length), to)| {
                 if owner == self.config.node {
@@ -412,6 +439,6 @@ impl Node {
         let element = packet.element;
         let index = self.numbering.index(element.index_high, packet.seq);
         let ours = packet.station == self.config.station && element.plan == self.programme.digest();
-        ours.then(|| self.programme.place(index))?
+        (ours && !element.flags.has(Flags::MIXED)).then(|| self.programme.place(index))?
     }
 }

@@ -16,6 +16,8 @@ use std::time::Duration;
 
 use super::flaws::Flaw;
 use super::follower::{CoverRun, CoverState};
+use super::live::COVERED_AFTER;
+use super::payloads::Use;
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node};
 use crate::time::Instant;
@@ -53,6 +55,7 @@ impl Node {
         let late = match following.cover_state {
             // Nobody is heard who could be repeated; and when the leader is heard again, nothing is to be missing in between.
             CoverState::Solo(_) => GUARD,
+            CoverState::Listening if self.programme.is_live_at(index) => COVERED_AFTER + GUARD,
             _ => FRAME + GUARD,
         };
         let due = following.clock()?.local(self.programme.slot(index)?);
@@ -78,8 +81,16 @@ impl Node {
                 if self.latest < at {
                     return Some(at);
                 }
-                let place = self.programme.place(first);
-                if place.is_none_or(|(track, k)| frames.packet(track, k).is_none()) {
+                let after_live = self.plan_after_live(frames);
+                if self
+                    .payload_by(
+                        after_live.as_ref().unwrap_or(&self.programme),
+                        first,
+                        Use::Cover,
+                        frames,
+                    )
+                    .is_none()
+                {
                     return Some(self.latest + FRAME); // it has nothing to cover with
                 }
                 self.begin_covering(first);
@@ -159,6 +170,7 @@ impl Node {
         flag: Flags,
         frames: &dyn Frames,
     ) -> Option<Instant> {
+        let after_live = self.plan_after_live(frames);
         loop {
             let Role::Following(following) = &mut self.role else {
                 return None;
@@ -178,14 +190,15 @@ impl Node {
                 return Some(at);
             }
             let in_time = self.latest < at + buffer;
-            let place = self.programme.place(index);
-            let payload = place.and_then(|(track, k)| frames.packet(track, k));
+            let plan = after_live.as_ref().unwrap_or(&self.programme);
             let sends = in_time && !self.history.contains(index);
-            if let (true, Some(payload), Some(run)) = (sends, payload, self.programme.run_at(index))
+            if sends
+                && let Some(run) = plan.run_at(index)
+                && let Some(payload) = self.payload_by(plan, index, Use::Cover, frames)
             {
                 let slot = crate::wire::Slot(run.starts_at.0 + index.since(run.first));
                 let marker = index == run.first;
-                self.send_payload(index, slot, marker, (term, flag), payload);
+                self.send_payload(index, slot, marker, (term, flag), &payload);
                 self.count_sent(index);
             }
             let Role::Following(following) = &mut self.role else {

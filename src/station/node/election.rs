@@ -274,7 +274,10 @@ impl Node {
         let ready = self.ready_end(next, PLANNED_FRAMES, frames);
         let is_last = self.programme.is_exhausted() && self.programme.planned_end() == Some(ready);
         let is_mute = following.clock().is_none();
-        is_mute || ready == next || ready < next.plus(PLANNED_FRAMES) && !is_last
+        let is_open = self.live.is_some()
+            || self.programme.is_live()
+            || self.programme.overlay().voices_from(next).next().is_some();
+        is_open || is_mute || ready == next || ready < next.plus(PLANNED_FRAMES) && !is_last
     }
 
     /// The first frame of this node as a leader: the one after all that was on air, never one by the clock.

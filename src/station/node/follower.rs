@@ -14,6 +14,8 @@ use crate::wire::{FrameIndex, NodeId, Term};
 
 /// A silence after which a leader may be replaced while the station is idle and only heartbeats are sent, ten a second.
 pub(super) const CLAIM_AFTER_IDLE: Duration = Duration::from_millis(500);
+/// The same beyond a bridge, where nobody has anything to go on with: longer than listeners wait for the source.
+const CLAIM_AFTER_BRIDGED: Duration = Duration::from_secs(6);
 /// How long answers are waited for.
 const ROUND: Duration = Duration::from_millis(30);
 /// The same where a quorum has to agree and nobody has refused: each vote may be the one that is needed.
@@ -54,6 +56,8 @@ pub(super) struct Follower {
     /// When its heartbeats arrive: the grid of an idle station.
     pub(super) heartbeat_arrivals: ArrivalClock,
     pub(super) is_idle: bool,
+    /// The leader is beyond a bridge.
+    pub(super) is_bridged: bool,
     /// Idle frames before the run that plays.
     pub(super) idle_frames: u64,
     pub(super) offer: Option<Offer>,
@@ -95,6 +99,7 @@ impl Follower {
             frame_arrivals: ArrivalClock::default(),
             heartbeat_arrivals: ArrivalClock::default(),
             is_idle: false,
+            is_bridged: false,
             idle_frames: 0,
             offer: None,
             offered_at: None,
@@ -171,7 +176,9 @@ impl Follower {
 
     /// How long a silence has to be before somebody claims.
     pub(super) fn claim_after(&self) -> Duration {
-        if self.is_idle {
+        if self.is_bridged {
+            CLAIM_AFTER_BRIDGED
+        } else if self.is_idle {
             CLAIM_AFTER_IDLE
         } else {
             CLAIM_AFTER
@@ -240,6 +247,10 @@ impl Asking {
 impl Claim {
     pub(super) fn is_asking(&self) -> bool {
         matches!(self, Claim::Asking(_))
+    }
+
+    pub(super) fn is_pre_voting(&self) -> bool {
+        matches!(self, Claim::Asking(asking) if asking.round == Round::PreVote)
     }
 
     /// Forgets a question that was asked long ago, and its answers.

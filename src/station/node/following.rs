@@ -179,6 +179,7 @@ impl Node {
             following.idle_frames = run.starts_at.0.saturating_sub(run.first.0);
         }
         following.quorum = succession.quorum;
+        following.is_bridged = succession.is_bridged();
         following.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         following.is_idle = beat.state != State::Playing;
         following

@@ -39,6 +39,10 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
+        if leader.leaving.is_some() && !leader.leaves() {
+            self.departs = true; // as a follower, in a moment
+            return;
+        }
         let now = self.latest;
         if !has_standby || leader.leaving.is_some() {
             return self.become_over(EndReason::Left);
@@ -51,11 +55,7 @@ impl Node {
     /// Whether this leader waits for an heir that could go on, or this follower until what it sends is safe.
     pub fn is_leaving(&self) -> bool {
         let departs = self.departs && matches!(self.role, Role::Following(_));
-        departs
-            || self
-                .role
-                .leader()
-                .is_some_and(|leader| leader.leaving.is_some())
+        departs || self.role.leader().is_some_and(|leader| leader.leaves())
     }
 
     /// Whether somebody is here who would take over.
@@ -70,12 +70,24 @@ impl Node {
         let last = encoded.rfind(|track| !track.hints.is_unencoded);
         let last = last.map(|track| track.id);
         let holds_all = peer.standing.complete || last.is_some() && peer.held_to == last;
-        peer.standing.eligible && holds_all
+        // Who has only made way for live sound needs nothing from here.
+        let predecessor = self
+            .role
+            .leader()
+            .and_then(|leader| self.roster.get(leader.predecessor?));
+        let has_led = self.own.tracks.is_empty()
+            && predecessor.is_some_and(|before| before.addr == peer.addr);
+        peer.standing.eligible && (holds_all || has_led)
     }
 
     /// Whether this node led, and stays for a moment as the first to cover for its successor.
     pub fn is_relieved(&self) -> bool {
         self.relieved.is_some()
+    }
+
+    /// Whether this leader has named a successor.
+    pub fn is_handing_over(&self) -> bool {
+        self.offer().is_some()
     }
 
     /// What the heartbeats say of it.
@@ -130,6 +142,7 @@ impl Node {
                     !leaving.tried.contains(id) && self.roster.get(*id).is_some_and(confirmed)
                 };
                 let successor = heirs.iter().copied().find(able).filter(|_| !source_open);
+                let successor = leaving.makes_way_for.or(successor);
                 let nobody = !self.has_standby();
                 let all_tried = heirs.iter().all(|id| leaving.tried.contains(id));
                 let first = if idle {
@@ -172,6 +185,9 @@ impl Node {
                     && let Some(leaving) = &mut leader.leaving
                 {
                     leaving.tried.push(offer.successor);
+                    leader
+                        .leaving
+                        .take_if(|leaving| leaving.makes_way_for.is_some());
                 }
                 true
             }
@@ -192,7 +208,7 @@ impl Node {
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        let last = offer.first.minus(1);
+        let (last, leaves) = (offer.first.minus(1), leader.leaves());
         let mut following = Follower::new(leader.term, now);
         following.relieve(
             leader.clock,
@@ -204,7 +220,10 @@ impl Node {
         self.role = Role::Following(Box::new(following));
         // The promises to this node are the successor's now, and its own is one of them.
         self.voter.confirmed_at = Some(now);
-        self.relieved = Some(Relieved {
+        if !leaves {
+            self.timers.hello_at = now;
+        }
+        self.relieved = leaves.then_some(Relieved {
             offer,
             until: now + STAY,
         });

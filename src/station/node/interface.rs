@@ -237,6 +237,8 @@ pub enum Event {
         /// What came of it.
         outcome: Outcome,
     },
+    /// Somebody has skipped the live sound of this node.
+    LiveSkipped,
     /// Nothing more will come out of this node.
     Done,
 }

@@ -62,6 +62,10 @@ pub(super) struct Leader {
     /// When it last went on in a higher term.
     pub(super) raised_at: Option<Instant>,
     pub(super) commands: Commands,
+    /// Since when a live frame waits for its samples, and when it is looked at again.
+    pub(super) live_awaited: Option<(Instant, Instant)>,
+    /// Who has handed over to this leader.
+    pub(super) predecessor: Option<NodeId>,
 }
 
 /// The commands that a leader has taken. Those that its term leaves unanswered are sent again, to its successor.
@@ -102,6 +106,13 @@ impl Leader {
         }
     }
 
+    /// Whether it hands over in order to go.
+    pub(super) fn leaves(&self) -> bool {
+        self.leaving
+            .as_ref()
+            .is_some_and(|leaving| leaving.makes_way_for.is_none())
+    }
+
     /// Whether no frames are on air.
     pub(super) fn is_idle(&self) -> bool {
         matches!(self.phase, Phase::Idle { .. })
@@ -111,7 +122,10 @@ impl Leader {
     pub(super) fn poll_timeout(&self) -> Instant {
         let beat = self.clock.local(self.beat_due);
         match &self.phase {
-            Phase::Playing(pacer) => pacer.poll_timeout().min(beat),
+            Phase::Playing(pacer) => self
+                .live_awaited
+                .map_or(pacer.poll_timeout(), |(_, at)| at)
+                .min(beat),
             Phase::Idle { .. } => beat,
         }
     }
@@ -165,6 +179,8 @@ impl Leader {
             covered_ahead: None,
             raised_at: None,
             commands: Commands::default(),
+            live_awaited: None,
+            predecessor: None,
         }
     }
 
@@ -190,6 +206,8 @@ pub(super) struct Leaving {
     pub(super) offer: Option<(Offer, Instant)>,
     /// Heirs that did not answer.
     pub(super) tried: Vec<NodeId>,
+    /// It only leaves the lead, to this node and its live sound.
+    pub(super) makes_way_for: Option<NodeId>,
 }
 
 /// Another leader of the same station.

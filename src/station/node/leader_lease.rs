@@ -113,7 +113,7 @@ impl Node {
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        let (term, clock, leaves) = (leader.term, leader.clock, leader.leaving.is_some());
+        let (term, clock, leaves) = (leader.term, leader.clock, leader.leaves());
         let (next, is_idle) = (leader.next(), leader.is_idle());
         tracing::debug!(%term, "the lease is over");
         self.back_off_again();

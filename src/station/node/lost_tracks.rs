@@ -113,7 +113,7 @@ impl Node {
             let awaited = leader
                 .awaited_until
                 .is_some_and(|until| self.latest < until);
-            awaited || leader.leaving.is_some()
+            awaited || leader.leaves()
         });
         if is_awaited { u64::MAX } else { PLANNED_FRAMES }
     }

@@ -91,15 +91,15 @@ impl Node {
 
     /// An heir's word that it hears its leader.
     pub(super) fn confirm(&mut self, to: SocketAddr, beat: &Heartbeat) {
-        if !self.may_confirm(beat.term, beat.succession.quorum) {
+        let me = self.config.node;
+        let offer = beat.succession.offer.filter(|offer| offer.successor == me);
+        if !self.may_confirm(beat.term, beat.succession.quorum, offer.is_some()) {
             return;
         }
         if !self.rate_limits.confirms.spend(self.latest) {
             return self.refuse(Doubt::Flood, Some(to));
         }
         self.voter.confirmed_at = Some(self.latest);
-        let me = self.config.node;
-        let offer = beat.succession.offer.filter(|offer| offer.successor == me);
         let confirm = Confirm {
             station: beat.station,
             node: me,
@@ -274,7 +274,7 @@ impl Node {
             }
         }
         let is_all = self.known_end() == Some(ready);
-        has_plan && (held >= ELIGIBLE_FRAMES || is_all)
+        has_plan && (held >= ELIGIBLE_FRAMES || is_all || self.is_live_ready())
     }
 
     /// Whether a track is over, and will not be played again.

@@ -29,6 +29,7 @@
 //! * `sources`: what this node itself came to send; `returning`: what of it goes on from before it was restarted
 //! * `repairing`: frames that were lost on the way, here and elsewhere
 //! * `queue_control`: what people want to hear next; `queue_changes`: what that does to the plan; `rooms`: how loud
+//! * `voices`, `live`, `fallback`: what comes before the queue, and after it; `payloads`: frames that have to be mixed
 //! * `track_submission`: one's own tracks in the programme of another; `replication_status`: which of them would outlive this node
 
 mod clock_sync;
@@ -36,6 +37,7 @@ mod copying;
 mod covering;
 mod election;
 mod encoding_order;
+mod fallback;
 mod flaws;
 mod follower;
 mod following;
@@ -45,10 +47,12 @@ mod heartbeat;
 mod interface;
 mod leader;
 mod leader_lease;
+mod live;
 mod lost_tracks;
 mod membership;
 mod multicast_outage;
 mod own_track;
+mod payloads;
 mod plausibility;
 mod queries;
 mod queue_changes;
@@ -69,6 +73,7 @@ mod timers;
 mod track_submission;
 mod transitions;
 mod transmit;
+mod voices;
 mod voting;
 
 use std::collections::VecDeque;
@@ -96,6 +101,7 @@ pub use flaws::Flaw;
 pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
 use own_track::OwnTracks;
 use plausibility::Doubt;
+pub(super) use rate_limits::Budget;
 use rate_limits::RateLimits;
 pub use rate_limits::{
     MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
@@ -155,6 +161,11 @@ pub struct Node {
     returning: returning::Returning,
     /// What people have asked of the queue.
     queue_control: queue_control::QueueControl,
+    /// Sound that comes in here as it is made.
+    live: Option<live::Live>,
+    /// Live sound or an announcement may still come from here.
+    stays: bool,
+    mixed: payloads::Mixed,
     /// The loudspeaker here.
     room: rooms::Room,
     /// Frames that are not to be heard, as something else is wanted.
@@ -227,6 +238,9 @@ impl Node {
             relieved: None,
             returning: returning::Returning::default(),
             queue_control: queue_control::QueueControl::default(),
+            live: None,
+            stays: false,
+            mixed: payloads::Mixed::default(),
             room: rooms::Room::default(),
             hushed: FrameIndex(0)..FrameIndex(0),
             held_to: None,
@@ -299,6 +313,7 @@ impl Node {
             }
             Message::Time(time) => self.hear_time(from, time, arrived.min(self.latest)),
             Message::Command(command) if command.node != me => self.hear_command(from, command),
+            Message::Lead(request) => self.hear_lead_request(from, request),
             Message::Done(done) => self.hear_done(done),
             Message::Hush(hush) => return self.hear_hush(from, hush),
             Message::SetVolume(asked) if asked.node != me => self.hear_volume(from, asked),
@@ -364,10 +379,11 @@ impl Node {
         let copying = self.copy(frames);
         let submits = self.submit();
         let commands = self.keep_commands();
+        let asks = self.ask_for_lead();
         let repairs = self.repair(frames);
         self.keep_safe(frames);
         self.timers.wake_at = [
-            attended, relieved, member, reports, probes, copying, submits, commands, repairs,
+            attended, relieved, member, reports, probes, copying, submits, commands, asks, repairs,
         ]
         .into_iter()
         .flatten()

@@ -87,8 +87,30 @@ impl Node {
 
     /// The song that goes on air now or as soon as it can, or with which a pause ends, and how many of its frames are over.
     pub fn current_song(&self) -> Option<(TrackId, u64)> {
-        let wanted = self.programme.wishes().next;
-        wanted.or_else(|| self.programme.shown_at(self.play_position()))
+        self.wanted()
+            .or_else(|| self.programme.shown_at(self.play_position()))
+    }
+
+    /// What plays as soon as it can, or when a pause ends; none if something else plays in its place.
+    pub(super) fn wanted(&self) -> Option<(TrackId, u64)> {
+        let (plan, wishes) = (&self.programme, self.programme.wishes());
+        let fallback = || {
+            plan.list()
+                .next_fallback()
+                .map(|(song, frame)| (song.id, frame))
+        };
+        match wishes.paused {
+            _ if plan.is_live() => None,
+            true => wishes
+                .next
+                .or_else(|| fallback().filter(|_| plan.list().waiting().next().is_none())),
+            false => wishes.next.filter(|_| {
+                !plan.ends_in_fallback()
+                    || plan
+                        .track_at(self.play_position().plus(super::CUSHION_FRAMES))
+                        .is_none()
+            }),
+        }
     }
 
     /// What this node came to send and is not over yet.
@@ -155,6 +177,22 @@ impl Node {
         let planned = planned.map(|entry| entry.title.as_str());
         let to_come = || self.programme.list().to_come().next();
         planned.or_else(|| to_come().map(|track| track.title.as_str()))
+    }
+
+    /// Whether a frame is not to be heard, as somebody wants something else.
+    pub fn is_hushed(&self, index: FrameIndex) -> bool {
+        self.hushed.contains(&index)
+    }
+
+    /// Its place among those that take something over: 0 is the leader's. None if it is no standby, or knows no station.
+    pub fn standby_rank(&self) -> Option<usize> {
+        self.followed_term()
+            .filter(|_| self.config.standby && !self.deaf)?;
+        Some(if self.term().is_some() {
+            0
+        } else {
+            1 + self.rank()
+        })
     }
 
     /// Frames sent since the founding.

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Frames, Node, Output, PLANNED_FRAMES};
+use crate::station::mix::LIVE;
 use crate::station::playlist::ListedTrack;
 use crate::wire::command::{Change, Hush, Outcome, Refusal, Repeat};
 use crate::wire::control::Message;
@@ -25,7 +26,7 @@ const SEEKS_AHEAD: u64 = 45_000;
 
 impl Node {
     /// The first frame that can be another one. What comes after the end of a run was announced to nobody.
-    fn changes_from(&self) -> FrameIndex {
+    pub(super) fn changes_from(&self) -> FrameIndex {
         let next = self.next().max(self.first_to_lead());
         if self.role.leader().is_some_and(|leader| leader.is_idle()) {
             return next;
@@ -55,12 +56,15 @@ impl Node {
 
     /// The song that they hear, and how many of its frames are over; in a pause, the one with which it ends.
     pub(super) fn heard_song(&self) -> Option<(TrackId, u64)> {
-        let wanted = self.programme.wishes().next;
+        if self.programme.is_live() {
+            return Some((LIVE, 0));
+        }
+        let wanted = self.wanted();
         // Who has just asked for another one speaks of that, though it is not heard yet.
         let heard = self.heard();
         let is_chosen = heard.plus(HUSHES_AFTER) >= self.hushed.start && heard < self.hushed.end;
         let heard = if is_chosen { self.hushed.end } else { heard };
-        wanted.or_else(|| self.programme.song_at(heard))
+        wanted.or_else(|| self.programme.music_at(heard))
     }
 
     /// What was sent and is not heard yet is not wanted any more.
@@ -73,7 +77,13 @@ impl Node {
         let Role::Leading(leader) = &self.role else {
             return;
         };
-        if leader.is_idle() || from == until {
+        // A voice is in the same frames.
+        let speaks = self
+            .programme
+            .overlay()
+            .voices_from(from)
+            .any(|voice| voice.first.is_some_and(|first| first < until));
+        if leader.is_idle() || from == until || speaks {
             return;
         }
         let message = Message::Hush(Hush {
@@ -108,8 +118,25 @@ impl Node {
     /// Does what a command says.
     pub(super) fn carry_out(&mut self, change: Change, frames: &dyn Frames) -> Outcome {
         let from = self.changes_from();
-        let paused = self.programme.wishes().paused;
+        let (paused, is_live) = (self.programme.wishes().paused, self.programme.is_live());
         match change {
+            Change::Announce {
+                voice,
+                owner,
+                frames,
+            } => self.announce(voice, owner, frames)?,
+            Change::Next(Some(LIVE)) | Change::Remove(LIVE) => self.skip_live(),
+            Change::Next(None) if is_live => self.skip_live(),
+            Change::Previous
+            | Change::Play(_)
+            | Change::Seek(_)
+            | Change::SeekBy(_)
+            | Change::Pause
+            | Change::Toggle
+                if is_live =>
+            {
+                return Err(Refusal::Live);
+            }
             Change::Next(song) => self.skip_song(song, from, frames)?,
             Change::Previous => {
                 let (song, _) = self.heard_song().ok_or(Refusal::NothingPlays)?;
@@ -179,16 +206,21 @@ impl Node {
 
     /// The song that plays at `from`, or with which a pause ends.
     fn coming_song(&self, from: FrameIndex) -> Option<TrackId> {
-        let wanted = self.programme.wishes().next;
-        let song = wanted.or_else(|| self.programme.song_at(from));
+        let wanted = match self.programme.is_live() {
+            true => self.programme.wishes().next,
+            false => self.wanted(),
+        };
+        let song = wanted.or_else(|| self.programme.music_at(from));
         song.map(|(song, _)| song)
     }
 
     /// Something else plays from there on: this song from one of its frames on, or what comes next in the list.
     fn turn_to(&mut self, song: Option<(TrackId, u64)>, from: FrameIndex) {
-        self.hush(from);
-        self.programme.unplan(from);
-        self.programme.cut(from);
+        if !self.programme.is_live() {
+            self.hush(from);
+            self.programme.unplan(from);
+            self.programme.cut(from);
+        }
         self.programme.change_list(|list| {
             list.wishes.next = None;
             let Some((song, frame)) = song else {
@@ -210,6 +242,18 @@ impl Node {
         let song = song.or(heard).ok_or(Refusal::NothingPlays)?;
         if self.coming_song(from) == Some(song) {
             self.programme.unplan(from);
+            if self
+                .programme
+                .listed(song)
+                .is_some_and(ListedTrack::is_fallback)
+            {
+                self.turn_to(self.programme.wishes().next, from);
+                self.programme.change_list(|list| {
+                    list.pass_fallback(song);
+                    true
+                });
+                return Ok(());
+            }
             let list = self.programme.list();
             let next = list.waiting().find(|next| next.id != song);
             // If one song is repeated, the next one is not that; and a pause has to know with which one it ends. One of which nothing is
@@ -275,7 +319,7 @@ impl Node {
         }
         // It goes on with what was not heard of it.
         let hushed = self.heard_next().min(from);
-        let song = (self.programme.wishes().next).or_else(|| self.programme.song_at(hushed));
+        let song = (self.programme.wishes().next).or_else(|| self.programme.music_at(hushed));
         if song.is_some() {
             self.turn_to(song, from);
         }

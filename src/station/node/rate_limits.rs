@@ -36,13 +36,13 @@ impl Default for RateLimits {
 
 /// So many answers in any one second.
 #[derive(Debug)]
-pub(super) struct Budget {
+pub(in crate::station) struct Budget {
     per_second: usize,
     spent_at: VecDeque<Instant>,
 }
 
 impl Budget {
-    pub(super) const fn of(per_second: usize) -> Budget {
+    pub(in crate::station) const fn of(per_second: usize) -> Budget {
         Budget {
             per_second,
             spent_at: VecDeque::new(),
@@ -50,7 +50,7 @@ impl Budget {
     }
 
     /// Whether one more answer may be given now; it is, then.
-    pub(super) fn spend(&mut self, now: Instant) -> bool {
+    pub(in crate::station) fn spend(&mut self, now: Instant) -> bool {
         let second_ago = now - Duration::from_secs(1);
         while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
             self.spent_at.pop_front();

@@ -11,6 +11,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::flaws::Flaw;
+use super::payloads::{Use, flags_of};
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Frames, Node, Output, StreamPacket};
 use crate::playout::player::PREROLL;
@@ -20,7 +21,7 @@ use crate::station::repair::{NackScheduler, REORDER_WAIT, Requester, Retransmitt
 use crate::time::Instant;
 use crate::wire::control::{EndReason, Message};
 use crate::wire::election::SILENT_AFTER;
-use crate::wire::media::{Flags, MediaPacket};
+use crate::wire::media::MediaPacket;
 use crate::wire::repair::{Nack, Repair};
 use crate::wire::{FRAME, FrameIndex, Slot, Term, TrackId};
 
@@ -327,8 +328,8 @@ impl Node {
 
     /// Whether a frame is held.
     fn is_here(&self, index: FrameIndex, frames: &dyn Frames) -> bool {
-        let place = self.repaired_programme().place(index);
-        place.is_some_and(|(track, k)| frames.packet(track, k).is_some())
+        self.payload_by(self.repaired_programme(), index, Use::Copy, frames)
+            .is_some()
     }
 
     /// The packet of a frame as it was on air, if it is held.
@@ -338,19 +339,13 @@ impl Node {
             (Role::Waiting { .. }, Some(ended)) => ended.term,
             _ => self.followed_term()?,
         };
-        let (track, k) = programme.place(index)?;
-        let payload = frames.packet(track, k)?;
+        let payload = self.payload_by(programme, index, Use::Copy, frames)?;
         let run = programme.run_at(index)?;
         let slot = Slot(run.starts_at.0 + index.since(run.first));
-        let ends = programme.is_last_of_sound(index);
-        let flags = if ends {
-            Flags::LAST_OF_TRACK
-        } else {
-            Flags::default()
-        };
+        let flags = flags_of(programme, index);
         let identity = (term.short(), programme.digest(), flags);
         let marker = index == run.first;
-        let packet = MediaPacket::place(&self.numbering, index, slot, marker, identity, payload);
+        let packet = MediaPacket::place(&self.numbering, index, slot, marker, identity, &payload);
         Some(StreamPacket::of(&packet))
     }
 }

@@ -109,7 +109,7 @@ impl Node {
 
     /// What becomes of a track; when that is known, if it is not now.
     fn fate(&self, own: &ListedTrack, twins: &Twins<'_>) -> Result<Fate, Instant> {
-        let repeats = own.hints.turns.is_repeated();
+        let repeats = own.hints.turns.recurs();
         let twin = (own.hints.origin).and_then(|origin| twins.get(&(origin, repeats)));
         let Some(twin) = twin.filter(|_| !self.returning.replaces) else {
             return Ok(Fate::Sent);
@@ -151,7 +151,7 @@ impl Node {
         removed
             .chain(others.filter(|track| comes.contains(&track.id)))
             .filter_map(|track| {
-                let repeats = track.hints.turns.is_repeated() || track.is_removed();
+                let repeats = track.hints.turns.recurs() || track.is_removed();
                 Some(((track.hints.origin?, repeats), track))
             })
             .collect()
@@ -268,7 +268,7 @@ impl Node {
             let Fate::GoesOn(track) = &mut own.fate else {
                 continue;
             };
-            let repeats = track.hints.turns.is_repeated();
+            let repeats = track.hints.turns.recurs();
             let is_missed = match listed.get(&track.id) {
                 Some(listed) if listed.is_removed() => false,
                 Some(listed) if listed.is_lost() => {
@@ -288,11 +288,11 @@ impl Node {
     /// A song of a loop that is sent again takes the place of what its first sender left of it, also if its file has been changed since.
     pub(super) fn retire_remains(&mut self, frames: &dyn Frames) {
         let list = self.programme.list();
-        if !list.is_looped() {
+        if !list.is_looped() && list.fallback().next().is_none() {
             return;
         }
         let tracks = list.tracks().iter();
-        let tracks = tracks.filter(|track| track.hints.turns.is_repeated());
+        let tracks = tracks.filter(|track| track.hints.turns.recurs());
         let (sent, left): (Vec<_>, Vec<_>) = tracks.partition(|track| self.is_present(track.owner));
         let sent = sent.into_iter().filter(|track| can_begin(track, frames));
         let file = |track: &ListedTrack| track.hints.origin.map(Origin::place);

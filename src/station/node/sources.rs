@@ -26,6 +26,28 @@ impl Node {
             true => Turns::Always,
             false => Turns::Once,
         };
+        self.list_as(turns, origin, track, title, artist);
+    }
+
+    /// The same for a track that plays whenever there is nothing else.
+    pub fn list_fallback(
+        &mut self,
+        origin: Option<Origin>,
+        track: TrackId,
+        title: &str,
+        artist: &str,
+    ) {
+        self.list_as(Turns::Fallback, origin, track, title, artist);
+    }
+
+    fn list_as(
+        &mut self,
+        turns: Turns,
+        origin: Option<Origin>,
+        track: TrackId,
+        title: &str,
+        artist: &str,
+    ) {
         let track = ListedTrack {
             id: track,
             owner: self.config.node,
@@ -64,6 +86,25 @@ impl Node {
         }
         if self.plans() {
             self.programme.change_list(|list| list.label(track, said));
+        }
+    }
+
+    /// A track has another title from now on.
+    pub fn retitle(&mut self, track: TrackId, title: &str, artist: &str) {
+        let (title, artist) = (clip(title, MAX_TEXT_BYTES), clip(artist, MAX_TEXT_BYTES));
+        if let Some(own) = self
+            .own
+            .tracks
+            .iter_mut()
+            .rfind(|own| own.track.id == track)
+        {
+            (own.track.title, own.track.artist) = (title.to_owned(), artist.to_owned());
+        }
+        if self.plans()
+            && self.programme.retitle(track, title, artist)
+            && self.current_song().is_some_and(|(song, _)| song == track)
+        {
+            self.told.track = None;
         }
     }
 
@@ -190,7 +231,12 @@ impl Node {
     /// The list is not played again after all: its frames do not fit into memory.
     pub fn play_once(&mut self) {
         self.config.looped = false;
-        for own in &mut self.own.tracks {
+        for own in self
+            .own
+            .tracks
+            .iter_mut()
+            .filter(|own| !own.track.is_fallback())
+        {
             own.track.hints.turns = Turns::Once;
         }
         if self.plans() {

@@ -343,7 +343,7 @@ impl Node {
             return;
         };
         tracing::debug!(term = %leader.term, reason, "stepped down");
-        let leaves = leader.leaving.is_some();
+        let leaves = leader.leaves();
         let term = following.term;
         self.back_off_again();
         self.role = Role::Following(Box::new(following));

@@ -104,6 +104,7 @@ impl Node {
         tracing::debug!(from = %following.term, to = %term, "following a higher term");
         let old = std::mem::replace(&mut **following, Follower::new(term, now));
         (following.quorum, following.buffer) = (old.quorum, old.buffer);
+        following.is_bridged = old.is_bridged;
         // The station clock goes on, and its grid: the new leader's first packet may be a late one.
         if let Some((shown, arrives)) = synced.zip(old.frame_arrivals.clock()) {
             let arrives_us = arrives.station_us(now);

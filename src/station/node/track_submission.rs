@@ -147,7 +147,7 @@ impl Node {
             own.planned.is_none() && !is_empty && !comes
         };
         let comes = self.own.is_open && !list.open_owners().contains(&self.config.node);
-        self.own.tracks.iter().any(unheeded) || self.own.tracks.is_empty() && comes
+        self.stays || self.own.tracks.iter().any(unheeded) || self.own.tracks.is_empty() && comes
     }
 
     /// Whether the leader has passed over something that is here: it could not copy it.
@@ -171,6 +171,7 @@ impl Node {
             return None;
         };
         let (api, asks) = (following.http, following.base.is_some());
+        let is_bridged = following.is_bridged;
         let has_port = !self.is_passed_over();
         if api.is_some() && asks && has_port || self.own.unheeded.told || !self.has_unheeded() {
             self.own.unheeded.since = None;
@@ -187,6 +188,9 @@ impl Node {
             format!(
                 "{leader} cannot copy it. To have it play sooner, open TCP port {port} in the firewall of this computer, and send it again"
             )
+        } else if is_bridged {
+            "that comes here by a bridge. To have it play sooner, send it on the other network"
+                .into()
         } else if let Some(api) = api {
             format!(
                 "{leader} cannot be asked to add it. To have it play sooner, open TCP port {} in the firewall there",
@@ -225,6 +229,7 @@ impl Node {
             Some(listed) => {
                 let ends = listed.frames.is_none() && own.track.frames.is_some();
                 ends || listed.hints.is_unencoded
+                    || (&listed.title, &listed.artist) != (&own.track.title, &own.track.artist)
             }
             None => own.planned.is_none(),
         };
@@ -298,12 +303,15 @@ impl Node {
 
     /// Whether another node leads, and has played all that this one came to send.
     pub fn has_followed_to_own_end(&self) -> bool {
-        matches!(self.role, Role::Following(_)) && !self.own.is_open && self.own.tracks.is_empty()
+        matches!(self.role, Role::Following(_))
+            && !self.stays
+            && !self.own.is_open
+            && self.own.tracks.is_empty()
     }
 
     /// Whether this node leads, all that it came to send is over, and what others added could go on without it.
     pub fn has_led_to_own_end(&mut self) -> bool {
-        if self.own.is_open || !matches!(self.role, Role::Leading(_)) {
+        if self.stays || self.own.is_open || !matches!(self.role, Role::Leading(_)) {
             return false;
         }
         self.note_planned();
@@ -353,7 +361,7 @@ impl Node {
         {
             return Err(malformed);
         }
-        if !matches!(self.role, Role::Leading(_)) || self.is_leaving() {
+        if !matches!(self.role, Role::Leading(_)) || self.is_leaving() || self.is_handing_over() {
             return Err(SubmissionError::NotLeading);
         }
         if !self.roster.is_alive(owner, self.latest) {
@@ -365,6 +373,9 @@ impl Node {
             .filter(|track| self.programme.listed(track.id).is_none());
         if new.count() > place {
             return Err(SubmissionError::Full);
+        }
+        for track in &tracks {
+            self.retitle(track.id, &track.title, &track.artist);
         }
         let unencoded = self.programme.list().unencoded();
         let places = self.programme.list().places();

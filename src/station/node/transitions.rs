@@ -186,6 +186,11 @@ impl Node {
         };
         let mut leader = Leader::new(term, first, clock, lease, now);
         leader.is_founder = founds;
+        leader.predecessor = (reason == HANDED_OVER).then_some(following.term.leader);
+        let live_end = following
+            .highest
+            .filter(|_| reason != HANDED_OVER)
+            .map_or(first, |last| last.plus(1));
         // The buffer and the quorum are the station's, not this node's.
         (self.config.buffer, self.config.quorum) = (following.buffer, following.quorum);
         leader.report_due = self.programme.slot(first).unwrap_or(leader.report_due);
@@ -214,6 +219,7 @@ impl Node {
         self.tell(Event::Leader { term, reason });
         self.timers.is_due = true;
         self.submit_to_self();
+        self.inherit_live(live_end, first);
         self.order_heirs();
     }
 
@@ -253,6 +259,7 @@ impl Node {
         #[cfg(debug_assertions)]
         self.name_plan();
         self.history = FrameHistory::default();
+        self.mixed = Default::default();
         self.roster = Roster::default();
         self.copying = Copying::default();
         self.repairing = Repairing::default();

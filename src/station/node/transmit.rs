@@ -9,8 +9,10 @@
 
 use super::flaws::Flaw;
 use super::leader::Phase;
+use super::payloads::{Use, flags_of};
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, Output, PLANNED_FRAMES, StreamPacket};
+use crate::station::mix::is_interlude;
 use crate::station::pacing::Pacer;
 use crate::wire::control::{EndReason, RunInfo};
 use crate::wire::ids::{FRAME_MICROS, ShortTerm};
@@ -30,6 +32,10 @@ impl Node {
         self.add_own();
         self.replace(frames);
         self.obey(frames);
+        if matches!(self.role, Role::Leading(_)) && !self.is_handing_over() {
+            self.plan_live();
+            self.plan_voices(frames);
+        }
         let Role::Leading(leader) = &self.role else {
             return;
         };
@@ -49,7 +55,12 @@ impl Node {
     }
 
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
-        if self.programme.wishes().paused {
+        // A pause is the queue's.
+        let is_queue = self
+            .programme
+            .track_at(next)
+            .is_none_or(|entry| !is_interlude(entry.track));
+        if self.programme.wishes().paused && is_queue {
             return;
         }
         self.plan(next, frames);
@@ -68,6 +79,7 @@ impl Node {
         }
         self.give_up_lost_owners(frames);
         self.cut_lost(next, frames);
+        self.plan_fallback(frames);
         let mut appended = false;
         let mut passed = 0;
         loop {
@@ -86,7 +98,8 @@ impl Node {
                 }
             }
             let far_enough = self.programme.planned_end() >= Some(next.plus(PLANNED_FRAMES));
-            if far_enough && self.programme.track_after(next).is_some() {
+            if far_enough && self.programme.track_after(next).is_some() || self.programme.is_live()
+            {
                 break;
             }
             // A loop of which nobody has anything is passed over once, not for ever.
@@ -147,7 +160,10 @@ impl Node {
         while at < stop
             && let Some(entry) = self.programme.track_at(at)
         {
-            let held = frames.held_from(entry.track, entry.from + at.since(entry.first));
+            let held = match is_interlude(entry.track) {
+                true => u64::MAX,
+                false => frames.held_from(entry.track, entry.from + at.since(entry.first)),
+            };
             let reached = match entry.end() {
                 Some(end) => at.plus(held).min(end),
                 None => at.plus(held.saturating_sub(1)),
@@ -164,7 +180,7 @@ impl Node {
     pub(super) fn known_end(&mut self) -> Option<FrameIndex> {
         self.programme
             .planned_end()
-            .filter(|_| self.programme.is_exhausted())
+            .filter(|_| !self.stays && self.programme.is_exhausted())
     }
 
     /// Whether nothing is left from `next` on.
@@ -316,13 +332,14 @@ impl Node {
                 return;
             }
             self.foresee(next, frames);
-            if self.run_end().is_some_and(|end| next >= end) {
+            if self.awaits_live(next, frames) || self.run_end().is_some_and(|end| next >= end) {
                 break;
             }
             // What others sent in our place is on air already, but the frame now due always is sent (trace 3).
             let is_newest = next.plus(1) == due.end && !self.has(Flaw::CoveredLeaderIsSilent);
             let again = self.role.leader().and_then(|leader| leader.again_from);
-            if is_newest || !self.history.contains(next) || again.is_some_and(|from| next >= from) {
+            let is_covered = self.history.contains(next) && !self.programme.is_live_at(next);
+            if is_newest || !is_covered || again.is_some_and(|from| next >= from) {
                 self.send_frame(next, &pacer, frames);
             }
             next = next.plus(1);
@@ -403,11 +420,16 @@ impl Node {
             };
             self.tell(event);
         }
-        let payload = frames
-            .packet(track, k)
+        let payload = self
+            .payload_by(
+                &self.programme,
+                index,
+                Use::Lead(pacer.due_at(index)),
+                frames,
+            )
             .filter(|payload| (1..=MAX_PAYLOAD_BYTES).contains(&payload.len()));
         match payload {
-            Some(payload) => self.send_own(index, pacer, payload),
+            Some(payload) => self.send_own(index, pacer, &payload),
             None => {
                 self.skipped += 1;
                 if self.told.missing.replace(track) != Some(track) {
@@ -446,11 +468,7 @@ impl Node {
         (term, flags): (ShortTerm, Flags),
         payload: &[u8],
     ) {
-        let flags = if self.programme.is_last_of_sound(index) {
-            flags.with(Flags::LAST_OF_TRACK)
-        } else {
-            flags
-        };
+        let flags = flags.with(flags_of(&self.programme, index));
         let identity = (term, self.programme.digest(), flags);
         let packet = MediaPacket::place(&self.numbering, index, slot, marker, identity, payload);
         self.history.count(index, payload.len());
@@ -463,7 +481,7 @@ impl Node {
         match self.programme.track_at(ready) {
             Some(entry) => self.may_grow(entry.track),
             // Either it has not been said yet, or nothing of it has come here.
-            None => !self.programme.is_exhausted(),
+            None => self.stays || !self.programme.is_exhausted(),
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::Node;
 use super::flaws::Flaw;
-use super::follower::Follower;
+use super::follower::{Claim, Follower};
 use super::roles::Role;
 use crate::time::Instant;
 use crate::wire::control::Message;
@@ -23,6 +23,8 @@ pub(super) const HOLD: Duration = Duration::from_millis(285);
 /// A process that was started less than this ago may have promised something before: it neither votes nor claims. Longer than
 /// [`HOLD`].
 pub(super) const BOOT: Duration = Duration::from_millis(400);
+/// A candidate that has heard a better one rests until that has asked for votes.
+const GIVES_WAY: Duration = Duration::from_millis(60);
 /// In stations that are larger than this only heirs vote, unless more have to agree than there are heirs.
 const ALL_VOTE: usize = 32;
 
@@ -99,6 +101,7 @@ impl Node {
             return self.refuse(super::plausibility::Doubt::Flood, Some(from));
         }
         let refusal = self.refusal(ask);
+        let is_better = usize::from(ask.rank) < self.rank();
         if let (None, Round::Vote { counter }) = (refusal, ask.round) {
             self.voter.granted = Some(Vote {
                 station: ask.station,
@@ -110,6 +113,18 @@ impl Node {
             if let Role::Following(following) = &mut self.role {
                 following.claim.abandon();
             }
+        }
+        // Two who go on to the vote split it, and with a quorum their voters are bound for longer than covers last.
+        if let Role::Following(following) = &mut self.role
+            && ask.quorum > 1
+            && is_better
+            && refusal.is_none()
+            && following.claim.is_pre_voting()
+        {
+            following.claim = Claim::Resting {
+                not_before: self.latest + GIVES_WAY,
+                told: following.claim.told(),
+            };
         }
         let reply = VoteResponse {
             station: ask.station,
@@ -187,11 +202,13 @@ impl Node {
 
     /// Whether a leader may count on this node: with a quorum, one that has just started may have promised otherwise before, and
     /// one that has voted for a later term has promised otherwise since.
-    pub(super) fn may_confirm(&self, term: Term, quorum: u16) -> bool {
+    pub(super) fn may_confirm(&self, term: Term, quorum: u16, is_named: bool) -> bool {
         if quorum <= 1 {
-            return self.rank() < MAX_HEIRS;
+            return is_named || self.rank() < MAX_HEIRS;
         }
-        self.has_vote(quorum) && !self.is_newborn() && self.voted_counter() <= term.counter
+        (is_named || self.has_vote(quorum))
+            && !self.is_newborn()
+            && self.voted_counter() <= term.counter
     }
 
     /// The highest counter of this station's terms in which this node has voted.

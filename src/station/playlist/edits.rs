@@ -20,12 +20,17 @@ impl PlayList {
     }
 
     fn place(&self, id: TrackId) -> Option<usize> {
-        let is_it = |track: &ListedTrack| track.id == id && !track.is_removed();
+        let is_it =
+            |track: &ListedTrack| track.id == id && !track.is_removed() && !track.is_fallback();
         self.tracks.iter().rposition(is_it)
     }
 
     /// This track is planned next, from one of its frames on; after it come those that follow it. `false` if it is not in the list.
     pub(in crate::station) fn want(&mut self, id: TrackId, from: u64) -> bool {
+        if self.track(id).is_some_and(ListedTrack::is_fallback) {
+            self.wishes.fallback = Some((id, from));
+            return true;
+        }
         let is_there = self.go_on_after(id);
         if is_there {
             self.wishes.next = Some((id, from));
@@ -58,7 +63,7 @@ impl PlayList {
         let (before, after) = self.tracks.split_at(at);
         let again = after.iter().rev().filter(|_| self.looped);
         let mut others = before.iter().rev().chain(again);
-        let track = others.find(|track| !track.is_empty() && !track.is_removed())?;
+        let track = others.find(|track| track.is_shown())?;
         Some(track.id).filter(|before| *before != id)
     }
 
@@ -98,6 +103,19 @@ impl PlayList {
         true
     }
 
+    /// Gives a track another title. `false` if it has that already.
+    pub(in crate::station) fn retitle(&mut self, id: TrackId, title: &str, artist: &str) -> bool {
+        let Some(track) = self
+            .tracks
+            .iter_mut()
+            .rfind(|track| track.id == id && (track.title != title || track.artist != artist))
+        else {
+            return false;
+        };
+        (track.title, track.artist) = (title.to_owned(), artist.to_owned());
+        true
+    }
+
     /// Takes out what comes, but for one track.
     pub(in crate::station) fn clear(&mut self, kept: Option<TrackId>) {
         let comes: Vec<TrackId> = self.to_come().map(|track| track.id).collect();
@@ -124,7 +142,11 @@ impl PlayList {
     /// Plays all of the list for ever, also what was played.
     pub(in crate::station) fn repeat_all(&mut self) {
         self.looped = true;
-        for track in self.tracks.iter_mut().filter(|track| !track.is_removed()) {
+        for track in self
+            .tracks
+            .iter_mut()
+            .filter(|track| !track.is_removed() && !track.is_fallback())
+        {
             track.hints.turns = Turns::Always;
         }
     }

@@ -2,11 +2,14 @@
 //! see to.
 
 use super::{Entry, Programme};
-use crate::wire::FrameIndex;
+use crate::station::apart::{BEGINNING_FRAMES, ENDING};
+use crate::station::mix::LIVE;
+use crate::wire::{FrameIndex, TrackId};
 
 impl Programme {
     /// Cuts the entry that `index` belongs to, and all after it, so that the plan ends before `index`.
     pub fn cut(&mut self, index: FrameIndex) {
+        self.list.wishes.overlay.cut(index);
         while self
             .entries
             .back()
@@ -30,15 +33,43 @@ impl Programme {
 
     /// Takes back the songs that begin at `index` or later: they have their turn again.
     pub fn unplan(&mut self, index: FrameIndex) {
-        let begins = |entry: &Entry| entry.first >= index && entry.is_beginning();
+        let begins = |entry: &Entry| {
+            let is_resumed =
+                (BEGINNING_FRAMES + 1..ENDING).contains(&entry.from) && self.is_fallback(entry);
+            entry.first >= index && entry.track != LIVE && (entry.is_beginning() || is_resumed)
+        };
         let Some(at) = self.entries.iter().position(begins) else {
             return;
         };
         self.end = self.entries[at].first;
+        self.list.wishes.overlay.cut(self.end);
         for entry in self.entries.split_off(at).iter().rev() {
+            if self.is_fallback(entry) {
+                self.list.want(
+                    entry.track,
+                    if entry.from > BEGINNING_FRAMES {
+                        entry.from
+                    } else {
+                        0
+                    },
+                );
+            }
             self.list.put_back(entry.track); // but for pieces, which it does not know
         }
         self.changed();
+    }
+
+    /// Gives a track another title, as a radio does with each song. `false` if it has that already.
+    pub fn retitle(&mut self, track: TrackId, title: &str, artist: &str) -> bool {
+        let is_new = self.change_list(|list| list.retitle(track, title, artist));
+        for entry in self
+            .entries
+            .iter_mut()
+            .filter(|entry| is_new && entry.track == track)
+        {
+            (entry.title, entry.artist) = (title.to_owned(), artist.to_owned());
+        }
+        is_new
     }
 
     /// Ends the closed entry that `index` belongs to before `index`, and moves those after it up. What was said of the indices

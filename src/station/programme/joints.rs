@@ -6,12 +6,19 @@
 use super::{Entry, Programme};
 use crate::station::apart::{BEGINNING, BEGINNING_FRAMES, ENDING, LAP, LAP_FRAMES, pieces_of};
 use crate::station::frames::Frames;
+use crate::station::mix::{FADE, LIVE, SILENCE};
 use crate::station::playlist::ListedTrack;
 use crate::wire::{FrameIndex, TrackId};
 
 impl Programme {
     /// Takes the next track of the list, of which something has to be there, and appends it. `false` if there is none.
     pub fn append_next(&mut self, frames: &dyn Frames) -> bool {
+        if self.is_live() {
+            return false;
+        }
+        if self.ends_in_fallback() && !self.can_queue_play(frames) {
+            return self.append_fallback(frames);
+        }
         if let (None, Some(again)) = (self.list.wishes.next, self.list.wishes.repeated) {
             self.list.want(again, 0);
         }
@@ -27,9 +34,10 @@ impl Programme {
             return frames.end(id) > from && self.append_wanted(frames);
         }
         let Some(track) = self.list.take_next(|track| frames.end(track) > 0) else {
-            return self.list.is_exhausted() && self.end_alone(frames);
+            return self.list.waiting().next().is_none() && self.append_fallback(frames)
+                || self.list.is_exhausted() && self.end_alone(frames);
         };
-        self.append_song(&track, frames);
+        self.append_from(&track, 0, frames);
         true
     }
 
@@ -41,8 +49,23 @@ impl Programme {
         else {
             return false;
         };
+        self.append_from(&track, from, frames);
+        true
+    }
+
+    /// Appends a song from one of its frames on. What goes on after an interruption fades in.
+    pub(super) fn append_from(&mut self, track: &ListedTrack, from: u64, frames: &dyn Frames) {
+        let last = self.entries.back().map(|entry| entry.track);
+        let was_interrupted =
+            from > 0 && (track.is_fallback() || self.ends_in_fallback() || last == Some(SILENCE));
+        if was_interrupted || last == Some(LIVE) {
+            self.list
+                .wishes
+                .overlay
+                .fade(self.end..self.end.plus(FADE), true);
+        }
         match from {
-            0 => self.append_song(&track, frames),
+            0 => self.append_song(track, frames),
             _ => {
                 let rest = track
                     .frames
@@ -50,7 +73,6 @@ impl Programme {
                 self.append(track.id, from, rest, &track.title, &track.artist);
             }
         }
-        true
     }
 
     fn append_song(&mut self, track: &ListedTrack, frames: &dyn Frames) {
@@ -217,7 +239,10 @@ impl Programme {
         let before = if song.from < ENDING { song.from } else { 0 };
         Entry {
             first: song.first.minus(before),
-            frames: song.frames.map(|frames| frames + before),
+            frames: song
+                .frames
+                .filter(|_| song.track != LIVE)
+                .map(|frames| frames + before),
             from: 0,
             ..song.clone()
         }

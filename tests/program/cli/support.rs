@@ -87,6 +87,8 @@ impl Studio {
         command
             .args(args)
             .env("LANRADIO_INTERFACE", "lo")
+            // What is heard is compared with the file.
+            .env("LANRADIO_NO_LOUDNESS", "1")
             .env("LANRADIO_GROUP", self.group())
             .env("XDG_CONFIG_HOME", &self.dir)
             .env("TERM", "xterm")

@@ -55,6 +55,8 @@ pub(crate) fn on(host: &Host, program: &str) -> Command {
     }
     command
         .env("LANRADIO_INTERFACE", "lan0")
+        // What is heard is compared with the file.
+        .env("LANRADIO_NO_LOUDNESS", "1")
         .env("XDG_CONFIG_HOME", &host.settings)
         .stdin(Stdio::null());
     command

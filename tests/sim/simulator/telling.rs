@@ -67,6 +67,7 @@ impl World {
             }
             Event::Volume(volume) => format!("is heard at {} %", volume.percent),
             Event::Commanded { outcome, .. } => format!("is answered: {outcome:?}"),
+            Event::LiveSkipped => "is told to end its live sound".into(),
             Event::Done => "is done".into(),
         })
     }

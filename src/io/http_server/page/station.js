@@ -164,7 +164,7 @@ async function goOn() {
     isLost = true;
     const found = await Promise.any(others.map(page => isThere(page).then(() => page))).catch(() => null);
     if (found) {
-      location.replace(`${found.origin}/#instead,${countUnsent()}${password && `,key=${password}`}`);
+      location.replace(`${found.origin}/#instead,${countUnsent()}${here ? `,here=${$('earlier').value}` : ''}${password && `,key=${password}`}`);
       await new Promise(() => {});
     }
     await sleep(1000);
@@ -193,5 +193,7 @@ function say(text, stays = false) {
 document.addEventListener('visibilitychange', listen);
 onhashchange = () => { greet(); listen(); };
 setInterval(() => { if (!document.hidden && now() - heardAt > SILENT) findNode(); }, 1000);
+/** The page has played at the node that is gone, and how much earlier. */
+const wasListening = location.hash.match(/^#instead,\d+,here=(-?\d+)/);
 greet();
 listen();

@@ -1,0 +1,190 @@
+//! How does what is at an address become a track? One track, whatever the playlists, connections and titles behind it.
+//!
+//! The entries of a playlist play in order, which also makes them each other's spares. A radio that has once played is tried for ever.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, SendError, Sender, bounded};
+
+use super::{Encoded, Encoding};
+use crate::io::radio::{self, Listener, News, Stream, Tuner};
+use crate::io::thread;
+use crate::media::source::{Source, Tags};
+use crate::media::track_encoder::TrackEncoder;
+use crate::wire::TrackId;
+
+/// Frames that are gathered before the first one is handed over: 4 s, in which a stall is noticed and mended.
+const CUSHION: u64 = 200;
+/// How soon a radio is tried again from its first address.
+const RETRY: Duration = Duration::from_secs(1);
+/// A connection that could not be made again at so many tries is told of.
+const TOLD_AFTER: u32 = 4;
+
+type Sent = Result<(), SendError<Encoded>>;
+
+struct Reception<'a> {
+    track: TrackId,
+    encoding: Encoding,
+    to: &'a Sender<Encoded>,
+    titles: Receiver<(String, String)>,
+    encoder: Option<TrackEncoder>,
+    /// The cushion, until it is full.
+    held: Vec<Encoded>,
+    frames: u64,
+}
+
+pub(super) fn encode(
+    track: TrackId,
+    address: &str,
+    encoding: Encoding,
+    to: &Sender<Encoded>,
+) -> Sent {
+    let name = radio::shown(address);
+    let problem = move |why: &str, skipped| Encoded::Problem {
+        text: format!("{name}: {why}"),
+        skipped,
+    };
+    let ((title_to, titles), teller, broken) = (bounded(4), to.clone(), problem.clone());
+    let listener: Listener = Arc::new(move |news| match news {
+        News::Title(title, artist) => title_to.try_send((title, artist)).is_ok(),
+        News::Broken(why, TOLD_AFTER) => teller
+            .send(broken(&format!("{why}; trying again"), false))
+            .is_ok(),
+        News::Broken(..) => teller.send(Encoded::Waiting).is_ok(),
+    });
+    let begins = Encoded::Track {
+        id: track,
+        title: String::new(),
+        artist: String::new(),
+        album: String::new(),
+        cover: None,
+    };
+    let mut reception = Reception {
+        track,
+        encoding,
+        to,
+        titles,
+        encoder: None,
+        held: vec![begins],
+        frames: 0,
+    };
+    let (mut is_radio, mut failure) = (false, None);
+    loop {
+        for stream in Tuner::new(address, Arc::clone(&listener)) {
+            let kind = stream.as_ref().map_or((false, false), |stream| {
+                (stream.is_endless(), stream.is_radio())
+            });
+            let before = reception.frames;
+            let why = match stream.and_then(open) {
+                Ok((source, name)) => reception.receive(source, name, kind.0)?,
+                Err(why) => Some(why),
+            };
+            is_radio |= reception.frames > before && (kind.1 || kind.0 && why.is_some());
+            failure = why.or(failure);
+            to.send(Encoded::Waiting)?;
+        }
+        if !is_radio {
+            break;
+        }
+        thread::rest(RETRY);
+        to.send(Encoded::Waiting)?;
+    }
+    reception.finish()?;
+    match (reception.frames, failure) {
+        (0, why) => to.send(problem(
+            why.as_deref()
+                .unwrap_or("there is no sound at this address"),
+            true,
+        ))?,
+        (_, Some(why)) => to.send(problem(&why, false))?,
+        (_, None) => {}
+    }
+    to.send(Encoded::End)
+}
+
+fn open(stream: Stream) -> Result<(Source, String), String> {
+    let (name, is_page) = (stream.name(), stream.is_page());
+    match Source::from_reader(Box::new(stream), &name) {
+        Ok(source) => Ok((source, name)),
+        Err(_) if is_page => Err("this is a web page; look there for the address of the stream, or of an M3U or PLS playlist".into()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+impl Reception<'_> {
+    /// Encodes a stream to its end; says why that came early, if it did.
+    fn receive(
+        &mut self,
+        mut source: Source,
+        name: String,
+        is_endless: bool,
+    ) -> Result<Option<String>, SendError<Encoded>> {
+        if is_endless {
+            self.to.send(Encoded::Endless)?;
+        }
+        if self.encoding.levels {
+            source.even_out(|| None);
+        }
+        let mut encoder = match self.encoder.take() {
+            Some(mut encoder) => {
+                encoder.follow(source);
+                encoder
+            }
+            None => match TrackEncoder::new(source, self.encoding.config) {
+                Ok(encoder) => encoder,
+                Err(error) => return Ok(Some(error.to_string())),
+            },
+        };
+        let mut told = None;
+        let end = loop {
+            let tagged = (told.as_ref() != Some(encoder.tags()))
+                .then(|| told.insert(encoder.tags().clone()).clone());
+            let tagged = tagged.map(|Tags { title, artist }| {
+                (
+                    title.unwrap_or_else(|| name.clone()),
+                    artist.unwrap_or_default(),
+                )
+            });
+            if let Some((title, artist)) = self.titles.try_iter().last().or(tagged) {
+                self.to.send(Encoded::Title(super::Title {
+                    track: self.track,
+                    frame: self.frames,
+                    title,
+                    artist,
+                }))?;
+            }
+            match encoder.next_full_packet() {
+                Ok(Some(packet)) => self.send(packet)?,
+                end => break end.err().map(|error| error.to_string()),
+            }
+        };
+        self.encoder = Some(encoder);
+        Ok(end)
+    }
+
+    fn send(&mut self, packet: &[u8]) -> Sent {
+        self.frames += 1;
+        self.held.push(Encoded::Packet(packet.into()));
+        if self.frames < CUSHION {
+            Ok(())
+        } else {
+            self.held.drain(..).try_for_each(|held| self.to.send(held))
+        }
+    }
+
+    fn finish(&mut self) -> Sent {
+        let mut encoder = self.encoder.take();
+        while let Some(Ok(Some(packet))) = encoder.as_mut().map(TrackEncoder::next_packet) {
+            self.send(packet)?;
+        }
+        if self.frames == 0 {
+            Ok(())
+        } else {
+            self.held
+                .drain(..)
+                .chain([Encoded::TrackEnd])
+                .try_for_each(|held| self.to.send(held))
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! What comes through a live pipe? A format that says what it is, or bare samples, as librespot and shairport-sync write them.
+
+use std::fs::File;
+use std::io::{self, Cursor, Read};
+use std::path::Path;
+
+use super::{Captured, Teller};
+use crate::io::system::files;
+use crate::media::SAMPLE_RATE;
+use crate::media::source::Source;
+
+/// Whether there is something to read from; nothing is opened, which would wait for a writer.
+pub(super) fn check(path: &Path) -> Result<(), String> {
+    match path.metadata() {
+        _ if path == Path::new("-") => Ok(()),
+        Ok(found) if !found.is_file() && !found.is_dir() => Ok(()),
+        _ => Err(format!(
+            "--live: {} is no pipe; write PROGRAM | lanradio send --live -, or make one with mkfifo",
+            path.display()
+        )),
+    }
+}
+
+/// Reads standard input to its end, or a named pipe for one writer after the other.
+pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
+    let is_named = path != Path::new("-");
+    loop {
+        let pipe = match if is_named {
+            File::open(path)
+        } else {
+            files::file_of(io::stdin())
+        } {
+            Ok(pipe) => pipe,
+            Err(error) => {
+                to.tell(Captured::Failed(format!("{}: {error}", path.display())));
+                return;
+            }
+        };
+        let said = decode(pipe, rate, to).map_or_else(
+            |error| Captured::Failed(format!("--live: {error}")),
+            |()| Captured::Closed,
+        );
+        if !to.tell(said) || !is_named {
+            return;
+        }
+        crate::io::thread::rest(crate::wire::FRAME);
+    }
+}
+
+fn decode(mut pipe: File, rate: u32, to: &Teller) -> io::Result<()> {
+    let mut head = Vec::new();
+    if (&mut pipe).take(4).read_to_end(&mut head)? == 0 {
+        return Ok(());
+    }
+    let has_header = matches!(
+        &head[..],
+        b"RIFF"
+            | b"RF64"
+            | b"FORM"
+            | b"caff"
+            | b"OggS"
+            | b"fLaC"
+            | b"\x1A\x45\xDF\xA3"
+            | [b'I', b'D', b'3', _]
+            | [0xFF, 0xF1 | 0xF3 | 0xF9 | 0xFB, ..]
+    );
+    let whole = Cursor::new(head).chain(pipe);
+    if !has_header {
+        return read_bare(whole, rate, to).map(drop);
+    }
+    let mut source = Source::from_reader(Box::new(whole), "stdin").map_err(io::Error::other)?;
+    let (mut is_heard, mut samples) = (to.tell(Captured::Opened(SAMPLE_RATE)), Vec::new());
+    while is_heard && source.read(&mut samples).map_err(io::Error::other)? > 0 {
+        is_heard = to.samples(std::mem::take(&mut samples));
+    }
+    Ok(())
+}
+
+/// Reads s16le stereo to its end; `false` if nobody has listened that long.
+pub(super) fn read_bare(mut pipe: impl Read, rate: u32, to: &Teller) -> io::Result<bool> {
+    let (mut bytes, mut held, mut opened) = ([0; 4_096], 0, Some(Captured::Opened(rate)));
+    loop {
+        held += match pipe.read(&mut bytes[held..]) {
+            Ok(0) => return Ok(true),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            read => read?,
+        };
+        let whole = held - held % 4;
+        let samples = bytes[..whole]
+            .chunks_exact(2)
+            .map(|two| f32::from(i16::from_le_bytes([two[0], two[1]])) / 32_768.0);
+        if !opened.take().is_none_or(|opened| to.tell(opened)) || !to.samples(samples.collect()) {
+            return Ok(false);
+        }
+        bytes.copy_within(whole..held, 0);
+        held -= whole;
+    }
+}

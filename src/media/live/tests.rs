@@ -1,0 +1,139 @@
+//! Sources of all kinds in virtual time. Each sample says which one it is, so the frames tell their age.
+
+use super::*;
+use crate::station::random::Random;
+
+/// Samples count up to this, and begin again.
+const WRAP: u64 = 48_000;
+
+/// A source at 48 kHz with a clock of its own.
+struct Card {
+    ppm: f64,
+    piece: u64,
+    jitter_us: u64,
+    /// From when until when nothing comes, in µs; and whether what was missed comes then.
+    stall: (u64, u64, bool),
+}
+
+const CARD: Card = Card {
+    ppm: 0.0,
+    piece: 480,
+    jitter_us: 30_000,
+    stall: (0, 0, false),
+};
+
+/// The age of each frame in ms; none for a silent one. Frames wait for late samples as a node lets them.
+fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
+    let (mut buffer, mut random) = (LiveBuffer::new(48_000, true).unwrap(), Random::new(1));
+    let rate = 0.048 * (1.0 + card.ppm / 1e6);
+    let (mut made, mut at) = (0, (card.piece as f64 / rate) as u64);
+    let (from, until, catches_up) = card.stall;
+    (25..seconds * 50)
+        .map(|frame| {
+            let due = frame * 20_000;
+            while at <= due || buffer.is_late() && at <= due + 50_000 {
+                // Left and right are a point on a circle.
+                let point = |n: u64| {
+                    <[f32; 2]>::from(
+                        ((n % WRAP) as f32 / WRAP as f32 * std::f32::consts::TAU).sin_cos(),
+                    )
+                };
+                if !(from..until).contains(&at) {
+                    buffer.push(
+                        &(made..made + card.piece)
+                            .flat_map(point)
+                            .collect::<Vec<_>>(),
+                        Instant::from_micros(at),
+                    );
+                }
+                made += card.piece;
+                let late = random.bits()
+                    % if random.bits().is_multiple_of(20) {
+                        card.jitter_us
+                    } else {
+                        1_000
+                    };
+                at = at.max(((made + card.piece) as f64 / rate) as u64 + late);
+                if catches_up && (from..until).contains(&at) {
+                    at = until;
+                }
+            }
+            let mut block = [0.0; FRAME_VALUES];
+            buffer.take(Instant::from_micros(due), &mut block);
+            let is_whole = block
+                .chunks(2)
+                .all(|pair| (pair[0] * pair[0] + pair[1] * pair[1] - 1.0).abs() < 0.01);
+            let sample = f64::from(block[0].atan2(block[1]) / std::f32::consts::TAU) * WRAP as f64;
+            is_whole.then(|| (due as f64 * rate - sample).rem_euclid(WRAP as f64) / 48.0)
+        })
+        .skip(2)
+        .collect()
+}
+
+/// The least and the most of ages among which there is no gap.
+fn range(ages: &[Option<f64>]) -> (f64, f64) {
+    assert_eq!(ages.iter().position(Option::is_none), None, "a gap");
+    ages.iter()
+        .flatten()
+        .fold((f64::MAX, 0.0), |(least, most), age| {
+            (least.min(*age), most.max(*age))
+        })
+}
+
+#[test]
+fn a_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
+    let seconds = if std::env::var_os("LANRADIO_PROOF").is_some() {
+        86_400
+    } else {
+        300
+    };
+    for ppm in [-300.0, 300.0] {
+        let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
+        println!("FIGURE {ppm} ppm for {seconds} s: no gap, {least:.2} to {most:.2} ms");
+        assert!(39.0 < least && most < 44.0);
+    }
+}
+
+#[test]
+fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
+    for catches_up in [false, true] {
+        let ages = ages(
+            &Card {
+                stall: (5_000_000, 8_000_000, catches_up),
+                ..CARD
+            },
+            12,
+        );
+        assert!(ages[235..365].iter().all(Option::is_none));
+        let (least, most) = range(&ages[385..]);
+        assert!(39.0 < least && most < 44.0, "{least} {most}");
+    }
+}
+
+#[test]
+fn large_pieces_get_a_delay_to_match() {
+    let (least, most) = range(&ages(
+        &Card {
+            piece: 8_192,
+            ..CARD
+        },
+        30,
+    ));
+    assert!(170.0 < least && most < 230.0, "{least} {most}");
+}
+
+#[test]
+fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
+    let mut pace = Pace::new(44_100, true);
+    for frame in 0..1_000 {
+        let now = Instant::from_micros(frame * 20_000);
+        while pace.has_room() {
+            assert_eq!(pace.handle_arrival(1_000, now), 0);
+        }
+        assert!(matches!(
+            pace.take(882, now),
+            Step::GoOn | Step::Begin { skip: 0, pad: 0 }
+        ));
+    }
+    assert!(pace.held().as_millis() < 250 && pace.speed() == 1.0);
+}

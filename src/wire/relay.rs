@@ -1,0 +1,62 @@
+//! How do standbys learn of a relay that they may have to go on with? Whoever relays says so to all, four times a second.
+
+use serde::{Deserialize, Serialize};
+
+use super::ids::NodeId;
+use super::keys::{Key, Purpose};
+
+/// The longest address of a server, with its password, in bytes.
+pub const MAX_TARGET_BYTES: usize = 512;
+
+/// "I send this station to a server".
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Relaying {
+    /// Who does.
+    pub node: NodeId,
+    /// Names server and mount: a hash.
+    pub mount: u64,
+    /// The node that was started for it, which goes before its standbys.
+    pub origin: NodeId,
+    /// The address with its password, through [`cipher`].
+    pub target: Vec<u8>,
+    /// It was stopped on purpose: nobody is to go on.
+    pub ends: bool,
+}
+
+/// Encrypts or decrypts the target of `origin`, whose random id is the nonce: XOR with BLAKE3's output stream. The datagram's tag vouches
+/// for it. Without a key this only keeps it from being read in passing: at an open station, anybody can be a standby.
+pub fn cipher(target: &[u8], origin: NodeId, key: Option<&Key>) -> Vec<u8> {
+    let nonce = origin.0.to_be_bytes();
+    let secret = key.map_or_else(
+        || blake3::hash(&nonce),
+        |key| key.tag(Purpose::Relay, &[&nonce]),
+    );
+    let mut stream = vec![0; target.len()];
+    blake3::Hasher::new_keyed(secret.as_bytes())
+        .finalize_xof()
+        .fill(&mut stream);
+    stream
+        .iter()
+        .zip(target)
+        .map(|(key, byte)| key ^ byte)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_same_key_and_origin_read_a_target() {
+        let (key, other) = (Key::new([1; 32]), Key::new([2; 32]));
+        let hidden = cipher(b"source:hackme", NodeId(7), Some(&key));
+        let read = [
+            (7, Some(&key)),
+            (8, Some(&key)),
+            (7, Some(&other)),
+            (7, None),
+        ]
+        .map(|(origin, key)| cipher(&hidden, NodeId(origin), key) == b"source:hackme");
+        assert_eq!(read, [true, false, false, false]);
+    }
+}
