@@ -19,7 +19,7 @@ use crate::station::Frames;
 use crate::station::mix::{MAX_VOICE_FRAMES, MAX_VOICES};
 use crate::time::Instant;
 use crate::wire::command::{Change, Refusal};
-use crate::wire::{StationId, TrackId};
+use crate::wire::{FrameIndex, StationId, TrackId};
 
 /// A station that has not taken it by then does not.
 const TAKEN_WITHIN: Duration = Duration::from_secs(10);
@@ -51,6 +51,8 @@ pub(super) struct Announcement {
     asked: Option<(Instant, Instant)>,
     /// In whose plan it was seen.
     planned: Option<StationId>,
+    /// Where the station was last seen, and since when.
+    moved: Option<(FrameIndex, Instant)>,
     taken: Option<Taken>,
     is_over: bool,
 }
@@ -95,6 +97,7 @@ impl Announcement {
             frames: None,
             asked: None,
             planned: None,
+            moved: None,
             taken: Some(taken),
             is_over: false,
         })
@@ -132,6 +135,18 @@ impl Announcement {
         );
         let voice = overlay.voice(self.id).copied();
         let refused = |why: &str| Err(AppError::Refused(why.into()));
+        self.moved = self
+            .moved
+            .filter(|(before, _)| *before == position)
+            .or(Some((position, now)));
+        if self
+            .moved
+            .is_some_and(|(_, since)| now.since(since) > 2 * TAKEN_WITHIN)
+        {
+            return refused(
+                "the station has fallen silent, and the announcement was not heard to its end; try again",
+            );
+        }
         match voice {
             Some(voice) if voice.is_over(position) && self.speaking.is_some() => {
                 return refused(

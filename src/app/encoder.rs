@@ -36,6 +36,8 @@ pub struct Encoding {
     pub config: EncoderConfig,
     /// All is brought to the same loudness.
     pub levels: bool,
+    /// Something else can play, so a server that is not reached is waited for.
+    pub has_fallback: bool,
 }
 
 /// What a radio plays from one of its frames on.

@@ -17,7 +17,8 @@ const TITLE: &str = "Live";
 /// A live input of `send`.
 pub(super) struct LiveSource {
     input: Input,
-    capture: Capture,
+    /// None at the end: a microphone does not stay open.
+    capture: Option<Capture>,
     state: State,
     /// Samples have come, at some time.
     has_sounded: bool,
@@ -32,6 +33,8 @@ enum State {
     Flowing,
     /// The pipe was closed, and what is held plays.
     Draining,
+    /// The writer of a named pipe is read, but not heard. Another one will be.
+    Skipped,
     Over,
 }
 
@@ -51,7 +54,7 @@ impl LiveSource {
         }
         Ok(LiveSource {
             input: input.clone(),
-            capture,
+            capture: Some(capture),
             state: State::Waiting,
             has_sounded: false,
             failure: None,
@@ -65,9 +68,18 @@ impl LiveSource {
     /// Nothing more of it is sent.
     pub(super) fn end(&mut self, member: &mut Member, session: &Session) {
         self.state = State::Over;
-        self.failure = None;
+        (self.capture, self.failure) = (None, None);
         member.engine.node.set_live(None, session.clock.now());
         member.engine.node.set_staying(false);
+    }
+
+    /// Somebody does not want to hear it.
+    pub(super) fn skip(&mut self, member: &mut Member, session: &Session) {
+        match (self.input.is_named_pipe(), self.state) {
+            (false, _) => self.end(member, session),
+            (true, State::Flowing) => self.state = State::Skipped,
+            (true, _) => self.state = State::Waiting,
+        }
     }
 
     /// Hands what has come to the mixer, and tells the node whether there is live sound.
@@ -95,11 +107,17 @@ impl LiveSource {
         {
             self.state = State::Waiting;
         }
+        if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Skipped) {
+            buffer.discard(now);
+        }
+        let Some(capture) = &self.capture else {
+            return Ok(());
+        };
         while self.state == State::Waiting
-            || self.state == State::Flowing
+            || matches!(self.state, State::Flowing | State::Skipped)
                 && buffer.as_ref().is_some_and(|buffer| buffer.pace.has_room())
         {
-            match self.capture.captured.try_recv() {
+            match capture.captured.try_recv() {
                 Ok(Captured::Opened(rate)) => {
                     *buffer = Some(
                         LiveBuffer::new(rate, matches!(self.input, Input::Pipe(..)))
@@ -113,6 +131,7 @@ impl LiveSource {
                 Ok(Captured::Samples(samples, arrived)) => buffer
                     .iter_mut()
                     .for_each(|buffer| buffer.push(&samples, arrived)),
+                Ok(Captured::Closed) if self.state == State::Skipped => self.state = State::Waiting,
                 Ok(Captured::Closed) => {
                     if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Flowing) {
                         buffer.finish(now);

@@ -5,6 +5,7 @@
 
 mod listing;
 mod pace;
+mod titles;
 
 use std::path::Path;
 use std::time::Duration;
@@ -80,6 +81,7 @@ struct Working {
     is_read: bool,
     is_over: bool,
     is_endless: bool,
+    is_fallback: bool,
 }
 
 impl MusicSource {
@@ -170,13 +172,15 @@ impl MusicSource {
         }
         self.encoders.retain(|working| !working.is_over);
         self.retitle(member);
-        self.go_on(member)?;
+        for fallback in [false, true] {
+            self.go_on(member, fallback)?;
+        }
         let node = &member.engine.node;
         self.is_open = self.found.is_some() || !self.encoders.is_empty() || node.has_to_encode();
         Ok(())
     }
 
-    fn encode(&mut self, track: TrackId, file: &Path) -> Result<(), AppError> {
+    fn encode(&mut self, track: TrackId, file: &Path, is_fallback: bool) -> Result<(), AppError> {
         self.encoders.push(Working {
             encoder: Encoder::start(track, file.to_owned(), self.encoding)?,
             track,
@@ -184,44 +188,29 @@ impl MusicSource {
             is_read: false,
             is_over: false,
             is_endless: false,
+            is_fallback,
         });
         Ok(())
     }
 
-    /// Gives radios the titles whose frames go on air.
-    fn retitle(&mut self, member: &mut Member) {
-        let node = &mut member.engine.node;
-        self.titles.retain(
-            |Title {
-                 track,
-                 frame,
-                 title,
-                 artist,
-             }| {
-                let is_due = *frame == 0
-                    || node
-                        .current_song()
-                        .is_some_and(|(song, played)| song == *track && played >= *frame);
-                if is_due {
-                    node.retitle(*track, title, artist);
-                }
-                !is_due
-            },
-        );
-    }
-
-    /// Says what is encoded next.
-    fn go_on(&mut self, member: &mut Member) -> Result<(), AppError> {
+    /// Says what is encoded next, of the queue or of the `fallback`.
+    fn go_on(&mut self, member: &mut Member, fallback: bool) -> Result<(), AppError> {
+        if fallback && !self.encoding.has_fallback {
+            return Ok(());
+        }
         let (node, library) = (&member.engine.node, &member.library);
         let reads = self.encoders.iter().filter(|working| working.is_read);
         let read: Vec<TrackId> = reads.map(|working| working.track).collect();
-        let next = node.next_to_encode(library, |track| read.contains(&track));
+        let next = node.next_to_encode(library, fallback, |track| read.contains(&track));
         let is_begun = |track| {
             self.encoders
                 .iter()
                 .any(|working| working.next == Some(track))
         };
-        let waiting = self.encoders.iter().position(|working| working.is_read);
+        let waiting = self
+            .encoders
+            .iter()
+            .position(|working| working.is_read && working.is_fallback == fallback);
         let Some((track, ready)) = next.filter(|(track, _)| !is_begun(*track)) else {
             let last = waiting.map(|at| self.encoders[at].track);
             let is_listing = self.found.is_some() && self.pipe.is_none();
@@ -256,7 +245,9 @@ impl MusicSource {
                 self.encoders[at].go_on(Next::File(track, file.clone()));
                 Ok(())
             }
-            None if self.encoders.len() < MAX_ENCODERS => self.encode(track, &file.clone()),
+            None if self.encoders.len() < MAX_ENCODERS => {
+                self.encode(track, &file.clone(), fallback)
+            }
             None => Ok(()),
         }
     }

@@ -259,6 +259,9 @@ impl Participant {
             .filter(|announcement| asked && announcement.is_open())
         {
             announcement.end();
+            if !std::mem::replace(&mut self.stopped, true) {
+                console.note("the announcement plays to its end");
+            }
             return Ok(()); // what was said is heard to its end
         }
         if asked {

@@ -168,10 +168,9 @@ fn listing(queue: &Value) -> String {
         let plays = song["state"] == "playing";
         let arrow = if plays { "▶" } else { " " };
         let title = title_of(&text("title"), &text("artist"));
-        let length = time(&song["duration_ms"]).unwrap_or_default();
+        let length = time(&song["duration_ms"]);
         let position = time(&queue["position_ms"]).filter(|_| plays);
-        let position = position.map(|position| format!("{position} / "));
-        let times = position.unwrap_or_default() + &length;
+        let times = Vec::from_iter(position.into_iter().chain(length)).join(" / ");
         out += &format!("{arrow} {number:>width$}  {title}  {times}\n");
     }
     if songs.is_empty() {

@@ -72,6 +72,16 @@ pub struct Options {
     pub remotes: Remotes,
 }
 
+impl Options {
+    pub(super) fn encoding(&self, config: EncoderConfig) -> Encoding {
+        Encoding {
+            config,
+            levels: self.levels,
+            has_fallback: !self.fallback.is_empty(),
+        }
+    }
+}
+
 /// The same with all options.
 ///
 /// # Errors
@@ -116,10 +126,7 @@ pub fn announce(
     (speech, chimes): (&Speech, bool),
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let encoding = Encoding {
-        config: config.encoder,
-        levels: options.levels,
-    };
+    let encoding = options.encoding(config.encoder);
     let announcement = Announcement::start(speech, None, chimes, encoding, Box::new(|_, _| {}))?;
     start(
         config,
@@ -157,14 +164,7 @@ pub(super) fn start(
         is_new: adding.is_some(),
         name: adding.as_ref().and_then(|adding| adding.name.clone()),
     };
-    let source = MusicSource::start(
-        songs,
-        Encoding {
-            config: config.encoder,
-            levels: options.levels,
-        },
-        config.looped,
-    )?;
+    let source = MusicSource::start(songs, options.encoding(config.encoder), config.looped)?;
     let device = OutputConfig::Device(DeviceChoice::Default);
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
     let begun = Session::await_network(&config.common, target, Join::ALL, None, console)?;

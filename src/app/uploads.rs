@@ -9,7 +9,6 @@ use crossbeam_channel::{Sender, unbounded};
 
 use super::announcement::Announcement;
 use super::console::{Console, Status};
-use super::encoder::Encoding;
 use super::error::AppError;
 use super::participant::{Added, Adding, Place};
 use super::send::{self, Errand, Options, SendConfig, Speech};
@@ -134,10 +133,7 @@ fn announce(upload: &Upload, chimes: bool, config: SendConfig, target: &Target, 
             duration_ms: frames.map(super::api::ms_of),
         })
     };
-    let encoding = Encoding {
-        config: config.encoder,
-        levels: options.levels,
-    };
+    let encoding = options.encoding(config.encoder);
     let done = Announcement::start(
         &speech,
         Some(upload.name.as_ref()),

@@ -29,6 +29,13 @@ pub enum Input {
     Pipe(PathBuf, u32),
 }
 
+impl Input {
+    /// Whether it has one writer after the other.
+    pub fn is_named_pipe(&self) -> bool {
+        matches!(self, Input::Pipe(path, _) if pipe::is_named(path))
+    }
+}
+
 /// What the thread says.
 #[derive(Debug)]
 pub enum Captured {

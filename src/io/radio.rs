@@ -15,6 +15,7 @@ use super::music_files::pipe_of;
 use super::playlists;
 use super::terminal::sanitize;
 use connection::Connection;
+pub use connection::UNREACHED;
 pub use stream::Stream;
 
 /// Bytes of a playlist.

@@ -17,6 +17,7 @@ use super::mixer::ramp;
 use super::opus::{FRAME_SAMPLES, FRAME_VALUES};
 use crate::playout::fade::fade_in_5ms;
 use crate::time::Instant;
+use crate::wire::FRAME;
 use pace::{Pace, Step};
 
 /// Live sound on its way to the encoder.
@@ -28,6 +29,8 @@ pub struct LiveBuffer {
     resampler: Async<f32>,
     /// Where the last frame ended: what is cut off falls from there.
     last: [f32; 2],
+    /// When the last frame was due.
+    taken: Option<Instant>,
 }
 
 impl LiveBuffer {
@@ -50,6 +53,7 @@ impl LiveBuffer {
             samples: VecDeque::new(),
             resampler,
             last: [0.0; 2],
+            taken: None,
         })
     }
 
@@ -71,9 +75,23 @@ impl LiveBuffer {
         self.pace.is_late(self.resampler.input_frames_next())
     }
 
+    /// Nobody hears it, and it is used up in real time all the same: its writer is neither to hang nor to race.
+    pub fn discard(&mut self, now: Instant) {
+        let due = self
+            .taken
+            .filter(|taken| now.since(*taken) < 50 * FRAME)
+            .unwrap_or(now);
+        self.taken = Some(due);
+        // Some frames behind, so that what still goes on air is left to that.
+        for k in (1..).take_while(|k| due + FRAME * (k + 5) <= now) {
+            self.take(due + FRAME * k, &mut [0.0; FRAME_VALUES]);
+        }
+    }
+
     /// Adds the frame that is `due` to `out`, which is silent; nothing, if the source stalls.
     pub fn take(&mut self, due: Instant, out: &mut [f32; FRAME_VALUES]) {
         let needed = self.resampler.input_frames_next();
+        self.taken = Some(due);
         let step = self.pace.take(needed, due);
         if let Step::Begin { skip, pad } = step {
             self.samples.drain(..2 * skip);
@@ -108,6 +126,3 @@ impl LiveBuffer {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

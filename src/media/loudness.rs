@@ -1,7 +1,7 @@
 //! How do tracks come to be equally loud? By one gain for each, from its tags or from a measurement by EBU R 128.
 //!
 //! The gain is in the frames, so that every player has it. It never lifts a peak above the ceiling: a peak that was not foreseen lowers the
-//! gain just before it, for good. What cannot be read ahead is measured as it goes by, and its gain follows slowly.
+//! gain just before it. What cannot be read ahead is measured as it goes by, and its gain follows slowly.
 
 use ebur128::{EbuR128, Mode};
 
@@ -18,6 +18,8 @@ const CEILING: f32 = 0.794;
 const MAX_GAIN_DB: f64 = 20.0;
 /// Of a stream, so many pairs are measured at first, and from then on half a second in five.
 const AT_FIRST: u64 = 5 * SAMPLE_RATE as u64;
+/// The time constant with which its peak is forgotten, in pairs: five minutes.
+const PEAK_FADES: f32 = 300.0 * SAMPLE_RATE as f32;
 /// How fast its gain moves in that time, and later, in dB a second.
 const SLEW_DB: [f32; 2] = [20.0, 0.5];
 
@@ -154,6 +156,11 @@ impl Leveller {
                 .clamp(self.gain / step, self.gain * step)
                 .min(CEILING / peak);
             *passed += pairs;
+            // One click is not to keep a radio down for weeks.
+            self.level.peak = self
+                .level
+                .peak
+                .map(|peak| peak * (1.0 - pairs as f32 / PEAK_FADES));
         }
         let gain = std::mem::replace(&mut self.gain, goal);
         let is_too_high = |pair: &[f32]| peak_of(pair) * gain > CEILING;

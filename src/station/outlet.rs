@@ -157,10 +157,19 @@ impl Outlet {
         arrived: Instant,
         now: Instant,
     ) -> Option<Message> {
-        let (beat, _) = self.beat.as_ref()?;
+        let (beat, crossed) = self.beat.as_ref()?;
         let station = beat.station;
         Some(match message {
-            Message::Hello(_) if self.answers.spend(now) => Message::Heartbeat(beat.clone()),
+            Message::Hello(_) if self.answers.spend(now) => {
+                // Who tunes in sets its clock by this.
+                let mut beat = beat.clone();
+                beat.sent_at_us += now.since(*crossed).as_micros() as u64;
+                beat.next = self
+                    .packets
+                    .last_key_value()
+                    .map_or(beat.next, |(last, _)| last.plus(1).max(beat.next));
+                Message::Heartbeat(beat)
+            }
             Message::Probe(probe) if probe.station == station && self.replies.spend(now) => {
                 Message::Time(Time {
                     station,

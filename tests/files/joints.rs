@@ -289,7 +289,7 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
                     continue;
                 }
                 Encoded::Packet(_) | Encoded::End => continue,
-                problem @ Encoded::Problem { .. } => panic!("{problem:?}"),
+                other => panic!("{other:?}"),
             });
         }
         assert_eq!(came.join(" "), order);

@@ -45,9 +45,14 @@ pub(super) fn encode(
         text: format!("{name}: {why}"),
         skipped,
     };
-    let ((title_to, titles), teller, broken) = (bounded(4), to.clone(), problem.clone());
+    let ((title_to, titles), teller, broken) = (bounded(1), to.clone(), problem.clone());
+    let untaken = titles.clone();
     let listener: Listener = Arc::new(move |news| match news {
-        News::Title(title, artist) => title_to.try_send((title, artist)).is_ok(),
+        News::Title(title, artist) => {
+            // A new connection begins with seconds that were heard, and with their titles.
+            let _outdated = untaken.try_recv();
+            title_to.try_send((title, artist)).is_ok()
+        }
         News::Broken(why, TOLD_AFTER) => teller
             .send(broken(&format!("{why}; trying again"), false))
             .is_ok(),
@@ -69,7 +74,7 @@ pub(super) fn encode(
         held: vec![begins],
         frames: 0,
     };
-    let (mut is_radio, mut failure) = (false, None);
+    let (mut is_radio, mut is_told, mut failure) = (false, false, None);
     loop {
         for stream in Tuner::new(address, Arc::clone(&listener)) {
             let kind = stream.as_ref().map_or((false, false), |stream| {
@@ -84,8 +89,15 @@ pub(super) fn encode(
             failure = why.or(failure);
             to.send(Encoded::Waiting)?;
         }
-        if !is_radio {
-            break;
+        // After a power cut, the router takes longer than this computer.
+        let is_awaited = encoding.has_fallback && reception.frames == 0;
+        match failure.take_if(|why| is_awaited && why.ends_with(radio::UNREACHED)) {
+            Some(why) if !std::mem::replace(&mut is_told, true) => {
+                to.send(Encoded::Endless)?;
+                to.send(problem(&format!("{why}; trying again"), false))?;
+            }
+            None if !is_radio => break,
+            _ => {}
         }
         thread::rest(RETRY);
         to.send(Encoded::Waiting)?;

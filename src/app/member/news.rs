@@ -146,8 +146,14 @@ pub(in crate::app) fn queue(member: &Member, now: Instant) -> Queue {
             },
         }
     });
+    let mut songs: Vec<_> = songs.collect();
+    let played = songs
+        .iter()
+        .take_while(|song| matches!(song.state, SongState::Played))
+        .count();
+    songs.splice(played..played, live);
     Queue {
-        songs: songs.chain(live).collect::<Vec<_>>().into(),
+        songs: songs.into(),
         position_ms: playing.map(|(_, frames)| ms_of(frames)),
         paused: wishes.paused && !programme.is_live(),
         repeat: match (wishes.repeated.is_some(), list.is_looped()) {

@@ -66,7 +66,7 @@ impl MusicSource {
                 Ok(Found::Pipe(id)) => {
                     self.tracks += 1;
                     self.pipe = Some(id);
-                    self.encode(id, Path::new("-"))?;
+                    self.encode(id, Path::new("-"), false)?;
                 }
                 Ok(Found::Nothing(text)) => {
                     self.skipped += 1;

@@ -179,7 +179,18 @@ impl Participant {
                 station,
                 addr,
             } => {
-                let what = title_of(&title, &artist); let yours = if self.is_speaking() { "you are heard in a moment" } else { "your music joins the programme" };
+                let what = title_of(&title, &artist);
+                let yours = match self.is_speaking() {
+                    true => "what sounds here comes first",
+                    false => "your music joins the programme",
+                };
+                if self.live.is_some() && self.buffer < self.buffer() {
+                    let text = format!(
+                        "the station keeps its buffer of {} ms; for less delay, give --buffer to the send that begins it",
+                        self.buffer().as_millis()
+                    );
+                    self.session.warn(console, &text);
+                }
                 let what = if what.is_empty() {
                     String::new()
                 } else {
@@ -221,8 +232,15 @@ impl Participant {
             Event::Found => console.note(
                 "music that was sent from here before is still playing; only songs that are new are added (--replace plays this list instead)",
             ),
-            Event::LiveSkipped => { console.note("somebody has skipped the live sound"); if let Some(live) = &mut self.live { live.end(&mut self.member, &self.session); } }
-Event::Idle if self.announcement.is_none() => console.note("waiting for more music to send"),
+            Event::LiveSkipped => {
+                console.note("somebody has skipped the live sound");
+                if let Some(live) = &mut self.live {
+                    live.skip(&mut self.member, &self.session);
+                }
+            }
+            Event::Idle if self.announcement.is_none() => {
+                console.note("waiting for more music to send");
+            }
             Event::Done => {
                 self.done = true;
                 if self.departs {

@@ -21,11 +21,17 @@ pub(super) fn check(path: &Path) -> Result<(), String> {
     }
 }
 
+/// Whether another writer may come. To what a shell makes of `<(program)`, none does.
+pub(super) fn is_named(path: &Path) -> bool {
+    !["-", "/dev/stdin", "/dev/fd", "/proc"]
+        .iter()
+        .any(|own| path.starts_with(own))
+}
+
 /// Reads standard input to its end, or a named pipe for one writer after the other.
 pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
-    let is_named = path != Path::new("-");
     loop {
-        let pipe = match if is_named {
+        let pipe = match if path != Path::new("-") {
             File::open(path)
         } else {
             files::file_of(io::stdin())
@@ -40,7 +46,7 @@ pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
             |error| Captured::Failed(format!("--live: {error}")),
             |()| Captured::Closed,
         );
-        if !to.tell(said) || !is_named {
+        if !to.tell(said) || !is_named(path) {
             return;
         }
         crate::io::thread::rest(crate::wire::FRAME);

@@ -18,6 +18,8 @@ use super::icy::{self, Icy};
 
 /// How long the name, the connection and the head of the answer may take, each.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// The remedy for what may also pass by itself.
+pub const UNREACHED: &str = "check the address and the network";
 /// What people and playlists write into addresses, and requests cannot have.
 const UNWRITABLE: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'`');
 
@@ -81,10 +83,10 @@ impl Connection {
             request = request.header("Range", format!("bytes={from}-"));
         }
         let answer = request.call().map_err(|error| match error {
-            ureq::Error::StatusCode(status) => {
+            ureq::Error::StatusCode(status @ ..500) => {
                 format!("the server answers {status}; check the address in a browser")
             }
-            error => format!("{error}; check the address and the network"),
+            error => format!("{error}; {UNREACHED}"),
         })?;
         let address = answer.get_uri().to_string();
         let (head, body) = answer.into_parts();

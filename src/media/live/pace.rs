@@ -3,8 +3,8 @@
 //! Samples never arrive before they were made, so the earliest arrivals of the last seconds tell the source's clock, whatever the jitter.
 //! A PI controller holds the age against drift; what is far off is mended by a jump.
 //!
-//! Some programs (librespot, ffmpeg without `-re`) have no clock, and write as fast as they are read. They are known by running ahead at the
-//! start. Nothing of theirs is dropped: they are made to wait.
+//! Some programs (librespot, ffmpeg without `-re`) have no clock, and write as fast as they are read. They are known by running ahead of
+//! real time. Nothing of theirs is dropped: they are made to wait.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -28,8 +28,9 @@ const OMEGA: f64 = 0.1;
 const MAX_CHANGE: f64 = 0.002;
 /// The earliest arrival is remembered for one to two of these.
 const WINDOW: Duration = Duration::from_secs(1);
-/// A source has no clock if it is so many seconds ahead within its first ones.
+/// A source has no clock if it is so many seconds further ahead than drift explains.
 const AHEAD_S: f64 = 1.0;
+/// The beginning waits no longer for that to be known.
 const KNOWN_WITHIN: Duration = Duration::from_secs(3);
 /// It has one if it has not run ahead for so long.
 const SETTLES: Duration = Duration::from_millis(200);
@@ -107,8 +108,9 @@ impl Pace {
             Some(([this, _], _)) if at.since(last) < WINDOW => ([origin, this], at),
             _ => ([origin; 2], at),
         });
+        self.has_no_clock |= self.may_wait
+            && seconds(first) - origin > AHEAD_S + MAX_CHANGE * at.since(first).as_secs_f64();
         if at.since(first) < KNOWN_WITHIN {
-            self.has_no_clock |= self.may_wait && seconds(first) - origin > AHEAD_S;
             self.leapt = self
                 .leapt
                 .filter(|(known, _)| known - origin < JUMP_S)

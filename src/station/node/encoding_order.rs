@@ -2,6 +2,8 @@
 //!
 //! A list may last for weeks. So its sender encodes its tracks one by one, shortly before they play, in the order that they have then:
 //! the leader's, which people may have changed. What was played goes when memory is short, and is encoded anew if it comes again.
+//!
+//! The fallback is counted apart from the queue: it is needed when that fails.
 
 use std::collections::BTreeSet;
 
@@ -15,15 +17,16 @@ use crate::wire::TrackId;
 const LATE: u64 = 40 * 60 * 50;
 
 impl Node {
-    /// The next track that this node has to encode, and how many frames of its own are ready before it. None if one before it still
+    /// The next track of the queue, or of the `fallback`, that this node has to encode, and how many frames of its own are ready before it. None if one before it still
     /// grows: what follows that is encoded as one sound with it. Of what `is_read`, the file has come to its end.
     pub fn next_to_encode(
         &self,
         frames: &dyn Frames,
+        fallback: bool,
         is_read: impl Fn(TrackId) -> bool,
     ) -> Option<(TrackId, u64)> {
         for (track, ahead) in self.own_to_come(frames) {
-            if track.frames.is_some() {
+            if track.frames.is_some() || track.is_fallback() != fallback {
                 continue;
             }
             // A leader's list is a moment behind.
@@ -56,7 +59,7 @@ impl Node {
             let Some(length) = track.frames else {
                 return self.ready_to(track.id, frames).unwrap_or(ahead);
             };
-            ready = ahead + length;
+            ready = ready.max(ahead + length);
         }
         ready
     }
@@ -124,10 +127,11 @@ impl Node {
             .iter()
             .filter(|track| !comes.contains(&track.id));
         // What a loop has just played comes last, behind what is not even encoded yet.
-        let mut is_late = false;
+        let mut is_late = [false; 2];
         let late = self.own_to_come(frames).filter(|(track, ahead)| {
-            is_late |= track.hints.is_unencoded || *ahead >= LATE;
-            is_late && is_file(track.id)
+            let is_late = &mut is_late[usize::from(track.is_fallback())];
+            *is_late |= track.hints.is_unencoded || *ahead >= LATE;
+            *is_late && is_file(track.id)
         });
         let all = over.chain(late.map(|(track, _)| track)).filter(is_whole);
         let mut known = BTreeSet::new();
@@ -179,10 +183,11 @@ impl Node {
         let own = planned
             .chain(waiting)
             .filter(move |(track, _)| track.owner == me);
-        let mut ahead = 0;
+        let mut ahead = [0; 2];
         own.chain(unheard).map(move |(track, ready)| {
-            let before = ahead;
-            ahead += ready;
+            let ahead = &mut ahead[usize::from(track.is_fallback())];
+            let before = *ahead;
+            *ahead += ready;
             (track, before)
         })
     }

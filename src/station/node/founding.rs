@@ -45,7 +45,7 @@ impl Node {
                     self.tell(Event::Busy { station });
                     self.become_gone();
                 }
-                _ if self.programme.is_exhausted() => self.become_gone(),
+                _ if !self.stays && self.programme.is_exhausted() => self.become_gone(),
                 _ if self.config.quorum > 1 => self.become_candidate_founder(),
                 _ => self.become_leading(),
             }

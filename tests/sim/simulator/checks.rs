@@ -277,7 +277,7 @@ impl World {
         let until_us = |number: usize| {
             let host = &hosts[number];
             let until = host.engine.node.lease_until().filter(|_| host.up)?;
-            (!host.engine.node.is_leaving()).then(|| host.clock.true_us(until))
+            (!host.engine.node.is_handing_over()).then(|| host.clock.true_us(until))
         };
         if until_us(number).is_none_or(|until| until <= self.now_us) {
             return;

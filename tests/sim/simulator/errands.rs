@@ -77,7 +77,10 @@ impl World {
         }
         if self.hosts[errand.host].is_awake(self.now_us) {
             let host = &mut self.hosts[errand.host];
-            let next = host.engine.node.next_to_encode(&host.shelf, |_| false);
+            let next = host
+                .engine
+                .node
+                .next_to_encode(&host.shelf, false, |_| false);
             if let Some((track, _)) = next.filter(|(_, ready)| *ready < most_ready) {
                 let tag = u32::from_be_bytes(track.0[..4].try_into().unwrap());
                 let frames = self.tracks[&tag];

@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use lanradio::engine::gate::Gate;
 use lanradio::engine::{self, Datagram, Engine, Replica};
 use lanradio::playout::player::{self, Output as Decision};
+use lanradio::station::mix::Recipe;
 use lanradio::station::node::{Config, Frames};
 use lanradio::station::random::Random;
 use lanradio::time::Instant;
@@ -51,6 +52,20 @@ impl Shelf {
 }
 
 impl Frames for Shelf {
+    /// A voice drowns the music.
+    fn mix(
+        &self,
+        index: FrameIndex,
+        recipe: &dyn Fn(FrameIndex) -> Recipe,
+        _: Option<Instant>,
+    ) -> Option<Vec<u8>> {
+        let Recipe { music, voice, .. } = recipe(index);
+        let (track, k) = voice
+            .filter(|(track, k)| self.packet(*track, *k).is_some())
+            .unwrap_or(music);
+        Some(payload(track, k))
+    }
+
     fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]> {
         self.0.get(&track)?.get(&k).map(Vec::as_slice)
     }

@@ -6,6 +6,8 @@
 const [RATE, SLOT_MS] = [48000, 20];
 /** So many ms are scheduled ahead: little, so that a skip is heard; but timers are slow where nobody looks. */
 const aheadMs = () => document.hidden ? 8000 : 400;
+/** What a browser says of a sound card before so many seconds is wrong. */
+const SETTLED_S = 0.3;
 /** A buffer needs so many samples of notice. */
 const NOTICE = 0.02 * RATE;
 /** Off by more samples than these, one is dropped or repeated in each slot; and by more than those, the sound jumps. */
@@ -63,19 +65,20 @@ async function fetchPackets(player) {
   player.fetched = slot;
 }
 
-/** When the card's sample 0 was heard, on the page's clock: the median of what the browser has said lately. */
+/** When the card's sample 0 was heard, on the page's clock: the earliest that the browser has said in 2 s, since what it says is up to a buffer old. */
 function cardZero(player) {
   const { context } = player;
   const { contextTime, performanceTime } = context.getOutputTimestamp();
   const heard = context.currentTime - context.baseLatency - (context.outputLatency ?? 0.04);
   const zero = context.outputLatency && contextTime ? performanceTime - contextTime * 1000 : now() - heard * 1000;
-  player.zeros = [...player.zeros.slice(-14), zero];
-  return [...player.zeros].sort((one, other) => one - other)[player.zeros.length >> 1];
+  player.zeros = [...player.zeros.slice(-49), zero];
+  return Math.min(...player.zeros);
 }
 
 function schedule(player) {
   const { context, packets, times } = player;
   if (!times.length) return;
+  if (context.state !== 'running' || context.currentTime < SETTLED_S) player.zeros = [];
   const { offset } = times.reduce((best, time) => time.trip < best.trip ? time : best);
   const zero = cardZero(player) + offset + Number($('earlier').value);
   const sampleOf = slot => Math.round((slot * SLOT_MS - zero) * RATE / 1000);
@@ -87,7 +90,7 @@ function schedule(player) {
     if (slot < player.next || context.state !== 'running') continue;
     player.next = slot + 1;
     const { channelData, samplesDecoded } = player.decoder.decodeFrame(packet);
-    if (sampleOf(slot) < soonest || late > JUMP || !samplesDecoded) continue;
+    if (player.zeros.length < 10 || sampleOf(slot) < soonest || late > JUMP || !samplesDecoded) continue;
     const goesOn = late >= -JUMP && player.end >= soonest - JUMP;
     const nudge = goesOn && Math.abs(late) > NUDGE ? Math.sign(late) : 0;
     play(player, channelData, goesOn ? player.end : sampleOf(slot), samplesDecoded - nudge);

@@ -27,7 +27,7 @@ impl Bench {
     }
 
     fn next(&self) -> Option<(u8, u64)> {
-        let next = self.node.next_to_encode(&self.shelf, |_| false);
+        let next = self.node.next_to_encode(&self.shelf, false, |_| false);
         next.map(|(track, ready)| (track.0[0], ready))
     }
 
@@ -57,7 +57,7 @@ fn tracks_are_encoded_in_the_order_in_which_they_play() {
     bench.grow(0, 100);
     assert_eq!(bench.next(), None, "what follows it is one sound with it");
     let read = |_| true;
-    let next = bench.node.next_to_encode(&bench.shelf, read);
+    let next = bench.node.next_to_encode(&bench.shelf, false, read);
     assert_eq!(next, Some((track(1), 100)));
     bench.finish(0, 200);
     assert_eq!(bench.next(), Some((1, 200)));

@@ -1,7 +1,14 @@
-//! Sources of all kinds in virtual time. Each sample says which one it is, so the frames tell their age.
+//! Live sources of all kinds in virtual time. Each sample says which one it is, so the frames tell their age.
+#![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
-use super::*;
-use crate::station::random::Random;
+#[path = "../benches/figures/report.rs"]
+mod report;
+
+use lanradio::media::live::LiveBuffer;
+use lanradio::media::live::pace::{Pace, Step};
+use lanradio::media::opus::FRAME_VALUES;
+use lanradio::station::random::Random;
+use lanradio::time::Instant;
 
 /// Samples count up to this, and begin again.
 const WRAP: u64 = 48_000;
@@ -28,16 +35,19 @@ fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
     let rate = 0.048 * (1.0 + card.ppm / 1e6);
     let (mut made, mut at) = (0, (card.piece as f64 / rate) as u64);
     let (from, until, catches_up) = card.stall;
+    // Left and right are a point on a circle.
+    let circle: Vec<[f32; 2]> = (0..WRAP)
+        .map(|n| {
+            (n as f32 / WRAP as f32 * std::f32::consts::TAU)
+                .sin_cos()
+                .into()
+        })
+        .collect();
     (25..seconds * 50)
         .map(|frame| {
             let due = frame * 20_000;
             while at <= due || buffer.is_late() && at <= due + 50_000 {
-                // Left and right are a point on a circle.
-                let point = |n: u64| {
-                    <[f32; 2]>::from(
-                        ((n % WRAP) as f32 / WRAP as f32 * std::f32::consts::TAU).sin_cos(),
-                    )
-                };
+                let point = |n: u64| circle[(n % WRAP) as usize];
                 if !(from..until).contains(&at) {
                     buffer.push(
                         &(made..made + card.piece)
@@ -89,7 +99,8 @@ fn a_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
     };
     for ppm in [-300.0, 300.0] {
         let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
-        println!("FIGURE {ppm} ppm for {seconds} s: no gap, {least:.2} to {most:.2} ms");
+        report::Figure { what: format!("{seconds} s of a card at {ppm:+} ppm through the resampler, in virtual time: range of the delay"), unit: "µs", values: vec![(most - least) * 1e3], goal: Some(report::Goal::AtMost(5_000.0)),
+note: "no gap; one piece in twenty is up to 30 ms late".into(), made_by: "LANRADIO_PROOF=1 cargo test --test live".into() }.write().unwrap();
         assert!(39.0 < least && most < 44.0);
     }
 }
@@ -136,4 +147,20 @@ fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
         ));
     }
     assert!(pace.held().as_millis() < 250 && pace.speed() == 1.0);
+}
+
+#[test]
+fn a_writer_that_begins_to_race_later_is_made_to_wait() {
+    let mut pace = Pace::new(48_000, true);
+    for frame in 0..500 {
+        let now = Instant::from_micros(frame * 20_000);
+        pace.handle_arrival(960, now);
+        pace.take(960, now);
+    }
+    assert!(pace.has_room());
+    assert_eq!(
+        pace.handle_arrival(96_000, Instant::from_micros(10_000_000)),
+        0
+    );
+    assert!(!pace.has_room());
 }
