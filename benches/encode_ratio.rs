@@ -4,7 +4,10 @@
 //!     cargo bench --bench encode_ratio
 //!
 //! Prints the ratio of the medians of 5 alternating runs, for 48 kHz and, with the resampler, for 44.1 kHz; for a file
-//! of your own (any format), name it: `cargo bench --bench encode_ratio -- FILE`.
+//! of your own (any format), name it: `cargo bench --bench encode_ratio -- FILE`. With `--loudness`: what even loudness adds.
+
+#[path = "figures/report.rs"]
+mod report;
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -26,6 +29,20 @@ fn main() {
     let testing = !arguments.iter().any(|argument| argument == "--bench");
     let (seconds, runs) = if testing { (1, 1) } else { (SECONDS, RUNS) };
     let named = arguments.iter().find(|argument| !argument.starts_with('-'));
+    if arguments.iter().any(|argument| argument == "--loudness") {
+        let wav = write_wav(48_000, 3 * seconds).expect("writing a WAV");
+        for ending in ["flac", "mp3"] {
+            let path = wav.with_extension(ending);
+            let made = std::process::Command::new("ffmpeg")
+                .args(["-v", "error", "-i"])
+                .args([&wav, &path])
+                .status();
+            assert!(made.expect("ffmpeg").success());
+            measure_loudness(&path, ending, runs);
+            fs::remove_file(&path).expect("removing the song");
+        }
+        return fs::remove_file(&wav).expect("removing the WAV");
+    }
     if let Some(path) = named {
         measure(Path::new(path), path, runs);
         return;
@@ -52,6 +69,34 @@ fn measure(path: &Path, name: &str, runs: usize) {
         100.0 * whole / audio_ms,
         100.0 * bare / audio_ms,
     );
+}
+
+/// It is all done in the source. So reading is timed with and without it: two whole encodings differ by more than it costs.
+fn measure_loudness(path: &Path, name: &str, runs: usize) {
+    let read = |levels: bool| {
+        cpu_ms(|| {
+            let (mut source, mut samples) = (Source::open(path).expect("a playable file"), vec![]);
+            if levels {
+                source.even_out(|| Source::open(path).ok());
+            }
+            while source.read(&mut samples).expect("sound") > 0 {
+                std::hint::black_box(&mut samples).clear();
+            }
+            0
+        })
+    };
+    report::Figure {
+        what: format!("even loudness: more CPU to encode 3 minutes of {name} without tags"),
+        unit: "%",
+        values: (0..runs)
+            .map(|_| 100.0 * (read(true) - read(false)) / cpu_ms(|| encode_file(path)))
+            .collect(),
+        goal: Some(report::Goal::AtMost(5.0)),
+        note: "–".into(),
+        made_by: "cargo bench --bench encode_ratio -- --loudness".into(),
+    }
+    .write()
+    .expect("writing the figure");
 }
 
 fn encode_file(path: &Path) -> u64 {

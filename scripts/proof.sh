@@ -105,7 +105,7 @@ figures_table() {
     echo '| figure | measured: median (least to most of n) | goal | remarks | made by |'
     echo '|---|---|---|---|---|'
     # Of a figure that was made twice, the later one.
-    cat "$work"/{takeover-figures,insync,repair,tag,locked-tuning,systems}{.before,}.rows "$work"/{debian,ubuntu,sim}.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
+    cat "$work"/{takeover-figures,insync,repair,tag,locked-tuning,systems,live,live-hour}{.before,}.rows "$work"/{live-day,loudness,debian,ubuntu,sim}.rows "$work"/figures-*.rows | tac | awk -F '|' '!seen[$2, $6]++' | tac
     # The bench encode_ratio prints: 48000 Hz WAV, 60 s: 620 ms, bare libopus 570 ms, ratio 1.088; ...
     local ratio leads stands simulates clock
     ratio=$(sed -n 's/^48000 Hz WAV.*, ratio \([0-9.]*\);.*/\1/p' "$work/bench.log" | tail -n 1)
@@ -142,7 +142,7 @@ build_released() { # build_released COMMIT
 
 cargo test --no-run --locked --quiet
 # shellcheck disable=SC2046 # a list of words
-step test cargo test --locked --lib --bins --test architecture --test files $(quick_tests)
+step test cargo test --locked --lib --bins --test architecture --test files $(quick_tests) -- --skip drifts_by_300_ppm
 if [ -z "${LANRADIO_SAMPLES:-}" ]; then
     export LANRADIO_SAMPLES=$work/samples
     step samples-fetch scripts/samples.sh "$LANRADIO_SAMPLES"
@@ -158,6 +158,7 @@ at_a_time=${at_a_time:-$(tests_at_a_time)}
 builds=$!
 {
     step sim "${idle[@]}" cargo test --locked --test sim -- --skip repaired_in_time
+    step live-day "${idle[@]}" cargo test --locked --test live
     "${idle[@]}" scripts/fuzz.sh 0
 } &
 # shellcheck disable=SC2046 # a list of words
@@ -175,7 +176,7 @@ program_step takeover-figures --test-threads=1 $measured
 # shellcheck disable=SC2046,SC2086 # a list of words
 LANRADIO_BINARY=$release program_step takeover --test-threads=4 takeover:: $(printf -- '--skip %s ' $measured late_standby)
 wait
-for name in released-build sim repair-table; do
+for name in released-build sim live-day repair-table; do
     [ -e "$work/$name.passed" ] || failures="$failures $name"
 done
 # The other systems, and all ways to install it. wine gets a network of its own, in which there is only lo.
@@ -190,6 +191,8 @@ step ubuntu tests/installed/deb.sh ubuntu
 program_step systems --ignored --test-threads=1 systems::
 # From here on CPU time is measured: each step has the machine to itself.
 LANRADIO_BINARY=$release program_step insync insync::
+program_step live --include-ignored --test-threads=1 microphone:: in_a_browser::
+program_step live-hour --ignored drifting::
 LANRADIO_BINARY=$release program_step copy late_standby # three minutes are encoded and copied in three seconds
 # What is measured in milliseconds waits until it is alone by itself.
 LANRADIO_BINARY=$release program_step repair --test-threads=4 repair::
@@ -202,6 +205,7 @@ FUZZ_REPORT=$work/fuzz-before.rows FUZZ_RUNS=25000000 step fuzz-before scripts/f
 FUZZ_REPORT=$work/fuzz-behind.rows FUZZ_RUNS=25000000 step fuzz-behind scripts/fuzz.sh 3600 media control rtcp block
 FUZZ_REPORT=$work/fuzz.rows step fuzz scripts/fuzz.sh "${FUZZ_SECONDS:-60}" player foreign plan node http mpd
 step bench cargo bench --locked
+step loudness cargo bench --locked --bench encode_ratio -- --loudness
 figures=(cargo bench --locked --bench figures --)
 step figures-1 "${figures[@]}" steady wav mp3 memory
 step figures-3 "${figures[@]}" queue &

@@ -123,6 +123,8 @@ look() {
         { has avahi-browse && has avahi-daemon && has dbus-daemon; } || need Avahi "avahi-utils dbus" "avahi-tools dbus-daemon" avahi -
         has vlc || need VLC "vlc-bin vlc-plugin-base" vlc vlc -
         has promtool || need promtool prometheus golang-github-prometheus prometheus -
+        { has icecast2 || has icecast; } || need Icecast icecast2 icecast icecast -
+        has openssl || need openssl openssl openssl openssl - # a server for https
         has faketime || need faketime faketime libfaketime libfaketime -
         # The sound tests play on a sound server of their own.
         { has pulseaudio && has pactl && has parec; } || need pulseaudio "pulseaudio pulseaudio-utils" \
@@ -154,6 +156,7 @@ install_with_apt() { # true if apt-get could be run and did its work
     # Debian starts what it installs. The tests want these programs, and nobody has asked for their services.
     if [ -d /run/systemd/system ]; then
         case $apt in *prometheus*) hold_back prometheus ;; esac
+        case $apt in *icecast2*) hold_back icecast2 ;; esac
         case $apt in *avahi*) has avahi-daemon || hold_back avahi-daemon ;; esac
     fi
     # shellcheck disable=SC2086 # a list of words

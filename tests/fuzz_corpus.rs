@@ -17,7 +17,7 @@ use lanradio::wire::control::{
     EndReason, Heartbeat, Held, Hello, Message, RunInfo, State, TrackInfo,
 };
 use lanradio::wire::election::{
-    Confirm, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
+    Confirm, LeadRequest, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
 };
 use lanradio::wire::foreign::ForeignPacket;
 use lanradio::wire::ids::Numbering;
@@ -25,6 +25,7 @@ use lanradio::wire::media::{Flags, HEADER_BYTES, MAX_PAYLOAD_BYTES, MediaPacket}
 use lanradio::wire::mpd::{Command as MpdCommand, Conversation, Turn};
 use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
+use lanradio::wire::relay::Relaying;
 use lanradio::wire::repair::{Nack, Repair};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
 use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange};
@@ -343,6 +344,21 @@ fn control_seeds() -> Vec<Vec<u8>> {
         vec![1; 1_300],
         long_name,
         Message::Goodbye(Goodbye { node }).to_bytes(),
+        Message::Lead(LeadRequest {
+            station,
+            node,
+            plan: PlanDigest(1),
+            live_for_ms: 700,
+        })
+        .to_bytes(),
+        Message::Relaying(Relaying {
+            node,
+            mount: 1,
+            origin: node,
+            target: vec![7; 40],
+            ends: false,
+        })
+        .to_bytes(),
         Message::Missing(Missing {
             station,
             from: node,
@@ -594,6 +610,8 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Missing(_)) => "missing",
             Ok(Message::Ping(_)) => "ping",
             Ok(Message::Pong(_)) => "pong",
+            Ok(Message::Lead(_)) => "lead",
+            Ok(Message::Relaying(_)) => "relaying",
             Err(error) => error.reason(),
         })
         .collect();
@@ -612,6 +630,8 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "held",
         "hello",
         "goodbye",
+        "lead",
+        "relaying",
         "missing",
         "ping",
         "pong",

@@ -386,6 +386,11 @@ impl World {
                     2 => Change::SeekBy(i64::from(host) * 50 - 5_000),
                     3 => Change::Toggle,
                     4 => Change::Repeat(Repeat::One),
+                    5 if host % 2 == 0 => Change::Announce {
+                        voice: TrackId([host; 16]),
+                        owner: node,
+                        frames: (host % 4 == 0).then_some(version),
+                    },
                     5 => Change::Shuffle,
                     6 => Change::Repeat(Repeat::All),
                     _ => Change::Clear,

@@ -3,6 +3,7 @@
 //! * `cli`, `page`: what people and scripts see, on the loopback interface
 //! * `lan`, `takeover`, `repair`, `interop`: what is on the wire, between network namespaces
 //! * `friends`: the passphrase and its adversary, names, discovery, the doctor, missing listeners
+//! * `sources`, `outlets`: live sound, radio, announcements, loudness; the stream, Icecast, the bridge
 //! * `sound`, `insync`: what leaves a sound device
 //! * `systems`: the programs for Windows and the Raspberry Pi, emulated
 //!
@@ -19,11 +20,13 @@ mod friends;
 mod insync;
 mod interop;
 mod lan;
+mod outlets;
 mod page;
 mod repair;
 #[path = "../../benches/figures/report.rs"]
 mod report;
 mod sound;
+mod sources;
 mod systems;
 mod takeover;
 

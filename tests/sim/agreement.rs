@@ -146,3 +146,18 @@ fn voters_that_are_started_again_vote_again() {
         assert_eq!(world.hosts[number].off_air.as_deref(), Some("ended"));
     }
 }
+
+/// All three that are left have to agree, and the first heir is so late that the second one claims with it.
+#[test]
+fn two_who_claim_at_once_do_not_split_the_vote() {
+    for late_ms in (0..120).step_by(3) {
+        let mut world = station(late_ms, 3, 3);
+        let first = world
+            .host_of(world.hosts[0].engine.node.roster().heirs()[0])
+            .unwrap();
+        world.network.delay_us = (1_000, 8_000);
+        world.strike(&Fault::Crash(0));
+        world.fault_in(170_000, Fault::Pause(first, late_ms * 1_000));
+        nobody_hears(&mut finish(world, 3 * SECOND));
+    }
+}

@@ -64,7 +64,7 @@ fn words(change: Change) -> String {
 }
 
 /// What a host has played, without what was concealed.
-fn sounds(world: &World, host: usize) -> Vec<Sound> {
+pub(crate) fn sounds(world: &World, host: usize) -> Vec<Sound> {
     let heard = world.hosts[host].heard.iter();
     let played = heard.filter_map(|heard| match heard {
         Heard::Played(_, sound) => Some(*sound),
@@ -74,11 +74,11 @@ fn sounds(world: &World, host: usize) -> Vec<Sound> {
 }
 
 /// The beginning of a track's id, as a sound has it.
-fn name(track: TrackId) -> u32 {
+pub(crate) fn name(track: TrackId) -> u32 {
     u32::from_be_bytes(track.0[..4].try_into().expect("four bytes"))
 }
 
-fn station(tracks: &[u64], seed: u64) -> World {
+pub(crate) fn station(tracks: &[u64], seed: u64) -> World {
     let mut world = World::new(seed);
     world.add_sender(&Feed::of(tracks));
     (0..3).for_each(|_| _ = world.add_listener(true));

@@ -7,7 +7,7 @@
 //! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
 //! * `scenarios`: named runs; `agreement`: those with a quorum
 //! * `repair`: what the network drops, and what of it is heard: a table
-//! * `commands`: what people ask of the queue
+//! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
 //! * `seeds`: random runs by the thousand
 //! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
 //! * `flaws`: deliberately broken nodes, each caught by an invariant
@@ -23,6 +23,7 @@ mod directed;
 #[cfg(debug_assertions)]
 mod flaws;
 mod forged;
+mod interruptions;
 mod keyed;
 mod lists;
 mod repair;

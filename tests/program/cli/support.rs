@@ -105,6 +105,15 @@ impl Studio {
         Process::spawn(self.command(line.split_whitespace()))
     }
 
+    /// The same, with a pipe as its standard input.
+    pub(crate) fn start_piped(&self, line: &str) -> (Process, ChildStdin) {
+        let mut command = self.command(line.split_whitespace());
+        command.stdin(Stdio::piped());
+        let mut process = Process::spawn(command);
+        let pipe = process.stdin.take().unwrap();
+        (process, pipe)
+    }
+
     /// The same, with environment variables.
     pub(crate) fn start_with(&self, env: &[(&str, &str)], line: &str) -> Process {
         let mut command = self.command(line.split_whitespace());
@@ -312,6 +321,21 @@ impl Process {
             self.line,
             self.stderr()
         );
+    }
+
+    /// The address of its page, as it tells people, without a slash at the end.
+    pub(crate) fn page(&self) -> String {
+        self.wait_stderr("http://");
+        let said = self.stderr();
+        let (_, address) = said.split_once("http://").unwrap();
+        format!(
+            "http://{}",
+            address
+                .split_whitespace()
+                .next()
+                .unwrap()
+                .trim_end_matches('/')
+        )
     }
 
     /// Waits for `count` bytes on stdout.

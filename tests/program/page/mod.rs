@@ -2,7 +2,8 @@
 //!
 //! Chromium is driven by WebDriver ([`browser`]); the stations are real ones on the loopback interface.
 
-mod browser;
+mod announcing;
+pub(crate) mod browser;
 mod control;
 mod guard;
 mod key;

@@ -5,9 +5,12 @@
 //! `LANRADIO_PROOF=1` plays longer and takes the return of the device more often.
 
 mod adapting;
+mod desk;
 mod devices;
 mod foreign;
+mod in_a_browser;
 mod judge;
+mod microphone;
 mod monitor;
 mod pausing;
 mod playing;
@@ -40,6 +43,10 @@ pub(crate) fn command(studio: &Studio, server: &Server, offset_s: u32, line: &st
     let mut command = Command::new("unshare");
     let (monotonic, boot) = (offset_s.to_string(), (offset_s + 5_000).to_string());
     command.args(["-T", "--monotonic", &monotonic, "--boottime", &boot, "--"]);
+    // What plays goes before the encoders, browsers and judges of other tests: it sets its clock by the server's first answers.
+    if line.contains("listen") {
+        command.args(["nice", "-n", "-10"]);
+    }
     command.arg(plain.get_program()).args(plain.get_args());
     for (key, value) in plain.get_envs() {
         match value {

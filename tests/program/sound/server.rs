@@ -89,7 +89,9 @@ impl Server {
     pub(crate) fn try_run(&mut self) -> Result<(), String> {
         assert!(self.child.is_none(), "it runs already");
         let _ = fs::remove_file(self.socket());
-        let mut command = Command::new("pulseaudio");
+        // As on a desktop, it goes before others: it stands for a sound card, whose clock no busy core delays.
+        let mut command = Command::new("nice");
+        command.args(["-n", "-15", "pulseaudio"]);
         self.environment(&mut command);
         command
             .args([
@@ -120,6 +122,13 @@ impl Server {
         self.child = Some(child.map_err(|error| format!("starting pulseaudio: {error}"))?);
         let deadline = Instant::now() + PATIENCE;
         while UnixStream::connect(self.socket()).is_err() {
+            if self
+                .child
+                .take_if(|child| matches!(child.try_wait(), Ok(Some(_))))
+                .is_some()
+            {
+                return Err("pulseaudio does not start".into());
+            }
             if Instant::now() > deadline {
                 return Err(format!("the sound server does not answer in {PATIENCE:?}"));
             }

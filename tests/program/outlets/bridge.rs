@@ -1,0 +1,88 @@
+//! Two networks without a route between them, and two bridges, which would make a loop.
+
+use std::net::Ipv4Addr;
+
+use nix::sys::signal::Signal;
+
+use crate::lan::capture::{Capture, media_from};
+use crate::lan::net::{Lan, ip_inside};
+use crate::lan::process::{Node, wait_until};
+use crate::lan::wav::read_blocks;
+use crate::sources::signal::{assert_unbroken, rising};
+use crate::takeover::stalls::again_after_a_stall;
+
+/// Gives a host of `near` a second cable, to `far`, and starts a bridge there.
+fn bridge(near: &Lan, host: usize, far: &Lan) -> Node {
+    let ip = |space, line: &str| ip_inside(space, &line.split(' ').collect::<Vec<_>>());
+    let space = &near.hosts[host].namespace;
+    ip(
+        space,
+        &format!(
+            "link add lan1 up type veth peer name b{host} netns {}",
+            far.switch
+        ),
+    );
+    ip(space, &format!("addr add 10.78.0.{host}/24 dev lan1"));
+    ip(&far.switch, &format!("link set b{host} master sw up"));
+    near.start(
+        host,
+        &format!("bridge{host}"),
+        &["bridge", "239.255.77.77:5004", "--to", "lan1"],
+    )
+}
+
+fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
+    let Some((near, mut far)) = Lan::new(4).zip(Lan::new(1)) else {
+        return;
+    };
+    if is_locked {
+        near.lock();
+        far.lock();
+    }
+    far.hosts[0].move_to(Ipv4Addr::new(10, 78, 0, 9));
+    rising(&near.dir.join("music.wav"), 40);
+    let (capture, standby) = (Capture::start(&near), near.listen(1, "standby", &[]));
+    let bridges = [2, 3].map(|host| bridge(&near, host, &far));
+    let sender = near.start(0, "sender", &["send", &near.path("music.wav")]);
+    wait_until("one bridge gives way", || {
+        standby.has_copy() && bridges[1].stderr().contains("standing by")
+    });
+    let mut room = far.listen(0, "room", &[]);
+    room.await_event("tuned_in", 1);
+    far.hosts[0].start_loss(100);
+    let mut hear = |seconds| room.await_event("stats", room.events_named("stats").len() + seconds);
+    hear(2);
+    sender.signal(Signal::SIGKILL);
+    hear(3);
+    bridges[0].signal(Signal::SIGKILL);
+    let last = hear(3);
+    room.signal(Signal::SIGINT);
+    room.wait_for_code(0);
+
+    assert_unbroken(read_blocks(&far.wav("room")).as_flattened(), 6.5);
+    assert!(
+        room.last_stat("repaired") > 10
+            && room.last_stat("duplicate") < 60
+            && last["concealed"] == 0
+            && last["sync_us"].is_number(),
+        "{last}"
+    );
+    assert!(room.events_named("took_over").is_empty());
+    let packets = capture.stop();
+    assert!(
+        near.hosts[2..]
+            .iter()
+            .all(|host| media_from(&packets, host.ip).is_empty()),
+        "nothing comes back"
+    );
+}
+
+#[test]
+fn an_open_station_crosses() {
+    again_after_a_stall(|| carries_repairs_and_outlives_sender_and_bridge(false));
+}
+
+#[test]
+fn a_station_with_a_passphrase_crosses() {
+    again_after_a_stall(|| carries_repairs_and_outlives_sender_and_bridge(true));
+}

@@ -1,0 +1,110 @@
+//! The relay, with Icecast on a host of its own and ffmpeg behind it.
+
+use std::path::Path;
+use std::process::Stdio;
+
+use nix::sys::signal::Signal;
+
+use crate::cli::sound::raw_samples;
+use crate::cli::support::Process;
+use crate::lan::capture::Capture;
+use crate::lan::net::Lan;
+use crate::lan::process::{Node, on, wait_until};
+use crate::sources::signal::{SECOND, assert_unbroken, rising};
+use crate::takeover::stalls::again_after_a_stall;
+
+const CONFIG: &str = "<icecast>
+  <authentication><source-password>sesame</source-password></authentication>
+  <listen-socket><port>8000</port></listen-socket>
+  <paths><webroot>/nonexistent</webroot></paths>
+  <logging><accesslog>-</accesslog><errorlog>-</errorlog></logging>
+  <security><changeowner><user>nobody</user><group>daemon</group></changeowner></security>
+</icecast>";
+
+fn far(lan: &Lan, program: &str, line: &str) -> Process {
+    let mut command = on(&lan.hosts[3], program);
+    command
+        .args(line.split(' '))
+        .current_dir(&lan.dir)
+        .env_remove("http_proxy")
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    Process::spawn(command)
+}
+
+/// A far listener of 4 s, that has begun to hear.
+fn listener(lan: &Lan, relay: &Node) -> Process {
+    wait_until("it relays", || {
+        relay
+            .events_named("relay")
+            .iter()
+            .any(|event| event["connected"] == true)
+    });
+    let listener = far(
+        lan,
+        "ffmpeg",
+        "-reconnect_on_http_error 404 -i http://10.77.0.4:8000/school.opus -t 4 -f s16le -",
+    );
+    listener.wait_stdout_bytes(SECOND / 2);
+    listener
+}
+
+#[test]
+fn the_relay_goes_on_through_a_takeover_and_a_standby_goes_on_with_the_relay() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::new(4) else { return };
+        lan.lock();
+        rising(&lan.dir.join("music.wav"), 60);
+        std::fs::write(lan.dir.join("icecast.xml"), CONFIG).unwrap();
+        let server = far(
+            &lan,
+            if Path::new("/usr/bin/icecast2").exists() {
+                "icecast2"
+            } else {
+                "icecast"
+            },
+            "-c icecast.xml",
+        );
+        server.wait_stderr("server started");
+        let (capture, standby) = (Capture::start(&lan), lan.listen(1, "standby", &[]));
+        let mut sender = lan.start(0, "sender", &["send", &lan.path("music.wav")]);
+        let mut wrong = lan.start(
+            2,
+            "wrong",
+            &[
+                "relay",
+                "icecast://source:barley@10.77.0.4:8000/school.opus",
+            ],
+        );
+        wrong.wait_for_code(1);
+        assert!(wrong.stderr().contains("source-password") && !wrong.stderr().contains("barley"));
+        sender.await_event("safe", 1);
+        let relay = lan.start_with(
+            2,
+            "relay",
+            &["relay", "icecast://source@10.77.0.4:8000/school.opus"],
+            |command| _ = command.env("LANRADIO_ICECAST_PASSWORD", "sesame"),
+        );
+
+        let first = listener(&lan, &relay);
+        sender.signal(Signal::SIGKILL);
+        assert_unbroken(&raw_samples(&first.finish().exits(0).stdout), 3.0);
+        relay.signal(Signal::SIGKILL);
+        assert_unbroken(
+            &raw_samples(
+                &listener(&lan, &standby)
+                    .finish()
+                    .exits(0)
+                    .says(&["music"])
+                    .stdout,
+            ),
+            3.7,
+        );
+        assert!(
+            !capture
+                .stop()
+                .iter()
+                .any(|packet| packet.payload.windows(6).any(|word| word == b"sesame"))
+        );
+    });
+}

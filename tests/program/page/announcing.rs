@@ -1,0 +1,21 @@
+//! Does a recording that is chosen on the page speak in the rooms?
+
+use super::browser::Browser;
+use crate::cli::support::Studio;
+use crate::sources::signal::Room;
+
+#[test]
+fn a_recording_from_the_page_is_heard_over_the_music() {
+    let studio = Studio::new();
+    studio.tone("music.wav", 10_000, 400.0);
+    studio.tone("voice.wav", 5_000, 1_500.0);
+    let room = Room::new(&studio);
+    let _music = studio.start("send music.wav --loop");
+    let Some(phone) = Browser::open(&studio.dir, &room.0.page()) else {
+        return;
+    };
+    phone.wait("document.querySelector('#title').textContent === 'music'");
+    phone.enter("#voice", studio.path("voice.wav").to_str().unwrap());
+    room.await_tone(1_500.0, true);
+    phone.wait("document.querySelector('#announced').textContent.includes('has voice.wav')");
+}

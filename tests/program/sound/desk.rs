@@ -1,0 +1,94 @@
+//! How are several devices compared to the sample? Each is one channel of one sink, which is recorded.
+
+use std::process::{Command, Stdio};
+
+use super::server::{RATE, Server, null_sink};
+use crate::cli::support::{Process, Studio};
+use crate::lan::measure::find;
+
+const MAP: &str = "aux0,aux1,aux2";
+
+/// A sound server with the sinks `aux0` to `aux2`.
+pub(super) struct Desk(pub(super) Server);
+
+impl Desk {
+    pub(super) fn start() -> Desk {
+        let sink = |name| {
+            format!(
+                "module-remap-sink sink_name={name} master=all channels=1 channel_map=mono master_channel_map={name} remix=no"
+            )
+        };
+        let all = null_sink("all", &format!("channels=3 channel_map={MAP}"));
+        let mut server =
+            Server::prepare_loading([all].into_iter().chain(MAP.split(',').map(sink)).collect());
+        server.run();
+        Desk(server)
+    }
+
+    /// A program that plays on one of them.
+    pub(super) fn client(&self, program: &str, sink: u32) -> Command {
+        let mut command = self.0.client(program);
+        command.env("PULSE_SINK", format!("aux{sink}"));
+        command
+    }
+
+    /// `lanradio LINE` on one of them; its microphone hears the first.
+    pub(super) fn node(&self, studio: &Studio, sink: u32, line: &str) -> Process {
+        let mut command = super::command(studio, &self.0, 1_000 * sink, line);
+        command
+            .env("PULSE_SINK", format!("aux{sink}"))
+            .env("PULSE_SOURCE", "aux0.monitor");
+        Process::spawn(command)
+    }
+
+    /// The next seconds of each.
+    pub(super) fn record(&self, seconds: usize) -> [Vec<f32>; 3] {
+        let mut parec = self.0.client("parec");
+        parec.args(format!("-d all.monitor --raw --format=float32le --rate={RATE} --channels=3 --channel-map={MAP} --latency-msec=50").split(' ')).stdout(Stdio::piped());
+        let parec = Process::spawn(parec);
+        parec.wait_stdout_bytes(12 * (seconds * RATE + RATE / 4));
+        let bytes = parec.stdout();
+        [0, 4, 8].map(|at| {
+            bytes
+                .chunks_exact(12)
+                .map(|frame| f32::from_le_bytes(*frame[at..].first_chunk().unwrap()))
+                .collect()
+        })
+    }
+}
+
+/// For each second, by how many ms `later` is behind `first`, which is known to 100 ms; infinite where they are not alike.
+pub(super) fn behind_ms(first: &[f32], later: &[f32], about_ms: usize) -> Vec<f64> {
+    // Short windows: while a servo settles, the two slide along each other.
+    let (about, reach) = (about_ms * RATE / 1_000, RATE / 10);
+    (reach..later.len() - about - 2 * reach)
+        .step_by(RATE)
+        .map(|at| {
+            let window = &first[at..at + RATE / 20];
+            let dot =
+                |one: &[f32], other: &[f32]| one.iter().zip(other).map(|(a, b)| a * b).sum::<f32>();
+            let found = find(
+                later,
+                window,
+                (at + about - reach) as isize,
+                (at + about + reach) as isize,
+            )
+            .map(isize::unsigned_abs);
+            let is_alike = |found: &usize| {
+                let there = &later[*found..][..window.len()];
+                dot(window, there) > 0.8 * (dot(window, window) * dot(there, there)).sqrt()
+            };
+            found
+                .filter(is_alike)
+                .map_or(f64::INFINITY, |found| found.abs_diff(at) as f64 / 48.0)
+        })
+        .collect()
+}
+
+/// Writes a hiss that is never the same twice.
+pub(super) fn noise(studio: &Studio, name: &str, seconds: usize) {
+    crate::sources::signal::ffmpeg(
+        studio,
+        &format!("-f lavfi -i anoisesrc=d={seconds}:a=0.5 -af lowpass=1500,lowpass=1500 {name}"),
+    );
+}

@@ -1,0 +1,101 @@
+//! An hour of live sound from a source whose clock is off: a steady tone on the left, a click every second on the right.
+
+use std::io::Read;
+
+use super::signal::{FRAME, card, is_silent};
+use crate::cli::sound::{raw_samples, tone};
+use crate::cli::support::{Process, Studio};
+use crate::lan::measure::percentile;
+use crate::report::{Figure, Goal};
+use crate::takeover::stalls;
+
+const SECONDS: usize = 3_600;
+
+fn an_hour(ppm: f64) {
+    stalls::watch();
+    let studio = Studio::new();
+    let mut second = tone(1_000, 400.0);
+    second
+        .iter_mut()
+        .skip(FRAME + 1)
+        .step_by(2)
+        .for_each(|right| *right = 0);
+    let (_room, mut heard) = Process::spawn_unread(studio.command(["listen", "--output", "-"]));
+    let (live, pipe) = studio.start_piped("send --live - --live-rate 48000 --complexity 3");
+    card(pipe, &second, ppm, || false);
+    let resident_kib = || {
+        4 * std::fs::read_to_string(format!("/proc/{}/statm", live.pid()))
+            .unwrap()
+            .split(' ')
+            .nth(1)
+            .unwrap()
+            .parse::<i64>()
+            .unwrap()
+    };
+    let (mut clicks, mut gaps, mut early_kib, mut bytes) =
+        (Vec::<f64>::new(), Vec::<i64>::new(), 0, [0; 2 * FRAME]);
+    for frame in 0..SECONDS * 50 {
+        heard.read_exact(&mut bytes).unwrap();
+        let (sound, now_ns) = (raw_samples(&bytes), stalls::now_ns());
+        if frame > 100
+            && sound.chunks(FRAME / 10).any(is_silent)
+            && gaps.last().is_none_or(|last| now_ns - last > 1_000_000_000)
+        {
+            gaps.push(now_ns);
+        }
+        let click = sound
+            .chunks(2)
+            .position(|pair| pair[1] > 8_000)
+            .map(|at| (frame * 960 + at) as f64 / 48_000.0);
+        clicks.extend(
+            click.filter(|at| frame > 100 && clicks.last().is_none_or(|last| at - last > 0.5)),
+        );
+        if frame == 3_000 {
+            early_kib = resident_kib();
+        }
+    }
+    // The delay changes by as much as two clicks are not whole seconds of the card apart.
+    let steps = clicks
+        .windows(2)
+        .map(|two| two[1] - two[0])
+        .map(|apart| apart - apart.round() / (1.0 + ppm / 1e6));
+    let delays_us: Vec<f64> = steps
+        .scan(0.0, |sum, step| {
+            *sum += step * 1e6;
+            Some(*sum)
+        })
+        .collect();
+    let growth_us = percentile(&delays_us[delays_us.len() - 60..], 50.0)
+        - percentile(&delays_us[60..120], 50.0);
+    let ours = gaps
+        .iter()
+        .filter(|at| !stalls::excuse("a gap", *at - 1_000_000_000, **at))
+        .count();
+    let grown_kib = resident_kib() - early_kib;
+    Figure {
+        what: format!("an hour of live sound from a pipe at {ppm:+} ppm: change of the delay"),
+        unit: "µs",
+        values: vec![growth_us.abs()],
+        goal: Some(Goal::AtMost(2_000.0)),
+        note: format!(
+            "gaps: {ours}, and {} where the machine stood still; memory {grown_kib:+} KiB",
+            gaps.len() - ours
+        ),
+        made_by: "cargo test --test program drifting -- --ignored".into(),
+    }
+    .write()
+    .unwrap();
+    assert!(ours == 0 && growth_us.abs() < 2_000.0 && grown_kib < 2_048);
+}
+
+#[test]
+#[ignore = "an hour: make proof"]
+fn a_fast_card_leaves_no_gap_and_nothing_grows() {
+    an_hour(300.0);
+}
+
+#[test]
+#[ignore = "an hour: make proof"]
+fn a_slow_card_leaves_no_gap_and_nothing_grows() {
+    an_hour(-300.0);
+}

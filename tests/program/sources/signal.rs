@@ -1,0 +1,165 @@
+//! How does a recording tell what was played? The music is a tone that rises steadily: its pitch is its position.
+
+use std::f64::consts::TAU;
+use std::io::Write;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use crate::cli::sound::{raw_samples, strength, wav};
+use crate::cli::support::{Process, Studio};
+use crate::lan::net::run;
+
+/// Values in a second, and in a frame.
+pub(crate) const SECOND: usize = 96_000;
+pub(crate) const FRAME: usize = 1_920;
+const LOWEST_HZ: f64 = 1_000.0;
+const HZ_A_SECOND: f64 = 100.0;
+
+/// Writes so many seconds of the music.
+pub(crate) fn rising(path: &Path, seconds: usize) {
+    let value = |n| {
+        let t = (n / 2) as f64 / 48_000.0;
+        (8_000.0 * (TAU * t * (LOWEST_HZ + HZ_A_SECOND * t / 2.0)).sin()) as i16
+    };
+    std::fs::write(
+        path,
+        wav(
+            48_000,
+            &(0..seconds * SECOND).map(value).collect::<Vec<_>>(),
+            &[],
+        ),
+    )
+    .unwrap();
+}
+
+/// For each tenth of a second, where in the music its middle is, in seconds. Lower tones and silence are negative.
+pub(crate) fn positions(sound: &[i16]) -> Vec<f64> {
+    let position = |tenth: &[i16]| {
+        let left: Vec<f64> = tenth
+            .iter()
+            .step_by(2)
+            .map(|value| f64::from(*value))
+            .collect();
+        let rises = left
+            .windows(2)
+            .enumerate()
+            .filter(|(_, two)| two[0] < 0.0 && two[1] >= 0.0);
+        let times: Vec<f64> = rises
+            .map(|(n, two)| (n as f64 + two[0] / (two[0] - two[1])) / 48_000.0)
+            .collect();
+        match times[..] {
+            [first, .., last] if !tenth.chunks(FRAME / 4).any(is_silent) => {
+                ((times.len() - 1) as f64 / (last - first) - LOWEST_HZ) / HZ_A_SECOND
+            }
+            _ => -1.0,
+        }
+    };
+    sound.chunks_exact(SECOND / 10).map(position).collect()
+}
+
+/// From where to where the music plays without a gap or a jump, each time that it does.
+pub(crate) fn stretches(sound: &[i16]) -> Vec<(f64, f64)> {
+    let positions = positions(sound);
+    let runs = positions
+        .chunk_by(|one, next| (next - one - 0.1).abs() < 0.01)
+        .filter(|run| run.len() > 2);
+    runs.map(|run| (run[0] - 0.05, run[run.len() - 1] + 0.05))
+        .collect()
+}
+
+/// Asserts that it is one stretch of at least so many seconds.
+#[track_caller]
+pub(crate) fn assert_unbroken(sound: &[i16], seconds: f64) {
+    let stretches = stretches(sound);
+    assert!(
+        matches!(stretches[..], [(from, to)] if to - from >= seconds),
+        "{stretches:.2?}"
+    );
+}
+
+pub(crate) fn is_silent(sound: &[i16]) -> bool {
+    sound.iter().all(|value| value.unsigned_abs() < 100)
+}
+
+/// How strong a tone is in each frame.
+pub(crate) fn levels(sound: &[i16], hz: f64) -> Vec<f64> {
+    sound
+        .chunks_exact(FRAME)
+        .map(|frame| strength(frame, hz))
+        .collect()
+}
+
+/// A standby whose sound the test follows.
+pub(crate) struct Room(pub(crate) Process);
+
+impl Room {
+    pub(crate) fn new(studio: &Studio) -> Room {
+        Room(studio.listener("listen --output -"))
+    }
+
+    pub(crate) fn heard(&self) -> Vec<i16> {
+        raw_samples(&self.0.stdout())
+    }
+
+    /// Waits until it has played so much more.
+    pub(crate) fn hear(&self, seconds: f64) {
+        self.0
+            .wait_stdout_bytes(self.0.stdout().len() + (seconds * 2.0 * SECOND as f64) as usize);
+    }
+
+    /// Waits until it plays this tone, or does not.
+    #[track_caller]
+    pub(crate) fn await_tone(&self, hz: f64, sounds: bool) {
+        let comes = (0..600).any(|_| {
+            self.hear(0.1);
+            let bytes = self.0.stdout();
+            (strength(&raw_samples(&bytes[bytes.len() / 4 * 4 - 2 * FRAME..]), hz) > 2_000.0)
+                == sounds
+        });
+        assert!(comes, "{hz} Hz, {sounds}: {}", self.0.stderr());
+    }
+}
+
+/// Writes `sound` round and round as a sound card would that is fast by `ppm`, for as long as it is read. Pieces of 10 ms for which it
+/// `stalls` are left out.
+pub(crate) fn card(
+    mut pipe: impl Write + Send + 'static,
+    sound: &[i16],
+    ppm: f64,
+    stalls: impl Fn() -> bool + Send + 'static,
+) {
+    let bytes: Vec<u8> = sound.iter().flat_map(|value| value.to_le_bytes()).collect();
+    std::thread::spawn(move || {
+        let began = Instant::now();
+        for (piece, n) in bytes.chunks(FRAME).cycle().zip(1..) {
+            std::thread::sleep(
+                Duration::from_secs_f64(f64::from(n) * 0.01 / (1.0 + ppm / 1e6))
+                    .saturating_sub(began.elapsed()),
+            );
+            if !stalls() && pipe.write_all(piece).is_err() {
+                return;
+            }
+        }
+    });
+}
+
+/// Runs ffmpeg in the studio's folder; what it writes to standard output.
+pub(crate) fn ffmpeg(studio: &Studio, line: &str) -> Vec<u8> {
+    run(Command::new("ffmpeg")
+        .args(["-v", "error"])
+        .args(line.split(' '))
+        .current_dir(&studio.dir)
+        .stdin(Stdio::null())
+        .env_remove("http_proxy"))
+    .stdout
+}
+
+/// An HTTP client that goes straight there, and takes any status.
+pub(crate) fn client() -> ureq::Agent {
+    ureq::Agent::config_builder()
+        .proxy(None)
+        .http_status_as_error(false)
+        .build()
+        .into()
+}
