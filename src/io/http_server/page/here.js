@@ -65,14 +65,14 @@ async function fetchPackets(player) {
   player.fetched = slot;
 }
 
-/** When the card's sample 0 was heard, on the page's clock: the earliest that the browser has said in 2 s, since what it says is up to a buffer old. */
+/** When the card's sample 0 was heard, on the page's clock. Chromium's word is a sawtooth, a buffer high, whose top agrees with a recording. */
 function cardZero(player) {
   const { context } = player;
   const { contextTime, performanceTime } = context.getOutputTimestamp();
   const heard = context.currentTime - context.baseLatency - (context.outputLatency ?? 0.04);
   const zero = context.outputLatency && contextTime ? performanceTime - contextTime * 1000 : now() - heard * 1000;
   player.zeros = [...player.zeros.slice(-49), zero];
-  return Math.min(...player.zeros);
+  return [...player.zeros].sort((one, other) => one - other)[Math.floor(player.zeros.length * 0.9)];
 }
 
 function schedule(player) {
