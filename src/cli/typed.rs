@@ -293,8 +293,12 @@ mod tests {
             ),
             (&["play", "song.mp3"], "lanradio send song.mp3"),
             (
+                &["rtsp://radio.example/live"],
+                "ffmpeg -nostdin -v error -i 'rtsp://radio.example/live' -f wav - | lanradio send -",
+            ),
+            (
                 &["http://radio.example/live"],
-                "ffmpeg -nostdin -v error -i 'http://radio.example/live' -f wav - | lanradio send -",
+                "lanradio send http://radio.example/live",
             ),
             (&["--listen"], "lanradio listen"),
             (&["-send"], "lanradio send"),

@@ -437,12 +437,12 @@ mod tests {
         let lines: Vec<u8> = lines.flat_map(u16::to_le_bytes).collect();
         fs::write(shelf.0.join("unicode.m3u"), lines).unwrap();
         assert_eq!(shelf.find(&["unicode.m3u"]).unwrap(), listed[1..2]);
-        shelf.write("radio.m3u", "http://radio.example/live?a=b&c='d'\n");
+        shelf.write("radio.m3u", "rtsp://radio.example/live?a=b&c='d'\n");
         let said = shelf.find(&["radio.m3u"]).unwrap_err();
         #[cfg(windows)]
-        let pipe = r#"ffmpeg -nostdin -v error -i "http://radio.example/live?a=b&c='d'" -f wav - | lanradio send -"#;
+        let pipe = r#"ffmpeg -nostdin -v error -i "rtsp://radio.example/live?a=b&c='d'" -f wav - | lanradio send -"#;
         #[cfg(unix)]
-        let pipe = r"ffmpeg -nostdin -v error -i 'http://radio.example/live?a=b&c='\''d'\''' -f wav - | lanradio send -";
+        let pipe = r"ffmpeg -nostdin -v error -i 'rtsp://radio.example/live?a=b&c='\''d'\''' -f wav - | lanradio send -";
         assert!(said.ends_with(pipe), "{said}");
         shelf.write(
             "mixed.m3u",
@@ -454,7 +454,8 @@ mod tests {
     #[test]
     fn addresses_and_paths_of_other_systems_are_answered() {
         let said = |word: &str| find(&[word.into()]).map_err(|error| error.to_string());
-        let address = said("https://radio.example/live.mp3").unwrap_err();
+        assert!(said("https://radio.example/live.mp3").is_ok());
+        let address = said("rtsp://radio.example/live.mp3").unwrap_err();
         assert!(
             address.contains("ffmpeg") && address.contains("| lanradio send -"),
             "{address}"

@@ -99,7 +99,7 @@ mod tests {
         let page = &*PAGE;
         assert!(page.len() < 100_000, "{} bytes", page.len());
         assert!(!page.contains("{{s"), "a part is missing");
-        assert_eq!(page.matches("{{nonce}}").count(), 2);
+        assert_eq!(page.matches("{{nonce}}").count(), 3); // style, script, decoder
         for elsewhere in ["src=\"http", "href=\"http", "@import", "innerHTML"] {
             assert!(!page.contains(elsewhere), "{elsewhere}");
         }

@@ -22,6 +22,8 @@ const SAME_PIECE: Duration = Duration::from_millis(2);
 const GAPS: usize = 16;
 /// An age that is off by more than this, in seconds, is mended by a jump.
 const JUMP_S: f64 = 0.03;
+/// The same while it [`SETTLES`] after a stall: the first pieces may have been late.
+const EARLY_JUMP_S: f64 = 0.002;
 /// The controller's natural frequency in rad/s. It is critically damped: 300 ppm move the age by 1.1 ms at most.
 const OMEGA: f64 = 0.1;
 /// The most by which the speed is changed: 3.5 cents of pitch.
@@ -72,6 +74,8 @@ pub struct Pace {
     leapt: Option<(f64, Instant)>,
     /// The age that is held, and when the last frame was due; none while nothing flows.
     flow: Option<(f64, Instant)>,
+    /// When the origins were last begun anew.
+    resumed: Instant,
     drift: f64,
     change: f64,
 }
@@ -106,7 +110,10 @@ impl Pace {
                 ([this.min(origin), before], since)
             }
             Some(([this, _], _)) if at.since(last) < WINDOW => ([origin, this], at),
-            _ => ([origin; 2], at),
+            _ => {
+                self.resumed = at;
+                ([origin; 2], at)
+            }
         });
         self.has_no_clock |= self.may_wait
             && seconds(first) - origin > AHEAD_S + MAX_CHANGE * at.since(first).as_secs_f64();
@@ -167,13 +174,18 @@ impl Pace {
         };
         let age =
             seconds(due) - this.min(before) - (self.arrived as f64 - self.held as f64) / self.rate;
+        let jump = if due.since(self.resumed) < SETTLES {
+            EARLY_JUMP_S
+        } else {
+            JUMP_S
+        };
         let (goal, step) = match flow {
             Some(goal) if self.has_no_clock => (goal, Step::GoOn),
             None if self.has_no_clock && self.has_room() && !self.has_ended => {
                 return Step::Silence;
             }
             None if self.has_no_clock => (age, Step::Begin { skip: 0, pad: 0 }),
-            Some(goal) if (age - goal).abs() < JUMP_S => {
+            Some(goal) if (age - goal).abs() < jump => {
                 self.steer(age - goal);
                 (goal, Step::GoOn)
             }

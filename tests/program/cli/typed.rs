@@ -1,7 +1,7 @@
 //! Is what people type understood as they mean it?
 
 use std::fs;
-use std::io::{Read, Write};
+use std::io::Write;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -102,26 +102,22 @@ fn nothing_to_play_is_an_error_with_the_remedy() {
         .says(&["/mnt/d/Music/song.mp3"]);
 }
 
-/// Serves `file` to everybody who asks for anything, on this machine only; where.
+/// Serves `file` to everybody who connects, on this machine only; where.
 fn serve(file: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
         for stream in listener.incoming() {
             let (mut stream, bytes) = (stream.unwrap(), fs::read(&file).unwrap());
-            let _ = stream.read(&mut [0; 4096]);
-            let head = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n", bytes.len());
             // Who has heard enough hangs up.
-            let _ = stream
-                .write_all(head.as_bytes())
-                .and_then(|()| stream.write_all(&bytes));
+            let _ = stream.write_all(&bytes);
         }
     });
-    format!("http://{address}/it's a song.wav")
+    format!("tcp://{address}/it's a song.wav")
 }
 
 #[test]
-fn address_is_answered_with_a_command_that_plays_it() {
+fn address_of_another_scheme_is_answered_with_a_command_that_plays_it() {
     let studio = Studio::new();
     studio.tone("song.wav", 1_000, 440.0);
     let address = serve(studio.path("song.wav"));
