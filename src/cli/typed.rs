@@ -285,7 +285,7 @@ mod tests {
             }
             assert!(answer.contains(word), "{answer}");
         }
-        let table: [(&[&str], &str); 6] = [
+        let table: [(&[&str], &str); 7] = [
             (&["song.mp3"], "lanradio send song.mp3"),
             (
                 &["My Song.mp3", "b.mp3", "--loop"],

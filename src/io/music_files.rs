@@ -446,9 +446,12 @@ mod tests {
         assert!(said.ends_with(pipe), "{said}");
         shelf.write(
             "mixed.m3u",
-            "http://radio.example/live\nOther/F%C3%BCr%20Elise.mp3\n",
+            "rtsp://radio.example/live\nOther/F%C3%BCr%20Elise.mp3\n",
         );
         assert_eq!(shelf.find(&["mixed.m3u"]).unwrap(), listed[1..2]);
+        shelf.write("radio.m3u", "http://radio.example/live\n");
+        let found = find(&[shelf.0.join("radio.m3u")]).unwrap();
+        assert_eq!(found.files, [Path::new("http://radio.example/live")]);
     }
 
     #[test]
