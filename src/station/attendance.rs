@@ -220,18 +220,19 @@ impl Attendance {
             heard_at,
             is_silent,
         } = listener;
-        let present = self.present.entry(node).or_insert_with(|| {
+        if !self.present.contains_key(&node) {
             changes.push(Change::Joined(node, name.to_owned()));
-            let namesakes = self
-                .missing
-                .values()
-                .filter(|(absence, _)| absence.name == name && !absence.is_silent);
+            // One that is silent and still here is another computer of that name; or this one, which has yet to show that it has sound.
+            let is_here = |other| other == node || self.present.contains_key(&other);
+            let namesakes = self.missing.values().filter(|(absence, _)| {
+                absence.name == name && !(absence.is_silent && is_here(absence.node))
+            });
             changes.extend(namesakes.map(|entry| Change::Back(aged(entry, now))));
-            Present {
-                name: name.to_owned(),
-                joined_at: now,
-                ..Present::default()
-            }
+        }
+        let present = self.present.entry(node).or_insert_with(|| Present {
+            name: name.to_owned(),
+            joined_at: now,
+            ..Present::default()
         });
         (present.heard_at, present.unanswered) = (heard_at, 0);
         match is_silent.filter(|_| !present.has_quit) {
@@ -371,6 +372,17 @@ mod tests {
         );
         assert_eq!(leader.calls(3, &[(1, "bar", true)]), "bar missing for 3");
         assert_eq!(leader.calls(1, &[(1, "bar", false)]), "bar back after 4");
+    }
+
+    #[test]
+    fn who_was_silent_in_the_last_programme_is_back_after_a_restart() {
+        let mut leader = Leader::default();
+        leader.calls(9, &[(1, "bar", true)]);
+        leader.attendance.handle_off_air();
+        assert_eq!(
+            leader.calls(9, &[(2, "bar", false)]),
+            "bar joined, bar back after 10"
+        );
     }
 
     #[test]
