@@ -353,7 +353,7 @@ impl Participant {
         if self.source.is_some() {
             self.every_second(console);
         }
-        self.member.end_relay(&mut self.session);
+        self.member.end_relay(&mut self.session, console);
         if outcome.is_ok() {
             self.member.engine.say_goodbye();
         }

@@ -16,7 +16,7 @@ use crate::io::{system, terminal};
 /// Where the password is, unless the address or a file has it.
 const VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
 
-/// Runs until Ctrl-C, which ends the relay for the standbys, too.
+/// Runs until Ctrl-C, which ends the relay for the standbys, too; after any other end, one of them goes on.
 ///
 /// # Errors
 /// If it cannot begin, has no password, or the server refuses that.

@@ -19,7 +19,7 @@ pub(super) const ONE_WISH: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug)]
 pub struct Signals {
     asked: Arc<AtomicBool>,
-    _handlers: Arc<Handlers>,
+    handlers: Arc<Handlers>,
 }
 
 /// The handlers could not be set.
@@ -32,11 +32,16 @@ impl Signals {
     pub fn stop_asked(&self) -> bool {
         self.asked.load(Ordering::SeqCst)
     }
+
+    /// True once somebody has pressed Ctrl-C; not if the computer shuts down, or the terminal was closed.
+    pub fn was_typed(&self) -> bool {
+        self.handlers.was_typed()
+    }
 }
 
 /// Sets the handlers; the first signal also wakes `waker`'s waiter.
 pub fn install(waker: &Waker) -> Result<Signals, SignalError> {
     let asked = Arc::new(AtomicBool::new(false));
-    let _handlers = Arc::new(register(&asked, waker)?);
-    Ok(Signals { asked, _handlers })
+    let handlers = Arc::new(register(&asked, waker)?);
+    Ok(Signals { asked, handlers })
 }

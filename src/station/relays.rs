@@ -70,6 +70,13 @@ impl Relays {
         }
     }
 
+    /// From now on this node names the server of `mount` as `target` makes it of the origin: the key may have changed.
+    pub fn retarget(&mut self, mount: u64, target: impl FnOnce(NodeId) -> Vec<u8>) {
+        self.0
+            .entry(mount)
+            .and_modify(|relay| relay.said.target = target(relay.said.origin));
+    }
+
     /// This standby does not get through to the server.
     pub fn handle_failed(&mut self, mount: u64, now: Instant) {
         self.0

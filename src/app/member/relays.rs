@@ -11,6 +11,7 @@ use crate::app::error::AppError;
 use crate::app::session::Session;
 use crate::io::event_loop;
 use crate::io::icecast::{Mount, State};
+use crate::wire::NodeId;
 use crate::wire::control::Message;
 use crate::wire::keys::Key;
 use crate::wire::relay::{MAX_TARGET_BYTES, Relaying, cipher};
@@ -38,16 +39,7 @@ impl Member {
     /// # Errors
     /// If the address is too long to be told to standbys.
     pub fn begin_relay(&mut self, mount: &Mount, session: &Session) -> Result<(), AppError> {
-        let keys = session
-            .target
-            .passphrase
-            .as_ref()
-            .map(|passphrase| passphrase.keys());
-        let target = cipher(
-            mount.in_full().as_bytes(),
-            session.node,
-            keys.as_ref().map(|keys| &keys.first),
-        );
+        let target = target_of(mount, session.node, session);
         if target.len() > MAX_TARGET_BYTES {
             return Err(AppError::Refused(format!(
                 "address and password have more than {MAX_TARGET_BYTES} bytes; choose shorter ones"
@@ -71,14 +63,17 @@ impl Member {
         Ok(())
     }
 
-    /// Tells the standbys not to go on with what this node was started for.
-    pub fn end_relay(&mut self, session: &mut Session) {
+    /// After Ctrl-C, tells the standbys not to go on with what this node was started for. A computer that shuts down has dropped out.
+    pub fn end_relay(&mut self, session: &mut Session, console: &mut dyn Console) {
         for own in self
             .engine
             .relays
             .own()
             .filter(|own| own.origin == own.node)
         {
+            if !session.signals.was_typed() {
+                return console.note("a standby goes on with the relay; to end it, start lanradio relay again and press Ctrl-C");
+            }
             let message = Message::Relaying(Relaying {
                 ends: true,
                 ..own.clone()
@@ -112,6 +107,9 @@ impl Member {
                 _ => {}
             }
         }
+        for (name, Connection { mount, .. }) in &self.relays {
+            relays.retarget(*name, |origin| target_of(mount, origin, session));
+        }
         let new = relays
             .own()
             .find(|own| !self.relays.contains_key(&own.mount));
@@ -139,6 +137,13 @@ impl Member {
             },
         );
     }
+}
+
+/// With the key that is sent with now: standbys may have dropped the one with which the relay began.
+fn target_of(mount: &Mount, origin: NodeId, session: &Session) -> Vec<u8> {
+    let keys = (session.target.passphrase.as_ref()).map(|passphrase| passphrase.keys());
+    let key = keys.as_ref().map(|keys| &keys.first);
+    cipher(mount.in_full().as_bytes(), origin, key)
 }
 
 fn mount_of(said: &Relaying, session: &Session) -> Option<Mount> {

@@ -32,14 +32,35 @@ fn far(lan: &Lan, program: &str, line: &str) -> Process {
     Process::spawn(command)
 }
 
+/// Gives the hosts a passphrase and music, and starts Icecast.
+fn prepare(lan: &Lan) -> Process {
+    lan.lock();
+    rising(&lan.dir.join("music.wav"), 60);
+    std::fs::write(lan.dir.join("icecast.xml"), CONFIG).unwrap();
+    let server = far(
+        lan,
+        if Path::new("/usr/bin/icecast2").exists() {
+            "icecast2"
+        } else {
+            "icecast"
+        },
+        "-c icecast.xml",
+    );
+    server.wait_stderr("server started");
+    server
+}
+
+fn connections(node: &Node) -> usize {
+    let events = node.events_named("relay");
+    events
+        .iter()
+        .filter(|event| event["connected"] == true)
+        .count()
+}
+
 /// A far listener of 4 s, that has begun to hear.
 fn listener(lan: &Lan, relay: &Node) -> Process {
-    wait_until("it relays", || {
-        relay
-            .events_named("relay")
-            .iter()
-            .any(|event| event["connected"] == true)
-    });
+    wait_until("it relays", || connections(relay) > 0);
     let listener = far(
         lan,
         "ffmpeg",
@@ -53,19 +74,7 @@ fn listener(lan: &Lan, relay: &Node) -> Process {
 fn the_relay_goes_on_through_a_takeover_and_a_standby_goes_on_with_the_relay() {
     again_after_a_stall(|| {
         let Some(lan) = Lan::new(4) else { return };
-        lan.lock();
-        rising(&lan.dir.join("music.wav"), 60);
-        std::fs::write(lan.dir.join("icecast.xml"), CONFIG).unwrap();
-        let server = far(
-            &lan,
-            if Path::new("/usr/bin/icecast2").exists() {
-                "icecast2"
-            } else {
-                "icecast"
-            },
-            "-c icecast.xml",
-        );
-        server.wait_stderr("server started");
+        let _server = prepare(&lan);
         let (capture, standby) = (Capture::start(&lan), lan.listen(1, "standby", &[]));
         let mut sender = lan.start(0, "sender", &["send", &lan.path("music.wav")]);
         let mut wrong = lan.start(
@@ -106,5 +115,56 @@ fn the_relay_goes_on_through_a_takeover_and_a_standby_goes_on_with_the_relay() {
                 .iter()
                 .any(|packet| packet.payload.windows(6).any(|word| word == b"sesame"))
         );
+    });
+}
+
+#[test]
+fn a_relay_outlasts_a_new_passphrase_and_a_shutdown_but_not_ctrl_c() {
+    again_after_a_stall(|| {
+        let Some(lan) = Lan::new(4) else { return };
+        let _server = prepare(&lan);
+        let mut standby = lan.listen(1, "standby", &[]);
+        let sender = lan.start(0, "sender", &["send", "--loop", &lan.path("music.wav")]);
+        let begin = |name| {
+            let relay = lan.start(
+                2,
+                name,
+                &["relay", "icecast://source:sesame@10.77.0.4:8000/a.opus"],
+            );
+            wait_until("it relays", || {
+                connections(&relay) > 0 && standby.has_copy()
+            });
+            relay
+        };
+        let mut relay = begin("relay");
+        let file = lan.dir.join("lanradio.key");
+        let (old, new) = (
+            std::fs::read_to_string(&file).unwrap(),
+            "other words from now on\n",
+        );
+        for (step, keys) in [format!("{old}{new}"), format!("{new}{old}"), new.into()]
+            .iter()
+            .enumerate()
+        {
+            std::fs::write(file.with_extension("new"), keys).unwrap();
+            std::fs::rename(file.with_extension("new"), &file).unwrap();
+            wait_until("all have read it", || {
+                [&sender, &standby, &relay]
+                    .iter()
+                    .all(|node| node.stderr().matches("key file has changed").count() > step)
+            });
+        }
+        relay.signal(Signal::SIGTERM);
+        relay.wait_for_code(0);
+        wait_until("another one relays", || {
+            connections(&standby) + connections(&sender) > 0
+        });
+
+        let mut relay = begin("again");
+        let before = connections(&standby) + connections(&sender);
+        relay.signal(Signal::SIGINT);
+        relay.wait_for_code(0);
+        standby.await_event("stats", standby.events_named("stats").len() + 4);
+        assert_eq!(connections(&standby) + connections(&sender), before);
     });
 }

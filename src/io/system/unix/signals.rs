@@ -19,11 +19,23 @@ use crate::io::wait::Waker;
 
 /// Removed when it is dropped.
 #[derive(Debug, Default)]
-pub(crate) struct Handlers(Vec<SigId>);
+pub(crate) struct Handlers {
+    ids: Vec<SigId>,
+    typed: Arc<AtomicBool>,
+}
+
+impl Handlers {
+    /// Whether there was a Ctrl-C.
+    pub(crate) fn was_typed(&self) -> bool {
+        self.typed.load(Ordering::SeqCst)
+    }
+}
 
 impl Drop for Handlers {
     fn drop(&mut self) {
-        self.0.iter().for_each(|id| _ = low_level::unregister(*id));
+        self.ids
+            .iter()
+            .for_each(|id| _ = low_level::unregister(*id));
     }
 }
 
@@ -32,7 +44,8 @@ pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Han
     let insists = Arc::new(AtomicBool::new(false));
     let (first, teller) = io::pipe()?;
     let mut handlers = Handlers::default();
-    let mut keep = |id| handlers.0.push(id);
+    let mut keep = |id| handlers.ids.push(id);
+    keep(flag::register(SIGINT, Arc::clone(&handlers.typed))?);
     for signal in [SIGINT, SIGTERM, SIGHUP] {
         if signal != SIGHUP {
             let insists = Arc::clone(&insists);

@@ -27,6 +27,13 @@ struct Subscriber {
 #[derive(Debug)]
 pub(crate) struct Handlers(Arc<AtomicBool>);
 
+impl Handlers {
+    /// Whether there was a Ctrl-C.
+    pub(crate) fn was_typed(&self) -> bool {
+        (subscribers().iter()).any(|one| Arc::ptr_eq(&one.asked, &self.0) && one.typed_at.is_some())
+    }
+}
+
 impl Drop for Handlers {
     fn drop(&mut self) {
         subscribers().retain(|one| !Arc::ptr_eq(&one.asked, &self.0));
