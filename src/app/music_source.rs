@@ -288,7 +288,7 @@ impl MusicSource {
                     return;
                 }
                 Ok(Encoded::Endless) if self.is_urgent && self.songs.is_new => {
-                    let text = "a radio has no end, so it cannot be handed over; play it with lanradio send".into();
+                    let text = "a radio, or a file whose length is not told, cannot be handed over; play it with lanradio send".into();
                     self.encoders[at].is_over = true;
                     self.take(
                         at,

@@ -14,8 +14,8 @@ use std::sync::Arc;
 use super::music_files::pipe_of;
 use super::playlists;
 use super::terminal::sanitize;
-use connection::Connection;
 pub use connection::UNREACHED;
+use connection::{Connection, unreached};
 pub use stream::Stream;
 
 /// Bytes of a playlist.
@@ -96,11 +96,10 @@ impl Tuner {
     fn open(&mut self, address: String) -> Result<Option<Stream>, String> {
         let mut connection = Connection::open(&address, 0, stream::STALLED, &self.listener)?;
         let mut head = Vec::new();
-        let failed = |error: std::io::Error| error.to_string();
         (&mut connection.body)
             .take(16)
             .read_to_end(&mut head)
-            .map_err(failed)?;
+            .map_err(unreached)?;
         let Some(kind) = kind_of_list(&head, &connection) else {
             return Ok(Some(Stream::new(
                 address,
@@ -113,7 +112,7 @@ impl Tuner {
             .body
             .take(MAX_LIST_BYTES)
             .read_to_end(&mut head)
-            .map_err(failed)?;
+            .map_err(unreached)?;
         if head.windows(7).any(|word| word == b"#EXT-X-") {
             return Err(format!(
                 "it is HLS; let ffmpeg fetch it: {}",

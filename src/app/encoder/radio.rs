@@ -8,13 +8,15 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::{Encoded, Encoding};
+use crate::io::clock::Clock;
 use crate::io::radio::{self, Listener, News, Stream, Tuner};
 use crate::io::thread;
 use crate::media::source::{Source, Tags};
 use crate::media::track_encoder::TrackEncoder;
-use crate::wire::TrackId;
+use crate::time::Instant;
+use crate::wire::{FRAME, TrackId};
 
-/// Frames that are gathered before the first one is handed over: 4 s, in which a stall is noticed and mended.
+/// Frames that are gathered at first, and whenever they have run out: 4 s, in which a stall is noticed and mended.
 const CUSHION: u64 = 200;
 /// How soon a radio is tried again from its first address.
 const RETRY: Duration = Duration::from_secs(1);
@@ -31,7 +33,29 @@ struct Reception<'a> {
     encoder: Option<TrackEncoder>,
     /// The cushion, until it is full.
     held: Vec<Encoded>,
+    cushion: Cushion,
     frames: u64,
+}
+
+/// Says when frames are handed over. Without a new cushion, each small delay after an outage would be a gap.
+#[derive(Default)]
+struct Cushion {
+    gathered: u64,
+    /// When those that were handed over have been played, at the earliest.
+    lasts_until: Instant,
+}
+
+impl Cushion {
+    /// A frame has come: whether it is handed over, with all before it.
+    fn handle_frame(&mut self, now: Instant) -> bool {
+        self.gathered += 1;
+        let is_enough = now < self.lasts_until || self.gathered >= CUSHION;
+        if is_enough {
+            let frames = std::mem::take(&mut self.gathered);
+            self.lasts_until = self.lasts_until.max(now) + FRAME * frames as u32;
+        }
+        is_enough
+    }
 }
 
 pub(super) fn encode(
@@ -72,6 +96,7 @@ pub(super) fn encode(
         titles,
         encoder: None,
         held: vec![begins],
+        cushion: Cushion::default(),
         frames: 0,
     };
     let (mut is_radio, mut is_told, mut failure) = (false, false, None);
@@ -178,10 +203,10 @@ impl Reception<'_> {
     fn send(&mut self, packet: &[u8]) -> Sent {
         self.frames += 1;
         self.held.push(Encoded::Packet(packet.into()));
-        if self.frames < CUSHION {
-            Ok(())
-        } else {
+        if self.cushion.handle_frame(Clock::new().now()) {
             self.held.drain(..).try_for_each(|held| self.to.send(held))
+        } else {
+            Ok(())
         }
     }
 
@@ -198,5 +223,23 @@ impl Reception<'_> {
                 .chain([Encoded::TrackEnd])
                 .try_for_each(|held| self.to.send(held))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cushion_is_gathered_again_only_when_it_has_run_out() {
+        let mut cushion = Cushion::default();
+        let mut held_of = |slots: std::ops::Range<u32>| {
+            slots
+                .filter(|slot| !cushion.handle_frame(Instant::default() + FRAME * *slot))
+                .count()
+        };
+        // Outages of 3 s and of 2 s, which the server does not make up for.
+        let held = [0..1_000, 1_150..2_000, 2_100..3_000].map(&mut held_of);
+        assert_eq!(held, [199, 0, 199]);
     }
 }

@@ -70,6 +70,7 @@ impl Connection {
             .timeout_resolve(Some(ANSWERS_WITHIN))
             .timeout_connect(Some(ANSWERS_WITHIN))
             .max_idle_connections(0)
+            .http_status_as_error(false)
             .build();
         let agent = Agent::with_parts(
             config,
@@ -82,12 +83,7 @@ impl Connection {
         if from > 0 {
             request = request.header("Range", format!("bytes={from}-"));
         }
-        let answer = request.call().map_err(|error| match error {
-            ureq::Error::StatusCode(status @ ..500) => {
-                format!("the server answers {status}; check the address in a browser")
-            }
-            error => format!("{error}; {UNREACHED}"),
-        })?;
+        let answer = request.call().map_err(unreached)?;
         let address = answer.get_uri().to_string();
         let (head, body) = answer.into_parts();
         let header = |name| {
@@ -95,6 +91,19 @@ impl Connection {
                 .get(name)
                 .and_then(|value| icy::text(value.as_bytes()))
         };
+        match head.status.as_u16() {
+            ..400 => {}
+            // A mount is there only while its source is.
+            404 if header("server").is_some_and(|server| server.starts_with("Icecast")) => {
+                return Err(unreached("nothing is on air there (404)"));
+            }
+            status @ ..500 => {
+                return Err(format!(
+                    "the server answers {status}; check the address in a browser"
+                ));
+            }
+            status => return Err(unreached(format!("the server answers {status}"))),
+        }
         let kind = header("content-type").unwrap_or_default().to_lowercase();
         Ok(Connection {
             body: match header("icy-metaint").and_then(|every| every.parse().ok()) {
@@ -115,6 +124,11 @@ impl Connection {
             is_partial: head.status == 206,
         })
     }
+}
+
+/// What is said of a failure that may pass by itself.
+pub(super) fn unreached(why: impl std::fmt::Display) -> String {
+    format!("{why}; {UNREACHED}")
 }
 
 /// For how long a body may stall.

@@ -8,10 +8,14 @@ use super::connection::Connection;
 use super::{Listener, News};
 use crate::io::clock::Clock;
 use crate::io::thread;
+use crate::time::Instant;
 
-/// A connection has stalled after this time without a byte. Each time in a row it is doubled: some servers send seconds at once.
+/// A connection has stalled after this time without a byte. It is doubled for one that has only brought a lump: some servers send seconds
+/// at once.
 pub(super) const STALLED: Duration = Duration::from_secs(2);
 const MOST_STALLED: Duration = Duration::from_secs(16);
+/// What comes within this time is one lump.
+const LUMP: Duration = Duration::from_secs(1);
 /// One that has brought so many bytes was a good one.
 const GOOD_BYTES: u64 = 8 << 10;
 /// Tries in a row before the stream is given up: 8 s of waiting.
@@ -36,6 +40,8 @@ pub struct Stream {
     /// Bytes so far, and when the connection began.
     position: u64,
     connected_at: u64,
+    /// When the connection brought its first piece, or else was asked for.
+    began: Instant,
     history: Vec<u8>,
     /// That of the last Ogg page.
     serial: Vec<u8>,
@@ -60,6 +66,7 @@ impl Stream {
             unread: Cursor::default(),
             position: 0,
             connected_at: 0,
+            began: Clock::new().now(),
             history: Vec::new(),
             serial: Vec::new(),
             tries: 0,
@@ -123,7 +130,7 @@ impl Stream {
     }
 
     fn next_piece(&mut self) -> io::Result<Vec<u8>> {
-        let mut piece = self.piece();
+        let (mut piece, clock) = (self.piece(), Clock::new());
         loop {
             let why = match piece {
                 Ok(piece) if !piece.is_empty() || !self.is_radio() => return Ok(piece),
@@ -138,7 +145,9 @@ impl Stream {
             };
             if brought >= HISTORY as u64 {
                 self.stalled = STALLED;
-            } else if why.to_string().contains("timeout") {
+            } else if why.to_string().contains("timeout")
+                && clock.now().since(self.began) < LUMP + self.stalled
+            {
                 self.stalled = MOST_STALLED.min(2 * self.stalled);
             }
             // These begin with a header, and their decoder has to begin anew.
@@ -152,7 +161,8 @@ impl Stream {
                 return Err(io::Error::other(why));
             }
             thread::rest(Duration::from_millis(62) * ((1 << self.tries) - 1));
-            piece = self.reconnect();
+            self.began = clock.now();
+            piece = self.reconnect().inspect(|_| self.began = clock.now());
         }
     }
 

@@ -36,7 +36,7 @@ fn serve(answer: impl Fn(&str, TcpStream) -> io::Result<()> + Send + Sync + 'sta
     address
 }
 
-/// A radio of 30 s in real time. Each connection begins 4 s back; the first one breaks off, and the second one stalls.
+/// A radio of 30 s in real time. Each connection begins 4 s back; the first one breaks off, and the next two stall.
 struct Radio {
     header: Vec<u8>,
     pieces: Vec<Vec<u8>>,
@@ -104,6 +104,7 @@ impl Radio {
             match number {
                 0 if due > 1.5 => return client.write_all(&piece[..piece.len() / 2]),
                 1 if due > 3.5 => return client.read(&mut [0]).map(drop),
+                2 if due > 8.0 => return client.read(&mut [0]).map(drop),
                 _ => client.write_all(piece)?,
             }
         }
@@ -111,7 +112,7 @@ impl Radio {
     }
 }
 
-fn plays_through_a_break_and_a_stall(format: &str, titles: &[&str]) {
+fn plays_through_a_break_and_two_stalls(format: &str, titles: &[&str]) {
     again_after_a_stall(|| {
         let studio = Studio::new();
         rising(&studio.path("music.wav"), 30);
@@ -135,8 +136,8 @@ fn plays_through_a_break_and_a_stall(format: &str, titles: &[&str]) {
         let room = Room::new(&studio);
         let sender = studio.start_with(&[DIRECT], &format!("send {server}/listen --events -"));
         sender.wait_event("track");
-        room.hear(10.0);
-        assert_unbroken(&room.heard(), 9.6);
+        room.hear(14.0);
+        assert_unbroken(&room.heard(), 13.6);
         let told: Vec<_> = named(&sender.events(), "track")
             .iter()
             .filter(|track| track["artist"] == "Zoë")
@@ -148,7 +149,7 @@ fn plays_through_a_break_and_a_stall(format: &str, titles: &[&str]) {
 
 #[test]
 fn mp3_has_no_gap() {
-    plays_through_a_break_and_a_stall(
+    plays_through_a_break_and_two_stalls(
         "-write_xing 0 -id3v2_version 0 -f mp3",
         &["First", "It's next"],
     );
@@ -156,19 +157,19 @@ fn mp3_has_no_gap() {
 
 #[test]
 fn aac_has_no_gap() {
-    plays_through_a_break_and_a_stall("-aac_coder fast -f adts", &["First", "It's next"]);
+    plays_through_a_break_and_two_stalls("-aac_coder fast -f adts", &["First", "It's next"]);
 }
 
 const OGG: &str = "-metadata title=First -metadata artist=Zoë -page_duration 200000";
 
 #[test]
 fn vorbis_has_no_gap() {
-    plays_through_a_break_and_a_stall(&format!("{OGG} -c:a libvorbis -f ogg"), &["First"]);
+    plays_through_a_break_and_two_stalls(&format!("{OGG} -c:a libvorbis -f ogg"), &["First"]);
 }
 
 #[test]
 fn opus_has_no_gap() {
-    plays_through_a_break_and_a_stall(&format!("{OGG} -f opus"), &["First"]);
+    plays_through_a_break_and_two_stalls(&format!("{OGG} -f opus"), &["First"]);
 }
 
 #[test]
@@ -294,9 +295,13 @@ fn the_fallback_plays_before_a_radio_is_reached_and_after_its_sender_has_died() 
     studio.tone("spare.wav", 20_000, 400.0);
     studio.tone("music.wav", 30_000, 1_500.0);
     let radio = Arc::new(OnceLock::<Radio>::new());
-    let on_air = Arc::clone(&radio);
+    let (on_air, requests) = (Arc::clone(&radio), AtomicUsize::new(0));
     let server = serve(move |_, mut client| match on_air.get() {
         Some(radio) => radio.play(client),
+        None if requests.fetch_add(1, Ordering::Relaxed) == 0 => write!(
+            client,
+            "HTTP/1.0 404 Not Found\r\nServer: Icecast 2.4.4\r\n\r\n"
+        ),
         None => write!(client, "HTTP/1.0 503 Not Yet\r\n\r\n"),
     });
     let room = Room::new(&studio);
