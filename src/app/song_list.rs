@@ -74,9 +74,14 @@ pub fn start(songs: Songs) -> Result<Receiver<Found>, AppError> {
 fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
     let mut origins = Origins::new();
     let called = songs.name.as_deref().map(Path::new);
-    let queued = songs.files.len();
-    for (at, file) in songs.files.into_iter().chain(songs.fallback).enumerate() {
-        let is_fallback = at >= queued;
+    // What follows a pipe is not listed until something comes through that.
+    let pipe = songs.files.iter().position(|file| is_stdin(file));
+    let mut files = songs.files;
+    let from = pipe.unwrap_or(files.len());
+    let fallback = from..from + songs.fallback.len();
+    files.splice(from..from, songs.fallback);
+    for (at, file) in files.into_iter().enumerate() {
+        let is_fallback = fallback.contains(&at);
         let called = called.unwrap_or(&file).to_owned();
         let found = match random::track_id().map(TrackId) {
             Err(error) => Found::Nothing(format!("{}: {error}", name(&file))),

@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use super::signal::{
     FRAME, Room, assert_unbroken, card, ffmpeg, is_silent, levels, rising, stretches,
 };
-use crate::cli::sound::tone;
+use crate::cli::sound::{tone, wav};
 use crate::cli::support::{Studio, named};
 use crate::takeover::stalls::again_after_a_stall;
 
@@ -100,6 +100,19 @@ fn the_fallback_gives_way_to_a_song_and_goes_on_where_it_was() {
             "{stretches:.2?}"
         );
     });
+}
+
+#[test]
+fn the_fallback_plays_until_something_comes_through_a_pipe() {
+    let studio = Studio::new();
+    studio.tone("spare.wav", 10_000, 400.0);
+    let room = Room::new(&studio);
+    let (_sender, mut pipe) = studio.start_piped("send - --fallback spare.wav");
+    room.await_tone(400.0, true);
+    std::io::Write::write_all(&mut pipe, &wav(48_000, &tone(5_000, 1_500.0), &[])).unwrap();
+    drop(pipe);
+    room.await_tone(1_500.0, true);
+    room.await_tone(400.0, true);
 }
 
 #[test]
