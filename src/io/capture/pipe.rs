@@ -55,21 +55,10 @@ pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
 
 fn decode(mut pipe: File, rate: u32, to: &Teller) -> io::Result<()> {
     let mut head = Vec::new();
-    if (&mut pipe).take(4).read_to_end(&mut head)? == 0 {
+    if (&mut pipe).take(8).read_to_end(&mut head)? == 0 {
         return Ok(());
     }
-    let has_header = matches!(
-        &head[..],
-        b"RIFF"
-            | b"RF64"
-            | b"FORM"
-            | b"caff"
-            | b"OggS"
-            | b"fLaC"
-            | b"\x1A\x45\xDF\xA3"
-            | [b'I', b'D', b'3', _]
-            | [0xFF, 0xF1 | 0xF3 | 0xF9 | 0xFB, ..]
-    );
+    let has_header = is_header(&head);
     let whole = Cursor::new(head).chain(pipe);
     if !has_header {
         return read_bare(whole, rate, to).map(drop);
@@ -80,6 +69,25 @@ fn decode(mut pipe: File, rate: u32, to: &Teller) -> io::Result<()> {
         is_heard = to.samples(std::mem::take(&mut samples));
     }
     Ok(())
+}
+
+/// Whether these first bytes name a format. Taken for samples, that would be loud noise.
+fn is_header(head: &[u8]) -> bool {
+    const MAGIC: [&[u8]; 9] = [
+        b"RIFF",
+        b"RF64",
+        b"FORM",
+        b"caff",
+        b".snd",
+        b"OggS",
+        b"fLaC",
+        b"ID3",
+        b"\x1A\x45\xDF\xA3",
+    ];
+    MAGIC.iter().any(|magic| head.starts_with(magic))
+        || head.ends_with(b"ftyp")
+        // ADTS and MP3. The sync words of MP1 and MP2 are also what near silence begins with.
+        || matches!(head, [0xFF, 0xE2 | 0xE3 | 0xF0..=0xF3 | 0xF8..=0xFB, ..])
 }
 
 /// Reads s16le stereo to its end; `false` if nobody has listened that long.
@@ -100,5 +108,24 @@ pub(super) fn read_bare(mut pipe: impl Read, rate: u32, to: &Teller) -> io::Resu
         }
         bytes.copy_within(whole..held, 0);
         held -= whole;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_are_told_from_quiet_samples() {
+        for head in [
+            b"\0\0\0\x1Cftyp",
+            b"\xFF\xFA\x90\x64\0\0\0\0",
+            b"ID3\x04\0\0\0\0",
+        ] {
+            assert!(is_header(head), "{head:?}");
+        }
+        for sample in -1_000..1_000_i16 {
+            assert!(!is_header(&sample.to_le_bytes().repeat(4)), "{sample}");
+        }
     }
 }
