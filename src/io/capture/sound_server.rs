@@ -133,12 +133,16 @@ fn watch(mut on_removal: impl FnMut() + Send + 'static) -> Result<Tool, String> 
     );
     let lines = BufReader::new(events.0.stdout.take().ok_or(NO_SERVER)?).lines();
     thread::spawn("sound server", move || {
-        move_own_streams();
+        let loudspeaker = || pactl(&["get-default-sink"]).filter(|sink| sink != SINK);
+        let mut usual = loudspeaker();
+        move_own_streams(usual.as_deref());
         for line in lines.map_while(Result::ok) {
             if line.contains("'remove' on source #") {
                 on_removal();
+            } else if line.contains("on server") {
+                usual = loudspeaker().or(usual);
             } else if line.contains("on sink-input") {
-                move_own_streams();
+                move_own_streams(usual.as_deref());
             }
         }
     })
@@ -146,10 +150,12 @@ fn watch(mut on_removal: impl FnMut() + Send + 'static) -> Result<Tool, String> 
     Ok(events)
 }
 
-fn move_own_streams() {
-    let (ours, others): (Vec<_>, Vec<_>) = list("sinks")
+/// To the `usual` sink, the last real one that was the default; any other may be an HDMI socket without a loudspeaker.
+fn move_own_streams(usual: Option<&str>) {
+    let (ours, mut others): (Vec<_>, Vec<_>) = list("sinks")
         .into_iter()
         .partition(|(_, name)| name == SINK);
+    others.sort_by_key(|(_, name)| Some(name.as_str()) != usual);
     let Some(on_ours) = ours.first().map(|(number, _)| format!("Sink: {number}")) else {
         return;
     };

@@ -78,7 +78,8 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
     if !has_sound_server() {
         return;
     }
-    let (studio, server) = (Studio::new(), Server::start());
+    let (studio, server) = (Studio::new(), Server::start_with(&["hdmi", "lr"]));
+    server.control("set-default-sink lr");
     studio.tone("voice.wav", 60_000, 400.0);
     start(&studio, &server, 1, "send --input lr.monitor --listen")
         .finish()
@@ -87,9 +88,9 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
     let room = Room::new(&studio);
     let sender = start(&studio, &server, 1, "send --input lanradio");
     sender.wait_stderr("sound settings");
-    server.control("set-default-sink lanradio");
     let player = play(&server, &studio, "lanradio");
     room.await_tone(400.0, true);
+    server.control("set-default-sink lanradio");
     let _here = start(&studio, &server, 2, "listen");
     wait_until("both play", || server.streams() == 2);
     room.hear(1.0);
@@ -102,6 +103,12 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
             .take(50)
             .all(|level| *level < 100.0),
         "an echo"
+    );
+    let streams = server.control("list short sink-inputs");
+    assert_eq!(
+        streams.split('\t').nth(1),
+        Some("1"),
+        "the second sink was the default"
     );
     sender.signal(Signal::SIGINT);
     sender.finish().exits(0);
