@@ -104,8 +104,9 @@ fn http(address: &str, request: &str, password: &str) -> (u16, String) {
         "{request} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {password}\r\n\r\n"
     );
     stream.write_all(head.as_bytes()).unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
+    let mut answer = Vec::new();
+    stream.read_to_end(&mut answer).unwrap();
+    let answer = String::from_utf8_lossy(&answer);
     (
         answer[9..12].parse().unwrap(),
         answer.split_once("\r\n\r\n").unwrap().1.into(),

@@ -232,6 +232,9 @@ fn each_password_opens_its_own_door_and_no_other() {
         ("GET /status", [401, 401, 200, 401, 401]),
         ("POST /api/v1/resume", [401, 401, 200, 401, 401]),
         ("PUT /empty.mp3", [401, 401, 400, 401, 401]),
+        ("PUT /api/v1/announce", [401, 401, 400, 401, 401]),
+        ("GET /api/v1/sound", [401, 401, 200, 401, 401]),
+        ("HEAD /stream.opus", [200; 5]),
         ("POST /programme", [401; 5]),
     ] {
         let got =
@@ -258,19 +261,20 @@ fn each_password_opens_its_own_door_and_no_other() {
 
 #[test]
 fn guests_of_a_station_with_a_passphrase_look_and_add_and_are_no_nodes() {
-    for (control, pause) in [("guests", 403), ("everyone", 200)] {
+    for (control, pause, announce) in [("guests", 403, 403), ("everyone", 200, 400)] {
         let (studio, sender) = on_air(&format!("--control {control}"));
         let address = said_after(&sender, "http://");
         let requests = [
             "GET /api/v1/queue",
             "PUT /empty.mp3",
             "POST /api/v1/pause",
+            "PUT /api/v1/announce",
             "POST /stop",
             "POST /programme",
         ];
         assert_eq!(
             requests.map(|request| http(&address, request, "").0),
-            [200, 400, pause, 401, 401]
+            [200, 400, pause, announce, 401, 401]
         );
         studio.run("stop").exits(0);
     }

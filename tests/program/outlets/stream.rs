@@ -54,5 +54,17 @@ fn any_node_streams_through_a_takeover_and_who_comes_again_hears_nothing_twice()
                 .starts_with(b"bytes 0-1/")
         );
         assert_eq!(probe.body_mut().read_to_vec().unwrap(), b"Og");
+        let rest = client()
+            .get(&url)
+            .header("Range", "bytes=0-")
+            .header("User-Agent", "AppleCoreMedia/1.0")
+            .call()
+            .unwrap();
+        assert_eq!(rest.status(), 206);
+        rest.into_body()
+            .into_reader()
+            .read_exact(&mut bytes[..5_000])
+            .unwrap();
+        assert!(bytes.starts_with(b"OggS"));
     });
 }

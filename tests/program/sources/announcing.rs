@@ -4,8 +4,10 @@ use std::ops::Range;
 
 use nix::sys::signal::Signal;
 
-use super::signal::{Room, client, levels};
+use super::signal::{Room, card, client, levels};
+use crate::cli::sound::tone;
 use crate::cli::support::Studio;
+use crate::lan::measure::percentile;
 use crate::takeover::stalls::again_after_a_stall;
 
 /// The frames in which a voice speaks, which it has to do without a hole.
@@ -59,6 +61,36 @@ fn the_music_ducks_and_the_voice_outlives_its_node_and_the_leader() {
             voice
         });
         assert_eq!(one, other);
+    });
+}
+
+#[test]
+fn live_sound_ducks_for_a_voice_that_is_put_as_the_manual_says() {
+    again_after_a_stall(|| {
+        let studio = Studio::new();
+        studio.tone("voice.wav", 2_000, 1_500.0);
+        let room = Room::new(&studio);
+        let (_live, pipe) = studio.start_piped("send --live - --live-rate 48000");
+        card(pipe, &tone(1_000, 400.0), 0.0, || false);
+        room.await_tone(400.0, true);
+        let put = client().put(room.0.page() + "/api/v1/announce?chime");
+        let answer = put.send(std::fs::read(studio.path("voice.wav")).unwrap());
+        assert!(answer.unwrap().status().is_success());
+        room.await_tone(1_500.0, true);
+        room.hear(5.0);
+        let heard = room.heard();
+        let (voice, live) = (spoken(&heard, 1_500.0), levels(&heard, 400.0));
+        let db = |levels: &[f64]| 20.0 * (percentile(levels, 50.0) / 16_000.0).log10();
+        let (under, after) = (db(&live[voice.clone()]), db(&live[voice.end + 105..]));
+        assert!(
+            (under + 15.0).abs() < 1.0 && after.abs() < 1.0,
+            "{under} {after}"
+        );
+        assert!(
+            levels(&heard, 659.0)[..voice.start]
+                .iter()
+                .any(|level| *level > 4_000.0)
+        );
     });
 }
 
