@@ -12,6 +12,8 @@ const SETTLED_S = 0.3;
 const NOTICE = 0.02 * RATE;
 /** Off by more samples than these, one is dropped or repeated in each slot; and by more than those, the sound jumps. */
 const [NUDGE, JUMP] = [0.001 * RATE, 0.008 * RATE];
+/** Packets have to be here so many ms before the card needs them: they are fetched, and then scheduled, every few slots. */
+const LEAST_AHEAD_MS = 120;
 
 /** Everything about listening here; null while nobody does. */
 let here = null;
@@ -39,14 +41,17 @@ async function askTime(player) {
   if (!answer.ok) return;
   const [timing] = performance.getEntriesByName(answer.url);
   const [asked, answered] = timing?.requestStart ? [timing.requestStart, timing.responseStart] : [began, now()];
-  if (station !== player.station) Object.assign(player, { station, times: [], packets: new Map(), fetched: 0, next: 0 });
+  if (station !== player.station) Object.assign(player, { station, times: [], packets: new Map(), scheduled: [], fetched: 0, next: 0 });
   const time = { trip: answered - asked, offset: heard_us / 1000 - (asked + answered) / 2 };
   // A page's clock stands still while a phone sleeps.
   const agrees = other => Math.abs(other.offset - time.offset) < other.trip + time.trip + 5;
   player.times = [...player.times.filter(agrees).slice(-15), time];
 }
 
-async function fetchPackets(player) {
+/** The first sample of the card that can still be changed. */
+const soonestOf = player => player.context.currentTime * RATE + NOTICE;
+
+async function fetchPackets(player, isNewPlan = false) {
   const { station, packets } = player;
   if (!station) return;
   const answer = await fetchSoon(await signed('GET', `/api/v1/sound?station=${station}&from=${player.fetched}`));
@@ -56,13 +61,35 @@ async function fetchPackets(player) {
   if (player.plan !== view.getUint32(4)) {
     player.plan = view.getUint32(4);
     packets.clear();
-    player.fetched = player.next;
-    return fetchPackets(player);
+    player.fetched = player.scheduled[0]?.slot ?? player.next;
+    return fetchPackets(player, true);
   }
   for (let at = 16; at < view.byteLength; at += 2 + view.getUint16(at)) {
     packets.set(slot++, new Uint8Array(view.buffer, at + 2, view.getUint16(at)));
   }
   player.fetched = slot;
+  if (isNewPlan) takeBack(player);
+  if (view.byteLength > 16) allowForLiveSound(player);
+}
+
+/** Stops what is scheduled and no longer true: a hidden page would miss a whole announcement. */
+function takeBack(player) {
+  const isSame = (one, other) => one.length === other?.length && one.every((byte, at) => byte === other[at]);
+  const from = player.scheduled.findIndex(({ slot, packet, start }) => start > soonestOf(player) && !isSame(packet, player.packets.get(slot)));
+  if (from < 0) return;
+  const untrue = player.scheduled.splice(from);
+  untrue.forEach(({ source }) => source.stop());
+  [player.next, player.end] = [untrue[0].slot, untrue[0].start];
+}
+
+/** Live sound is known only a buffer ahead. Where that is less than the card needs, late is better than silent. */
+function allowForLiveSound(player) {
+  const lacking = LEAST_AHEAD_MS - (player.fetched * SLOT_MS - player.zero - soonestOf(player) * 1000 / RATE);
+  player.short = lacking > player.lag && player.zeros.length >= 10 ? player.short + 1 : 0;
+  const lag = player.short >= 10 ? 100 * Math.ceil(lacking / 100 + 0.5) : lacking < -LEAST_AHEAD_MS ? 0 : player.lag;
+  if (lag === player.lag) return;
+  player.lag = lag;
+  showHere();
 }
 
 /** When the card's sample 0 was heard, on the page's clock. Chromium's word is a sawtooth, a buffer high, whose top agrees with a recording. */
@@ -80,9 +107,10 @@ function schedule(player) {
   if (!times.length) return;
   if (context.state !== 'running' || context.currentTime < SETTLED_S) player.zeros = [];
   const { offset } = times.reduce((best, time) => time.trip < best.trip ? time : best);
-  const zero = cardZero(player) + offset + Number($('earlier').value);
-  const sampleOf = slot => Math.round((slot * SLOT_MS - zero) * RATE / 1000);
-  const soonest = context.currentTime * RATE + NOTICE;
+  player.zero = cardZero(player) + offset + Number($('earlier').value);
+  const sampleOf = slot => Math.round((slot * SLOT_MS + player.lag - player.zero) * RATE / 1000);
+  const soonest = soonestOf(player);
+  player.scheduled = player.scheduled.filter(({ start }) => start > soonest);
   for (const [slot, packet] of packets) {
     if (context.state === 'running' && sampleOf(slot) > soonest + aheadMs() * RATE / 1000) break;
     packets.delete(slot);
@@ -93,7 +121,8 @@ function schedule(player) {
     if (player.zeros.length < 10 || sampleOf(slot) < soonest || late > JUMP || !samplesDecoded) continue;
     const goesOn = late >= -JUMP && player.end >= soonest - JUMP;
     const nudge = goesOn && Math.abs(late) > NUDGE ? Math.sign(late) : 0;
-    play(player, channelData, goesOn ? player.end : sampleOf(slot), samplesDecoded - nudge);
+    const start = goesOn ? player.end : sampleOf(slot);
+    player.scheduled.push({ slot, packet, start, source: play(player, channelData, start, samplesDecoded - nudge) });
   }
 }
 
@@ -105,6 +134,7 @@ function play(player, sides, start, length) {
   source.connect(player.context.destination);
   source.start(start / RATE);
   player.end = start + length;
+  return source;
 }
 
 /** What fails is simply done again: there are ten seconds of packets. */
@@ -126,7 +156,7 @@ async function startListening() {
   if (navigator.audioSession) navigator.audioSession.type = 'playback'; // or an iPhone's mute switch silences it
   // Made within the tap, or it may not sound.
   const context = new AudioContext({ sampleRate: RATE, latencyHint: 'playback' });
-  const player = here = { context, times: [], zeros: [], packets: new Map(), end: -Infinity };
+  const player = here = { context, times: [], zeros: [], packets: new Map(), end: -Infinity, short: 0, lag: 0 };
   context.onstatechange = showHere;
   showHere();
   try {
@@ -148,7 +178,8 @@ function showHere() {
   $('timing').hidden = !here;
   style.setProperty('--share', (value - min) / (max - min));
   const moved = `${Math.abs(value)} ms ${value > 0 ? 'earlier' : 'later'}`;
-  setText($('how-early'), Number(value) ? moved : 'Does it sound late, as by Bluetooth? Move this to the right.');
+  const hint = Number(value) ? moved : 'Does it sound late, as by Bluetooth? Move this to the right.';
+  setText($('how-early'), here?.lag ? `This live sound comes too late to be in step: it plays ${here.lag} ms behind the rooms.` : hint);
 }
 
 $('here').onclick = () => !here ? startListening() : here.context.state === 'running' ? stopListening() : here.context.resume();
