@@ -71,6 +71,7 @@ look_for_std() { # look_for_std SYSTEM...: Debian has a toolchain that builds it
         if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
             { [ -x /usr/bin/cargo-clippy ] && [ -d /usr/lib/rustlib/src/rust/library ]; } ||
                 need "Rust's standard library for other systems" "rustc-web cargo-web rust-web-clippy rust-web-src" - - -
+            has "$(gnu_of windows)-dlltool" || need "dlltool, with which that is built for Windows" binutils-mingw-w64-x86-64 - - -
             return
         fi
         rustup target add "$(triple_of "$system")" >&2 || stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"

@@ -3,6 +3,10 @@
 //! symphonia is careful but large, and what it reads comes from anywhere. A panic inside a guarded call becomes an error, and
 //! is not printed: its text would tell a listener nothing that the file's own line does not say. Memory stays sound, as
 //! symphonia has no unsafe code to speak of; the value that was being worked on may be of no more use.
+#![allow(
+    clippy::missing_const_for_thread_local,
+    reason = "it is const; clippy 1.96 does not see that where thread-locals are emulated, as with MinGW"
+)]
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
