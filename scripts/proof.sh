@@ -158,7 +158,6 @@ at_a_time=${at_a_time:-$(tests_at_a_time)}
 builds=$!
 {
     step sim "${idle[@]}" cargo test --locked --test sim -- --skip repaired_in_time
-    step live-day "${idle[@]}" cargo test --locked --test live
     "${idle[@]}" scripts/fuzz.sh 0
 } &
 # shellcheck disable=SC2046 # a list of words
@@ -166,6 +165,7 @@ together $(waiting_suites) || failures="$failures suites"
 wait "$builds"
 {
     step repair-table "${idle[@]}" cargo test --release --locked --test sim repaired_in_time # 75 million frames
+    step live-day "${idle[@]}" cargo test --release --locked --test live
     "${idle[@]}" cargo bench --no-run --locked --quiet
 } &
 LANRADIO_RELEASED=$logs/released/lanradio program_step released --ignored lan::released the_first_release_listens

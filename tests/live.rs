@@ -90,19 +90,33 @@ fn range(ages: &[Option<f64>]) -> (f64, f64) {
         })
 }
 
-#[test]
-fn a_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
+fn drifts(ppm: f64) {
     let seconds = if std::env::var_os("LANRADIO_PROOF").is_some() {
         86_400
     } else {
         300
     };
-    for ppm in [-300.0, 300.0] {
-        let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
-        report::Figure { what: format!("{seconds} s of a card at {ppm:+} ppm through the resampler, in virtual time: range of the delay"), unit: "µs", values: vec![(most - least) * 1e3], goal: Some(report::Goal::AtMost(5_000.0)),
-note: "no gap; one piece in twenty is up to 30 ms late".into(), made_by: "LANRADIO_PROOF=1 cargo test --test live".into() }.write().unwrap();
-        assert!(39.0 < least && most < 44.0);
-    }
+    let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
+    let figure = report::Figure {
+        what: format!("{seconds} s of a card at {ppm:+} ppm, in virtual time: range of the delay"),
+        unit: "µs",
+        values: vec![(most - least) * 1e3],
+        goal: Some(report::Goal::AtMost(5_000.0)),
+        note: "no gap; one piece in twenty is up to 30 ms late".into(),
+        made_by: "LANRADIO_PROOF=1 cargo test --release --test live".into(),
+    };
+    figure.write().unwrap();
+    assert!(39.0 < least && most < 44.0);
+}
+
+#[test]
+fn a_slow_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
+    drifts(-300.0);
+}
+
+#[test]
+fn a_fast_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
+    drifts(300.0);
 }
 
 #[test]
