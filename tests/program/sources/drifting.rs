@@ -23,14 +23,13 @@ fn an_hour(ppm: f64) {
     let (_room, mut heard) = Process::spawn_unread(studio.command(["listen", "--output", "-"]));
     let (live, pipe) = studio.start_piped("send --live - --live-rate 48000 --complexity 3");
     card(pipe, &second, ppm, || false);
-    let resident_kib = || {
-        4 * std::fs::read_to_string(format!("/proc/{}/statm", live.pid()))
-            .unwrap()
-            .split(' ')
-            .nth(1)
-            .unwrap()
-            .parse::<i64>()
-            .unwrap()
+    // Without the pages of files, which the kernel takes back as it likes: that would hide growth.
+    let own_kib = || {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", live.pid())).unwrap();
+        let mut words = status
+            .split_whitespace()
+            .skip_while(|word| *word != "RssAnon:");
+        words.nth(1).unwrap().parse::<i64>().unwrap()
     };
     let (mut clicks, mut gaps, mut early_kib, mut bytes) =
         (Vec::<f64>::new(), Vec::<i64>::new(), 0, [0; 2 * FRAME]);
@@ -51,7 +50,7 @@ fn an_hour(ppm: f64) {
             click.filter(|at| frame > 100 && clicks.last().is_none_or(|last| at - last > 0.5)),
         );
         if frame == 3_000 {
-            early_kib = resident_kib();
+            early_kib = own_kib();
         }
     }
     // The delay changes by as much as two clicks are not whole seconds of the card apart.
@@ -71,7 +70,7 @@ fn an_hour(ppm: f64) {
         .iter()
         .filter(|at| !stalls::excuse("a gap", *at - 1_000_000_000, **at))
         .count();
-    let grown_kib = resident_kib() - early_kib;
+    let grown_kib = own_kib() - early_kib;
     Figure {
         what: format!("an hour of live sound from a pipe at {ppm:+} ppm: change of the delay"),
         unit: "µs",
