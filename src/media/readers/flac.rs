@@ -148,7 +148,8 @@ fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
         let bytes = input.peek(wanted)?;
         let is_last = bytes.len() < wanted;
         let to = if is_last { bytes.len() } else { from + STEP };
-        for at in from..to {
+        let has_sync = has_sync_code(&bytes[from.min(to)..bytes.len().min(to + 1)]);
+        for at in if has_sync { from..to } else { 0..0 } {
             if bytes[at] != 0xFF || Header::read(&bytes[at..]).is_none() {
                 continue;
             }
@@ -172,6 +173,14 @@ fn frame(input: &mut Input<'_>, limit: usize) -> io::Result<Option<Vec<u8>>> {
             return Ok(None);
         }
     }
+}
+
+/// Whether a frame may begin in these bytes. Mostly none does, and without an early exit the search is vectorised.
+fn has_sync_code(bytes: &[u8]) -> bool {
+    let pairs = bytes.iter().zip(bytes.get(1..).unwrap_or_default());
+    pairs.fold(false, |found, (first, second)| {
+        found | (*first == 0xFF) & (second & 0xFE == 0xF8)
+    })
 }
 
 /// Where the last frame ends: at the end of the file, or before a tag. (In a damaged one this may be found by accident, and behind a
