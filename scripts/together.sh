@@ -26,10 +26,14 @@ idle=(nice -n 19)
 # carries is measured, since a quota or other work leaves less than the number of cores says: a slow core counts to 250 thousand in a
 # second, and carries three: some five nodes each, what they encode, and what is judged. No core is asked to carry more.
 tests_at_a_time() {
-    local cores core thousands
+    local cores core thousands most=0
     cores=$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 1)
-    thousands=$(for ((core = 0; core < cores; core++)); do count_for_a_second & done; wait)
-    local carried=$(((${thousands//[[:space:]]/+}) * 3 / 250))
+    for _ in 1 2 3; do # the best of three: one second in which the machine stalls is not to slow down the whole run
+        thousands=$(for ((core = 0; core < cores; core++)); do count_for_a_second & done; wait)
+        thousands=$((${thousands//[[:space:]]/+}))
+        most=$((thousands > most ? thousands : most))
+    done
+    local carried=$((most * 3 / 250))
     carried=$((carried > 3 * cores ? 3 * cores : carried))
     echo $((carried < 1 ? 1 : carried))
 }
