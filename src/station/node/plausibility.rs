@@ -251,9 +251,11 @@ impl Node {
         };
         let known = following.number.zip(following.addr);
         let number = beat.number;
+        // Bridges relieve each other, and what was lost in between cannot wait for a second heartbeat.
+        let may_move = following.is_bridged && beat.succession.is_bridged();
         let doubt = match known {
             None => None,
-            Some((_, addr)) if from != addr => Some(Doubt::Sender),
+            Some((_, addr)) if from != addr && !may_move => Some(Doubt::Sender),
             Some(_)
                 if following
                     .heartbeat_arrivals

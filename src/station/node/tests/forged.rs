@@ -319,6 +319,26 @@ fn a_leader_that_got_another_address_is_believed_with_its_second_heartbeat() {
     assert_eq!(warnings(&pair), 0, "an honest change is no crime");
 }
 
+#[test]
+fn behind_a_bridge_another_bridge_is_believed_with_its_first_heartbeat() {
+    let mut pair = Pair::new();
+    let mut asked_after = |bridge, more| {
+        pair.forge_beat(bridge, |beat| {
+            beat.number += more;
+            beat.succession = beat.succession.bridged();
+        });
+        let Role::Following(following) = &pair.heir.node.role else {
+            panic!("it follows")
+        };
+        following.addr
+    };
+    assert_eq!(asked_after(3, 1), Some(addr(1)), "the leader is here");
+    assert_eq!(asked_after(3, 2), Some(addr(3)));
+    assert_eq!(asked_after(4, 3), Some(addr(4)));
+    assert_eq!(asked_after(3, 3), Some(addr(4)), "the same one again");
+    assert_eq!(asked_after(5, 1 << 60), Some(addr(4)), "a leap");
+}
+
 fn warnings(pair: &Pair) -> usize {
     let events = pair.heir.events().into_iter();
     let warned = events.filter(|event| matches!(event, Event::Warning(_)));
