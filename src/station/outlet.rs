@@ -18,7 +18,7 @@ use crate::time::Instant;
 use crate::wire::command::Hush;
 use crate::wire::control::{Heartbeat, Message};
 use crate::wire::election::{Refusal, VoteResponse};
-use crate::wire::ids::Numbering;
+use crate::wire::ids::{Numbering, ShortTerm};
 use crate::wire::media::Flags;
 use crate::wire::probe::Time;
 use crate::wire::repair::Repair;
@@ -219,11 +219,15 @@ impl Outlet {
 
     /// Sends the repairs that are due.
     pub fn handle_timeout(&mut self, now: Instant) {
+        let term = self.term();
         for answer in self
             .repairs
             .answers(|index| self.packets.contains_key(&index), now)
         {
             let repair = self.packets.get(&answer.index).map(|packet| {
+                // Listeners take no repair in the name of a leader that has been replaced.
+                let mut packet = packet.packet();
+                packet.element.term = term.unwrap_or(packet.element.term);
                 Message::Repair(Repair {
                     packet: packet.to_bytes(),
                 })
@@ -245,10 +249,18 @@ impl Outlet {
         self.outputs.pop_front()
     }
 
+    fn term(&self) -> Option<ShortTerm> {
+        self.beat.as_ref().map(|(beat, _)| beat.term.short())
+    }
+
+    /// Marks a packet, and keeps it for repairs unless its leader has been replaced.
     fn keep(&mut self, packet: &StreamPacket) -> StreamPacket {
         let mut packet = packet.packet();
         packet.element.flags = packet.element.flags.with(Flags::BRIDGED);
         let marked = StreamPacket::of(&packet);
+        if Some(packet.element.term) < self.term() {
+            return marked;
+        }
         self.packets.insert(
             Numbering::of(packet.station).index(packet.element.index_high, packet.seq),
             marked.clone(),

@@ -1,5 +1,6 @@
 //! A node in virtual time: what it puts out is logged with the time at which it did so.
 
+mod bridging;
 mod clock_sync;
 mod encoding_order;
 mod forged;
