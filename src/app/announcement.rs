@@ -8,7 +8,7 @@ use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded, select};
 
 use super::console::Console;
 use super::encoder::{Encoding, name, open};
-use super::error::AppError;
+use super::error::{AppError, BY_A_BRIDGE};
 use super::member::Member;
 use super::session::Session;
 use crate::io::capture::{Capture, Captured, Input};
@@ -167,6 +167,7 @@ impl Announcement {
             {
                 self.is_over = true
             }
+            None if node.is_behind_bridge() => return refused(BY_A_BRIDGE),
             None if self.planned.is_none()
                 && overlay.voices_from(position).count() >= MAX_VOICES =>
             {

@@ -6,7 +6,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
 use super::console::Console;
-use super::error::AppError;
+use super::error::{AppError, BY_A_BRIDGE};
 use super::session::{CommonConfig, Session};
 use super::table::table;
 use super::target::Target;
@@ -188,7 +188,7 @@ pub(super) fn ask_leader(
         }));
     };
     if beat.succession.is_bridged() {
-        return Err(Unanswered::For(AppError::Refused("the station comes here by a bridge, to be heard; do this on the network where it is sent".into())));
+        return Err(Unanswered::For(AppError::Refused(BY_A_BRIDGE.into())));
     }
     let port = beat.succession.http_port;
     if port == 0 {

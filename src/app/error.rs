@@ -18,6 +18,10 @@ use crate::io::thread::ThreadError;
 use crate::io::wav::WavError;
 use crate::media::opus::OpusError;
 
+/// Why nothing can be asked of a station behind a bridge.
+pub(super) const BY_A_BRIDGE: &str =
+    "the station comes here by a bridge, to be heard; do this on the network where it is sent";
+
 /// Why a command could not do its work.
 #[derive(Debug, Error)]
 pub enum AppError {

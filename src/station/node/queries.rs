@@ -77,6 +77,11 @@ impl Node {
         }
     }
 
+    /// Whether the leader is beyond a bridge, and cannot be asked for anything.
+    pub fn is_behind_bridge(&self) -> bool {
+        matches!(&self.role, Role::Following(following) if following.is_bridged)
+    }
+
     /// The frame that goes on air next.
     pub fn play_position(&self) -> FrameIndex {
         match &self.role {

@@ -68,6 +68,10 @@ fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
         "{last}"
     );
     assert!(room.events_named("took_over").is_empty());
+    rising(&far.dir.join("voice.wav"), 1);
+    let mut voice = far.start(0, "voice", &["announce", &far.path("voice.wav")]);
+    voice.wait_for_code(1);
+    assert!(voice.stderr().contains("by a bridge, to be heard"));
     let packets = capture.stop();
     assert!(
         near.hosts[2..]
