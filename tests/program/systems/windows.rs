@@ -24,7 +24,7 @@ const WINDOWS: (&str, usize) = ("windows", 0);
 #[test]
 #[ignore = "needs make packages"]
 fn it_needs_no_library_that_windows_lacks() {
-    const OF_WINDOWS: &str = "advapi32 api-ms-win- bcrypt combase iphlpapi kernel32 mmdevapi msvcrt ntdll ole32 oleaut32 propsys rpcrt4 user32 userenv ws2_32";
+    const OF_WINDOWS: &str = "advapi32 api-ms-win- bcrypt combase crypt32 iphlpapi kernel32 mmdevapi msvcrt ntdll ole32 oleaut32 propsys rpcrt4 user32 userenv ws2_32";
     let headers = run(Command::new("x86_64-w64-mingw32-objdump")
         .arg("-p")
         .arg(program("windows")));
