@@ -8,8 +8,12 @@
 //!
 //! What is astray moves. So a second of callbacks counts the less the more what is told changes within it, and from the second before;
 //! and what is far from the line then counts hardly at all (`line`). The first callbacks are an anchor that holds until others have had
-//! the time to stand still. (On a busy machine they can be wrong all the same, by milliseconds, if the server's first answer came late. What
-//! was placed wrongly is placed again when others have had that time.)
+//! the time to stand still; what was placed wrongly is placed again then.
+//!
+//! The anchor itself is early, by up to 25 ms, if the server was slow over its first answer, as when several streams begin at once.
+//! PulseAudio's library (since version 16) takes that for a matter of rate: what it tells rises, passes the truth after a good second,
+//! overshoots by three times the error and has settled after 20 s. No device drifts so fast, so the anchor is moved to where the curve
+//! passes the truth, and holds for longer. (What falls instead comes of a later answer that was slow.)
 //!
 //! When callbacks come is another matter. They come as soon as there is room for a period, or later, or with the one before
 //! them if there is room for two; but for whole periods, the earliest ones of each second lie on a straight line to 0.1 ms, to 0.5 ms on
@@ -41,6 +45,12 @@ const OF_RANGE: f64 = 0.5;
 const FIRST_US: f64 = 100.0;
 /// The first callbacks count until there are so many windows.
 const ANCHORED: u32 = 12;
+/// If they were early, what is told overshoots for so many: they count for so long, and it is not taken for a move.
+const OVERSHOOTS: u32 = 19;
+/// So many seconds after them, what is told passes the truth if they were early. They were, if it has risen by more than any skew
+/// explains, in µs.
+const CAUGHT_UP_S: f64 = 1.25;
+const CAUGHT_UP_US: f64 = CAUGHT_UP_S * MAX_SKEW_PPM;
 /// That of what is told after the device has moved without a beginning.
 const MOVED_SIGMA_US: f64 = 300.0;
 /// A callback that is more than this earlier than the line, in µs, is a period early.
@@ -135,6 +145,9 @@ pub struct DeviceClock {
     lay: Vec<(f64, f64)>,
     /// The stream has begun anew, and where is not known yet.
     is_anew: bool,
+    /// When the first callbacks are to be checked, unless they have been, and whether they were early.
+    check_s: Option<f64>,
+    was_early: bool,
     /// Windows since the line began, and of the one that is not over: its beginning, and each callback: when it came, and what it told.
     seen: u32,
     from_s: f64,
@@ -164,6 +177,8 @@ impl DeviceClock {
             windows: VecDeque::with_capacity(WINDOWS + 1),
             lay: Vec::new(),
             is_anew: false,
+            check_s: None,
+            was_early: false,
             seen: 0,
             from_s: 0.0,
             open: Vec::new(),
@@ -256,6 +271,9 @@ impl DeviceClock {
 
     fn follow(&mut self, at_s: f64, called_us: f64, told_us: f64, period_us: f64) {
         let Some(line) = self.line.filter(|_| !self.is_anew) else {
+            if self.open.is_empty() {
+                self.check_s = Some(at_s + CAUGHT_UP_S);
+            }
             self.open.push((called_us, told_us));
             if self.open.len() == FIRST || (self.line.is_none() && at_s >= WINDOW_S) {
                 self.begin(at_s);
@@ -271,7 +289,9 @@ impl DeviceClock {
         }
         let off_us = told_us - line.leaves_us - drifted_us;
         self.recent.push_back((off_us, called_us - expected_us));
-        if let Some(moved_us) = self.moved(at_s, off_us, period_us) {
+        if let Some(early_us) = self.began_early(at_s) {
+            self.move_anchor(line, early_us);
+        } else if let Some(moved_us) = self.moved(at_s, off_us, period_us) {
             self.begin_elsewhere(at_s, line, moved_us);
         } else if at_s - self.from_s >= WINDOW_S {
             self.close(at_s, line);
@@ -312,6 +332,27 @@ impl DeviceClock {
         self.begin_with(line, FIRST_US);
     }
 
+    /// By how much the first callbacks were early, if they were: see the module. Answered once after each beginning.
+    fn began_early(&mut self, at_s: f64) -> Option<f64> {
+        self.check_s.take_if(|check_s| at_s >= *check_s)?;
+        let last = self.recent.iter().rev().take(FIRST);
+        Some(median(last.map(|(off_us, _)| *off_us))).filter(|us| *us > CAUGHT_UP_US)
+    }
+
+    /// The line begins so much later.
+    fn move_anchor(&mut self, mut line: Line, later_us: f64) {
+        line.leaves_us += later_us;
+        self.line = Some(line);
+        if let Some(anchor) = self.windows.front_mut() {
+            anchor.told_us += later_us;
+            anchor.told_sigma_us = MOVED_SIGMA_US;
+        }
+        self.was_early = true;
+        self.lay.clear();
+        // For less, the rate makes up in time, unheard.
+        self.moves += u32::from(later_us > MOVED_US);
+    }
+
     /// The device is elsewhere, by so much: what was told before does not count any more.
     fn begin_elsewhere(&mut self, at_s: f64, line: Line, moved_us: f64) {
         let called = self.recent.iter().map(|(_, called_off_us)| *called_off_us);
@@ -329,7 +370,7 @@ impl DeviceClock {
         let skew = self.skew;
         self.line = Some(Line { skew, ..line });
         self.moves += 1;
-        (self.seen, self.from_s) = (0, line.at_s);
+        (self.seen, self.from_s, self.was_early) = (0, line.at_s, false);
         (self.elsewhere, self.is_anew) = (None, false);
         self.windows.clear();
         self.windows.push_back(Window {
@@ -365,7 +406,8 @@ impl DeviceClock {
             told_sigma_us: TOLD_US + changed_us.abs() + OF_RANGE * range_us,
         });
         self.seen = self.seen.saturating_add(1);
-        if self.seen == ANCHORED {
+        let anchored = if self.was_early { OVERSHOOTS } else { ANCHORED };
+        if self.seen == anchored {
             self.windows.pop_front();
         }
         self.from_s = at_s;
@@ -374,7 +416,12 @@ impl DeviceClock {
 
     /// By how much the device has moved, if it has: see the module.
     fn moved(&mut self, at_s: f64, off_us: f64, period_us: f64) -> Option<f64> {
-        if self.seen >= ASKS_AFTER && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
+        let asks_after = if self.was_early {
+            OVERSHOOTS
+        } else {
+            ASKS_AFTER
+        };
+        if self.seen >= asks_after && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
             let told_us = self.told_off_us();
             // But for whole periods, which the callbacks do not show.
             let rest_us = told_us - (told_us / period_us.max(1.0)).round() * period_us;

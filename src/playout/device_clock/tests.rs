@@ -19,9 +19,45 @@ pub(in crate::playout) enum Noise {
     /// As PulseAudio's library smooths what its server tells: an answer is off by 20 µs, or, this often, by up to this, and those
     /// that follow soon with it.
     Smoothed(f64, f64),
+    /// As that library does since version 16 if the first answer is late by this.
+    LateAtFirst(f64),
 }
 
-/// How PulseAudio's library makes one curve of the server's answers (its `time-smoother`): it asks after 10 ms, 20, 40, … 1,500 and aims at
+/// How PulseAudio's library does it since version 16, for small errors: all is counted from the first answer, at a rate that follows the
+/// mean rate since then through three low-pass filters. After five seconds that origin slides along. In s, µs off the truth, and ppm.
+#[derive(Clone, Debug, Default)]
+struct RateFilter {
+    origin: (f64, f64),
+    stages: [f64; 3],
+    answered_s: f64,
+    every_s: f64,
+}
+
+impl RateFilter {
+    fn at(&mut self, s: f64) -> f64 {
+        const WINDOW_S: f64 = 5.0;
+        const SLOW_S: f64 = WINDOW_S / std::f64::consts::TAU;
+        // Those of the first tenth of a second are not used.
+        self.every_s = self.every_s.max(0.16);
+        while self.answered_s + self.every_s <= s {
+            let step_s = self.every_s;
+            self.answered_s += step_s;
+            self.every_s = self.answered_s.min(Smoother::LAST_S);
+            let mean_ppm = -self.origin.1 / (self.answered_s - self.origin.0);
+            let [fast, slow] = [SLOW_S / 8.0, SLOW_S].map(|over_s| step_s / (step_s + over_s));
+            let [first, second, rate] = &mut self.stages;
+            *first += fast * (f64::midpoint(mean_ppm, *second) - *first);
+            *second += fast * (*first - *second);
+            *rate += slow * (*second - *rate);
+            if self.answered_s > WINDOW_S {
+                self.origin = (self.origin.0 + step_s, self.origin.1 + mean_ppm * step_s);
+            }
+        }
+        self.origin.1 + self.stages[2] * (s - self.origin.0)
+    }
+}
+
+/// How PulseAudio's library, before version 16, makes one curve of the server's answers (its `time-smoother`): it asks after 10 ms, 20, 40, … 1,500 and aims at
 /// where the stream will be in a second, by the last answer and by the slope of those of the last five seconds. So an answer
 /// that is wrong leads astray twice: at once, and as long as it is remembered. All in s and in µs off the truth.
 #[derive(Clone, Debug, Default)]
@@ -104,6 +140,7 @@ pub(in crate::playout) struct Device {
     /// The excursion that goes on.
     excursion_us: f64,
     smoother: Smoother,
+    rate_filter: RateFilter,
 }
 
 impl Device {
@@ -118,6 +155,7 @@ impl Device {
             callbacks: 0,
             excursion_us: 0.0,
             smoother: Smoother::default(),
+            rate_filter: RateFilter::default(),
         }
     }
 
@@ -171,6 +209,14 @@ impl Device {
                     self.smoother.answer(asks_s, off_us);
                 }
                 self.smoother.at(s).0
+            }
+            Noise::LateAtFirst(us) => {
+                // The first callbacks come at once.
+                let s = (self.calls_us() - 5e12 - 85_000.0) / 1e6;
+                if self.callbacks == 1 {
+                    self.rate_filter.origin = (0.0, -us);
+                }
+                self.rate_filter.at(s) + 20.0 * self.normal()
             }
         };
         let wrong_us = if self.callbacks <= 3 { -25_000.0 } else { 0.0 };
@@ -269,7 +315,7 @@ fn a_device_that_errs_by_milliseconds_for_seconds_is_known_to_some_ten_microseco
                     Noise::Excursions(most) if most <= 2_000.0 => 600.0,
                     // A machine on which nothing has time left.
                     Noise::Excursions(_) => 3_000.0,
-                    Noise::Smoothed(..) => unreachable!("none of these"),
+                    Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
                 };
                 assert!(
                     worst_us < bound_us && off_ppm.abs() < 10.0,
@@ -324,7 +370,7 @@ fn a_device_that_stood_still_is_known_again_after_a_second() {
             let bound_us = match noise {
                 Noise::White(_) => 300.0,
                 Noise::Excursions(most) => 300.0 + most,
-                Noise::Smoothed(..) => unreachable!("none of these"),
+                Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
             };
             assert!(worst_us < bound_us, "{us} {noise:?}: {worst_us} us");
         }
@@ -357,7 +403,7 @@ fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_thr
                 Noise::White(_) => 200.0,
                 // It may begin within one.
                 Noise::Excursions(most) => 200.0 + most,
-                Noise::Smoothed(..) => unreachable!("none of these"),
+                Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
             };
             assert!(worst_us < bound_us, "{us} {noise:?}: {worst_us} us");
         }
@@ -549,4 +595,27 @@ fn a_device_that_takes_a_second_at_a_time_is_known_after_some_callbacks() {
     let off_us = clock.leaves_us(39 * u64::from(RATE)).unwrap() - (5e12 + 40e6);
     assert!(off_us.abs() < 50.0, "{off_us} us");
     assert_eq!(clock.moves(), 1);
+}
+
+#[test]
+fn the_model_of_a_late_first_answer_tells_what_pulseaudio_16_told() {
+    // Seconds of frames, and ms off the truth, after an answer that was 12.6 ms late.
+    let recorded = [
+        (0.5, -10.3),
+        (1.1, -2.3),
+        (1.3, -0.6),
+        (2.0, 12.8),
+        (4.0, 36.4),
+        (8.0, 17.6),
+        (12.0, 5.0),
+    ];
+    let mut device = Device::new(0.0, Noise::LateAtFirst(12_600.0), 1);
+    for (s, ms) in recorded {
+        let mut off_us = 0.0;
+        while (device.frames as f64) < s * f64::from(RATE) {
+            let truth_us = device.leaves_us;
+            off_us = device.call().leaves_us - truth_us;
+        }
+        assert!((off_us / 1e3 - ms).abs() < 0.5, "{s} s: {off_us} us");
+    }
 }

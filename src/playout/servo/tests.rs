@@ -158,6 +158,30 @@ fn answers_of_the_sound_server_that_come_late_make_a_wrong_place_for_no_longer_t
 }
 
 #[test]
+fn a_late_first_answer_is_made_up_for_by_one_early_cut_or_if_it_is_little_unheard() {
+    for (late_us, is_cut, most_us, settles_s) in [
+        (2_500.0, false, 2_700.0, 20),
+        (4_500.0, false, 4_700.0, 20),
+        (7_000.0, true, 1_500.0, 20),
+        (13_000.0, true, 1_500.0, 20),
+        (22_000.0, true, 3_500.0, 30),
+    ] {
+        for (seed, slow_ppm) in [(1, -200.0), (2, 0.0), (3, 60.0)] {
+            let device = Device::new(slow_ppm, Noise::LateAtFirst(late_us), seed);
+            let mut room = Room::new(device, None, 0.0);
+            room.run(1);
+            let cuts = room.cuts;
+            let [early_us, settled_us] = [settles_s - 1, 60].map(|s| worst(&room.run(s)));
+            let told = format!("{late_us} {slow_ppm}: {early_us:.0} us, then {settled_us:.0} us");
+            assert!(early_us < most_us && settled_us < 1_000.0, "{told}");
+            // The beginning counts as one.
+            assert_eq!(cuts > 1, is_cut, "{told}");
+            assert!(room.cuts == cuts || settles_s > 20, "{told}");
+        }
+    }
+}
+
+#[test]
 fn samples_are_heard_when_the_table_says() {
     let mut table = String::from(
         "How far what is heard is off, from 30 s to 10 min after the device was opened, in microseconds: root mean square and worst of\n\
