@@ -16,8 +16,8 @@ PREFIX ?= $(HOME)/.local
 
 help:
 	@echo "make demo     hear it work: a sender and three listeners on this machine, about a minute after the build"
-	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (some 25 minutes on two cores)"
-	@echo "make proof    the full counts and figures, written to docs/measurements.md (three hours)"
+	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (some 40 minutes on two cores)"
+	@echo "make proof    the full counts and figures, written to docs/measurements.md (over four hours)"
 	@echo "make packages .deb, .tar.gz and the .zip for Windows, in dist/; SYSTEMS='arm64 windows' for some of them"
 	@echo "make check-systems  type-check and lint the code for Windows and macOS"
 	@echo "make bench    the criterion benches"
