@@ -4,6 +4,8 @@
 //! lot, never before. So the instants lie on a line under all points, as close to them as can be. Nothing is averaged: a
 //! stall of the machine moves no point down.
 
+use crate::lan::measure::percentile;
+
 /// `at = start + per_step · step`, in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Line {
@@ -78,13 +80,12 @@ pub(crate) struct Curve {
 impl Curve {
     /// The curve under all `points` that passes through the earliest one of each `stretch` steps.
     pub(crate) fn under(points: &[(f64, i64)], stretch: f64) -> Curve {
-        let overall = Line::under(points);
+        let points = without_strays(points, stretch);
+        let overall = Line::under(&points);
         let above_ns = |(step, at_ns): &(f64, i64)| at_ns - overall.at_ns(*step);
-        let stretches =
-            points.chunk_by(|(a, _), (b, _)| (a / stretch).floor() == (b / stretch).floor());
         let earliest = |points: &[(f64, i64)]| points.iter().copied().min_by_key(above_ns);
         Curve {
-            knots: stretches.filter_map(earliest).collect(),
+            knots: stretches(&points, stretch).filter_map(earliest).collect(),
             overall,
         }
     }
@@ -123,6 +124,36 @@ impl Curve {
         };
         ns.round() as i64
     }
+}
+
+fn stretches(points: &[(f64, i64)], stretch: f64) -> impl Iterator<Item = &[(f64, i64)]> {
+    points.chunk_by(move |(a, _), (b, _)| (a / stretch).floor() == (b / stretch).floor())
+}
+
+/// Leaves out what is far earlier than nearly all of its stretch: the rest of a block that came in two pieces looks like a block of its
+/// own, and one that is early.
+fn without_strays(points: &[(f64, i64)], stretch: f64) -> Vec<(f64, i64)> {
+    const FAR_NS: i64 = 1_000_000;
+    // Strays would tilt a line under all points. Of the slopes over half of them, they move the median little.
+    let half = points.len() / 2;
+    let pairs = points.iter().zip(&points[half..]);
+    let slopes: Vec<f64> = pairs
+        .map(|(a, b)| (b.1 - a.1) as f64 / (b.0 - a.0))
+        .collect();
+    let line = Line::under_at(points, percentile(&slopes, 50.0));
+    let above_ns = |(step, at_ns): &(f64, i64)| at_ns - line.at_ns(*step);
+    let kept = |points: &[(f64, i64)]| {
+        let mut heights: Vec<i64> = points.iter().map(above_ns).collect();
+        heights.sort_unstable();
+        let edge_ns = heights[heights.len() / 40] - FAR_NS;
+        Vec::from_iter(
+            points
+                .iter()
+                .copied()
+                .filter(|point| above_ns(point) > edge_ns),
+        )
+    };
+    stretches(points, stretch).flat_map(kept).collect()
 }
 
 /// Positive where the way from `a` over `b` to `c` bends to the left.
@@ -180,6 +211,19 @@ mod tests {
                 "{off_ns} ns at {step}"
             );
             assert!((curve.step(curve.at_ns(step)) - step).abs() < 0.01);
+        }
+    }
+
+    #[test]
+    fn curve_is_not_bent_by_the_rest_of_a_block() {
+        let mut points = arrivals();
+        let whole = Curve::under(&points, 192_000.0);
+        // Half a block, 3 ms after the first half.
+        let (step, at_ns) = points[100];
+        points.insert(101, (step + 1_202.0, at_ns + 3_000_000));
+        let parted = Curve::under(&points, 192_000.0);
+        for step in [0.0, step, 400_000.0, 2_100_000.0] {
+            assert_eq!(parted.at_ns(step), whole.at_ns(step), "at {step}");
         }
     }
 
