@@ -25,10 +25,12 @@
 //! another place for longer than any disturbance does. After a pause of callbacks everything begins anew but for the slope.
 
 mod line;
+mod moving;
 
 use std::collections::VecDeque;
 
 use line::{Line, Window};
+use moving::{Elsewhere, MOVED_US};
 
 /// Callbacks after a beginning that are wrong, and those after them that the line begins with.
 const WRONG: u32 = 3;
@@ -68,21 +70,10 @@ pub const MAX_SKEW_PPM: f64 = 1_000.0;
 const KNOWN_AFTER: u32 = 15;
 /// Callbacks that tell where the device is now.
 const RECENT: usize = 12;
-/// It has moved if what it tells is off by more than this, in µs, and its callbacks by the same. (When they come is known after so many
-/// windows: the first ones may all have been late.)
-const ASKS_AFTER: u32 = 7;
-const MOVED_US: f64 = 5_000.0;
-const SAME_US: f64 = 1_500.0;
-/// Or if the line of all windows leaps by more than this, in µs; and what was placed while the device was new is not where it should be
+/// The device has moved, too, if the line of all windows leaps by more than this, in µs; and what was placed while the device was new is not where it should be
 /// if the line was off by more than this then: the rate has made up for less within 20 s of the beginning, unheard.
 const LEAP_US: f64 = 2_000.0;
 const ELSEWHERE_US: f64 = 1_800.0;
-/// Or if it tells so for so many seconds, by more than this, in µs, and at each look by as much as at the first one, to this part: a
-/// disturbance dies away. (Less than half of what tells the place: the line must not bend towards two places.)
-const STAYS_S: f64 = 14.0;
-const LOOK_EVERY_S: f64 = 2.0;
-const STAYS_US: f64 = 250.0;
-const SAME: f64 = 0.2;
 /// It goes at another rate if the last windows, so many, are off by more than this, in µs, by both measures; only they count then.
 const LATELY: usize = 8;
 const BENT_US: f64 = 250.0;
@@ -414,60 +405,6 @@ impl DeviceClock {
         self.open.clear();
     }
 
-    /// By how much the device has moved, if it has: see the module.
-    fn moved(&mut self, at_s: f64, off_us: f64, period_us: f64) -> Option<f64> {
-        let asks_after = if self.was_early {
-            OVERSHOOTS
-        } else {
-            ASKS_AFTER
-        };
-        if self.seen >= asks_after && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
-            let told_us = self.told_off_us();
-            // But for whole periods, which the callbacks do not show.
-            let rest_us = told_us - (told_us / period_us.max(1.0)).round() * period_us;
-            let called_us = earliest(self.recent.iter().map(|(_, called_us)| *called_us));
-            let with_callbacks = [0.0, period_us]
-                .map(|period_us| (called_us - period_us - rest_us).abs() < SAME_US)
-                .contains(&true);
-            if told_us.abs() > MOVED_US && with_callbacks {
-                return Some(told_us);
-            }
-        }
-        self.stays(at_s, off_us)
-    }
-
-    /// How far what the device tells is from the line, lately.
-    fn told_off_us(&self) -> f64 {
-        median(self.recent.iter().map(|(off_us, _)| *off_us))
-    }
-
-    /// By how much the device tells that it is elsewhere, if it does so for so long that this is true.
-    fn stays(&mut self, at_s: f64, off_us: f64) -> Option<f64> {
-        if off_us.abs() < STAYS_US {
-            self.elsewhere = None;
-            return None;
-        }
-        let same_side = |before: &Elsewhere| before.side == off_us.signum();
-        let Some(mut elsewhere) = self.elsewhere.filter(same_side) else {
-            self.elsewhere = Some(Elsewhere {
-                side: off_us.signum(),
-                since_s: at_s,
-                look_s: at_s + LOOK_EVERY_S,
-                first_us: None,
-            });
-            return None;
-        };
-        if at_s < elsewhere.look_s {
-            return None;
-        }
-        let told_us = self.told_off_us();
-        let first_us = *elsewhere.first_us.get_or_insert(told_us);
-        elsewhere.look_s = at_s + LOOK_EVERY_S;
-        let is_same = (told_us - first_us).abs() <= SAME * told_us.abs();
-        self.elsewhere = is_same.then_some(elsewhere);
-        (is_same && at_s - elsewhere.since_s >= STAYS_S).then_some(told_us)
-    }
-
     /// Whether the device goes at another rate than before (its clock, or ours, is corrected): lately what it tells and when it asks are off
     /// the line in the same direction, both.
     fn is_bent(&self, line: &Line) -> bool {
@@ -479,18 +416,6 @@ impl DeviceClock {
         let called_us = median(lately().map(|window| line.off_us(window).1));
         told_us.abs().min(called_us.abs()) > BENT_US && told_us.signum() == called_us.signum()
     }
-}
-
-/// The device tells that it is elsewhere.
-#[derive(Clone, Copy, Debug)]
-struct Elsewhere {
-    /// Later or earlier: 1 or −1.
-    side: f64,
-    since_s: f64,
-    /// When to look again whether it is the same place.
-    look_s: f64,
-    /// Where, at the first look.
-    first_us: Option<f64>,
 }
 
 /// The same callback, less the periods that it was early.

@@ -1,0 +1,83 @@
+//! Has the device moved without saying so, or is what it tells only astray?
+
+use super::{DeviceClock, OVERSHOOTS, RECENT, earliest, median};
+
+/// It has moved if what it tells is off by more than this, in µs, and its callbacks by the same. (When they come is known after so many
+/// windows: the first ones may all have been late.)
+const ASKS_AFTER: u32 = 7;
+pub(super) const MOVED_US: f64 = 5_000.0;
+const SAME_US: f64 = 1_500.0;
+/// Or if it tells so for so many seconds, by more than this, in µs, and at each look by as much as at the first one, to this part: a
+/// disturbance dies away. (Less than half of what tells the place: the line must not bend towards two places.)
+const STAYS_S: f64 = 14.0;
+const LOOK_EVERY_S: f64 = 2.0;
+const STAYS_US: f64 = 250.0;
+const SAME: f64 = 0.2;
+
+/// The device tells that it is elsewhere.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Elsewhere {
+    /// Later or earlier: 1 or −1.
+    side: f64,
+    since_s: f64,
+    /// When to look again whether it is the same place.
+    look_s: f64,
+    /// Where, at the first look.
+    first_us: Option<f64>,
+}
+
+impl DeviceClock {
+    /// By how much the device has moved, if it has: see the module above.
+    pub(super) fn moved(&mut self, at_s: f64, off_us: f64, period_us: f64) -> Option<f64> {
+        let asks_after = if self.was_early {
+            OVERSHOOTS
+        } else {
+            ASKS_AFTER
+        };
+        if self.seen >= asks_after && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
+            let told_us = self.told_off_us();
+            // But for whole periods, which the callbacks do not show.
+            let rest_us = told_us - (told_us / period_us.max(1.0)).round() * period_us;
+            let called_us = earliest(self.recent.iter().map(|(_, called_us)| *called_us));
+            let with_callbacks = [0.0, period_us]
+                .map(|period_us| (called_us - period_us - rest_us).abs() < SAME_US)
+                .contains(&true);
+            if told_us.abs() > MOVED_US && with_callbacks {
+                return Some(told_us);
+            }
+        }
+        self.stays(at_s, off_us)
+    }
+
+    /// How far what the device tells is from the line, lately.
+    fn told_off_us(&self) -> f64 {
+        median(self.recent.iter().map(|(off_us, _)| *off_us))
+    }
+
+    /// By how much the device tells that it is elsewhere, if it does so for so long that this is true.
+    fn stays(&mut self, at_s: f64, off_us: f64) -> Option<f64> {
+        if off_us.abs() < STAYS_US {
+            self.elsewhere = None;
+            return None;
+        }
+        let same_side = |before: &Elsewhere| before.side == off_us.signum();
+        let Some(mut elsewhere) = self.elsewhere.filter(same_side) else {
+            self.elsewhere = Some(Elsewhere {
+                side: off_us.signum(),
+                since_s: at_s,
+                look_s: at_s + LOOK_EVERY_S,
+                first_us: None,
+            });
+            return None;
+        };
+        if at_s < elsewhere.look_s {
+            return None;
+        }
+        let told_us = self.told_off_us();
+        let first_us = *elsewhere.first_us.get_or_insert(told_us);
+        elsewhere.look_s = at_s + LOOK_EVERY_S;
+        let is_same = (told_us - first_us).abs() <= SAME * told_us.abs();
+        self.elsewhere = is_same.then_some(elsewhere);
+        (is_same && at_s - elsewhere.since_s >= STAYS_S).then_some(told_us)
+    }
+}
