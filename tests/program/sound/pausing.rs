@@ -136,7 +136,7 @@ fn pause_by_command() {
     file.wait_event("track");
     // What the device has taken cannot be hushed, so a pause that comes just after a callback is heard later. Hence many, and at
     // uneven intervals: even ones can be a whole number of periods.
-    let commands = ["pause", "play"].repeat(12).into_iter().chain(["stop"]);
+    let commands = ["pause", "play"].repeat(22).into_iter().chain(["stop"]);
     for (command, ms) in commands.zip((1_200..).step_by(7)) {
         sleep(Duration::from_millis(ms));
         studio.run(command).exits(0);
@@ -147,8 +147,8 @@ fn pause_by_command() {
     let written: Vec<f32> = written.map(|x| f32::from(x) / 32_768.0).collect();
     let (heard, written) = (parts(&left), parts(&written));
     let apart = |n: usize| heard[n].len().abs_diff(written[n].len()) * 1_000 / RATE;
-    let mut apart_ms: Vec<usize> = (1..=11).map(apart).collect();
+    let mut apart_ms: Vec<usize> = (1..=21).map(apart).collect();
     apart_ms.sort_unstable();
     println!("the device's sound ends {apart_ms:?} ms beside the file's");
-    assert!(apart_ms[5] <= 20, "{heard:?} {written:?}");
+    assert!(apart_ms[10] <= 20, "{heard:?} {written:?}");
 }
