@@ -10,7 +10,7 @@
 //! and what is far from the line then counts hardly at all (`line`). The first callbacks are an anchor that holds until others have had
 //! the time to stand still; what was placed wrongly is placed again then.
 //!
-//! The anchor itself is early, by up to 25 ms, if the server was slow over its first answer, as when several streams begin at once.
+//! The anchor itself is early, by up to 30 ms, if the server was slow over its first answer, as when several streams begin at once.
 //! PulseAudio's library (since version 16) takes that for a matter of rate: what it tells rises, passes the truth after a good second,
 //! overshoots by three times the error and has settled after 20 s. No device drifts so fast, so the anchor is moved to where the curve
 //! passes the truth, and holds for longer. (What falls instead comes of a later answer that was slow.)
