@@ -1,4 +1,6 @@
-//! How does a running command tell its user something, without knowing a terminal? The `cli` layer implements [`Console`].
+//! Interface through which a running command reports to its user.
+//!
+//! It keeps commands independent of the terminal. The command line implements [`Console`].
 
 use std::time::Duration;
 

@@ -1,6 +1,8 @@
-//! What takes hours to reach, what only other machines have, or a fault of our own: can a test begin shortly before it? In a debug
-//! build it can ask for a station that is founded shortly before both wrap-arounds, for WAV files that are full after a few
-//! seconds, for a sound device at another rate than 48 kHz, for an encoder that fails, and for a membership that is renewed often.
+//! Test hooks, available in debug builds only.
+//!
+//! They let a test reach states that take hours, need other hardware, or follow an internal fault: a station founded
+//! shortly before both wrap-arounds, WAV files that are full after a few seconds, a sound device at a rate other than 48
+//! kHz, an encoder that fails, and a group membership that is renewed often.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! How does a command fail? With one line for the user and an exit code.
+//! Errors that end a command, each with one line for the user and an exit code.
 
 use thiserror::Error;
 
@@ -19,8 +19,7 @@ use crate::io::wav::WavError;
 use crate::media::opus::OpusError;
 
 /// Why nothing can be asked of a station behind a bridge.
-pub(super) const BY_A_BRIDGE: &str =
-    "the station comes here by a bridge, to be heard; do this on the network where it is sent";
+pub(super) const BY_A_BRIDGE: &str = "this network receives the station through a bridge, for listening only; run this command on the sender's network";
 
 /// Why a command could not do its work.
 #[derive(Debug, Error)]
@@ -92,8 +91,8 @@ pub enum AppError {
     Refused(String),
     /// No station within `--timeout`.
     #[error(
-        "nothing is on air on {interface} (waited {timeout:?}). Is a sender running on the same network, and with the same group? Here it is \
-         {group} (see --group, --interface)"
+        "nothing is on air on {interface} (waited {timeout:?}). Is a sender running on the same network and group? This \
+         computer uses the group {group} (see --group, --interface)"
     )]
     NoStation {
         /// How long was waited.

@@ -1,8 +1,10 @@
-//! What do `send` and `listen` share? Both are nodes of a station: they hold its frames, copy what they have not heard, answer
-//! others, and take over when the leader is gone.
+//! Station membership, shared by `send` and `listen`.
 //!
-//! The command's own thread owns all of this. HTTP has two threads of its own, one that answers and one that asks; they talk to
-//! this one by channels and the waker.
+//! Both are nodes of a station: they hold its frames, copy the frames they have not received, answer other nodes, and take
+//! over when the leader is gone.
+//!
+//! The command's own thread owns all of this state. HTTP has a server thread and a client thread, which talk to it through
+//! channels and the waker.
 
 pub(super) mod commands;
 mod copies;
@@ -61,8 +63,8 @@ const TOLD_REFUSAL: u32 = 3;
 const FAILS_AGAIN: Duration = Duration::from_secs(60);
 
 /// What a leader says that is asked to leave.
-pub const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; Ctrl-C again to leave now, \
-     lanradio stop to end it for everybody";
+pub const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
+ to end the music for everybody";
 
 /// What kind of member a command is.
 #[derive(Clone, Debug)]
@@ -205,7 +207,8 @@ impl Member {
         let http_port = port_for_others(at, local);
         if server.is_early {
             let text = format!(
-                "this computer does not have the address {at} yet, on which others are to ask it: they can as soon as it does (see --http)"
+                "this computer does not have the address {at} yet; other computers can reach it there as soon as it \
+                 does (see --http)"
             );
             session.warn(console, &text);
         } else if http_port == 0 && config.standby {
@@ -215,8 +218,8 @@ impl Member {
             };
             let remedy = SocketAddr::new(any, at.port());
             let text = format!(
-                "other computers cannot reach this one at {at}: they cannot go on in its place if it drops out, add music or stop it. With \
-                 --http {remedy} they can"
+                "other computers cannot reach this one at {at}, so they cannot take over from it, add music or stop it. \
+                 Use --http {remedy} to allow that"
             );
             session.warn(console, &text);
         }
@@ -377,7 +380,7 @@ impl Member {
                 && !self.fails_again(session.clock.now())
             {
                 let text = format!(
-                    "cannot send on {}: {error}; the music goes on when the network is back",
+                    "cannot send on {}: {error}; the music resumes when the network is back",
                     session.interface()
                 );
                 session.warn(console, &text);

@@ -1,9 +1,10 @@
-//! What does a computer that takes part in a station do, turn by turn? `send` and `listen` are this: a node that may have something to
-//! send, and may have a loudspeaker.
+//! Main loop of `send` and `listen`.
 //!
-//! One thread owns all of it. It sleeps until something is due or somebody speaks, and does everything else in the same wake-up: packets
-//! from the encoder, heartbeats, requests to the node API. Only while there is something to encode and nothing to send does it look at the
-//! encoder by time.
+//! A participant is a node that may have music to send and may have a loudspeaker.
+//!
+//! One thread owns all of its state. It sleeps until a timer is due or input arrives, and handles everything else in the
+//! same wake-up: packets from the encoder, heartbeats and requests to the node API. It polls the encoder on a timer only
+//! while there is something to encode and nothing to send.
 
 mod acting;
 mod adding;
@@ -173,7 +174,7 @@ impl Participant {
                 self.ask_for_stations();
                 self.notice_own_end(now, console);
                 if self.has_added()? && !std::mem::replace(&mut self.leaving, true) {
-                    console.note("added: it plays on without this program");
+                    console.note("added: the station plays it after this command exits");
                     self.leave(console);
                     self.act(console);
                 }
@@ -260,7 +261,7 @@ impl Participant {
         {
             announcement.end();
             if !std::mem::replace(&mut self.stopped, true) {
-                console.note("the announcement plays to its end");
+                console.note("waiting for the announcement to finish");
             }
             return Ok(()); // what was said is heard to its end
         }
@@ -297,7 +298,7 @@ impl Participant {
         let then = if leads {
             HANDING_OVER
         } else {
-            "Ctrl-C again to leave now"
+            "press Ctrl-C again to leave now"
         };
         self.departs = !leads;
         console.note(&format!("{still}{then}"));

@@ -1,5 +1,7 @@
-//! What do all commands need before they begin? A clock, a way to be woken and stopped, events, and the station's sockets, on the
-//! network that is the right one now.
+//! Resources that every command needs.
+//!
+//! These are a clock, a way to be woken and stopped, the event log, and the station's sockets on the currently chosen
+//! network.
 
 mod datagrams;
 mod starting;
@@ -133,12 +135,12 @@ pub struct Left {
 
 /// Why this computer reaches nobody else, with a group of IPv4 or IPv6.
 fn why_alone(group: IpAddr) -> String {
-    let text = "there is no network: until there is one, lanradio reaches only this computer";
+    let text = "there is no network: lanradio reaches only this computer until one is available";
     let ipv6 = IpAddr::from([0xff15, 0, 0, 0, 0, 0, 0, 0x77]);
     let has_ipv6 = interface::choose(ipv6, None).is_ok_and(|choice| !choice.interface.loopback);
     match group.is_ipv4() && has_ipv6 {
         true => {
-            format!("{text} (a network that only has IPv6 needs --group {ipv6} on every computer)")
+            format!("{text} (an IPv6-only network needs --group {ipv6} on every computer)")
         }
         false => text.into(),
     }
@@ -197,7 +199,7 @@ impl Session {
         }
         if !session.clock.is_set() {
             let says = session.clock.wall_local();
-            console.note(&format!("this computer's clock says {says}: music and passphrase work all the same, but the times in logs are wrong"));
+            console.note(&format!("this computer's clock says {says}: playback and the passphrase still work, but the times in logs will be wrong"));
         }
         Ok(Some(session))
     }
@@ -267,7 +269,7 @@ impl Session {
             let interface = &choice.interface.name;
             session.warn(
                 console,
-                &format!("{interface} is switched off; there is no music until it is on"),
+                &format!("{interface} is down; there is no music until it comes up"),
             );
         }
         Ok(session)
@@ -279,8 +281,8 @@ impl Session {
         if !ports::of_nodes(media).any(|one| one == port) {
             let last = ports::last(media);
             let text = format!(
-                "none of the {protocol} ports {media} to {last} is free on this computer: lanradio takes {port}, which a firewall may \
-                 block (a --group with another port has ports of its own)"
+                "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
+                 firewall may block (a --group with a different port uses a different range)"
             );
             self.warn(console, &text);
         }
@@ -305,7 +307,7 @@ impl Session {
         if is_short {
             self.warn(
                 console,
-                "with a buffer below 100ms a takeover may be heard, as a short gap when the sender drops out",
+                "with a buffer below 100ms, you may hear a short gap when the sender drops out and another computer takes over",
             );
         }
         is_short
@@ -316,7 +318,8 @@ impl Session {
         let is_short = buffer < SAFE_BUFFER;
         if is_short {
             let text = format!(
-                "the buffer is down to {} ms: below 100ms a takeover may be heard, as a short gap (--min-buffer 100ms prevents that)",
+                "the buffer is down to {} ms: below 100ms, you may hear a short gap during a takeover (--min-buffer \
+                 100ms prevents that)",
                 buffer.as_millis()
             );
             self.warn(console, &text);
@@ -453,7 +456,7 @@ impl Session {
         if let (Some(gate), Some(passphrase)) = (&mut self.gate, &self.target.passphrase)
             && std::mem::replace(&mut gate.keys, passphrase.keys()) != gate.keys
         {
-            console.note("the key file has changed, and counts from now on");
+            console.note("the key file has changed; now using the new passphrase");
         }
         if let Some(error) = self
             .target
@@ -463,7 +466,7 @@ impl Session {
         {
             self.warn(
                 console,
-                &format!("{error}. Until then, the keys of before count"),
+                &format!("{error}. The previous keys stay in use until then"),
             );
         }
         self.strangers.handle_timeout(self.clock.now());

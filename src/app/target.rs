@@ -1,4 +1,6 @@
-//! Which station does a command mean, and with which passphrase? The default is the open one on the configured group.
+//! The station and passphrase that a command addresses.
+//!
+//! The default is the open station on the configured group.
 
 use crate::io::passphrase::Passphrase;
 

@@ -1,4 +1,4 @@
-//! What are people told while nothing is on air?
+//! Messages shown while nothing is on air.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ impl Waiting {
         if self.told == 0 && waited >= SECOND {
             self.told = 1;
             return Some(format!(
-                "nothing is on air yet; waiting for it on {} ({})",
+                "nothing is on air yet; waiting for a station on {} ({})",
                 session.interface(),
                 session.group
             ));
@@ -38,12 +38,13 @@ impl Waiting {
             self.told = 2;
             if foreign > 0 {
                 return Some(format!(
-                    "another program is sending here, but lanradio cannot play it: that has to be Opus over RTP, with a payload type \
-                     from 96 to 127 ({foreign} packets so far)"
+                    "another program is sending to this group, but lanradio cannot play it: the stream must be Opus \
+                     over RTP with a payload type from 96 to 127 ({foreign} packets so far)"
                 ));
             }
-            let hint = "still nothing. Is a sender running on the same network? Common causes: a firewall that blocks UDP, guest Wi-Fi, \
-                        Docker without --network host, or a second network (choose one with --interface). lanradio doctor finds out";
+            let hint = "still nothing on air. Is a sender running on the same network? Common causes: a firewall that blocks UDP, \
+             guest Wi-Fi, Docker without --network host, or a second network (choose one with --interface). Run \
+             lanradio doctor to find the cause";
             return Some(hint.into());
         }
         None

@@ -1,7 +1,8 @@
-//! How does a node copy from another, or tell it something? By HTTP/1.1, one request after the other, on a thread of its own.
+//! HTTP/1.1 client for copying from other nodes and submitting to them.
 //!
-//! Answers have a limit in bytes and in time, and are read no faster than a rate: what plays now goes first. An answer that
-//! comes too late is still told, so that whoever asked knows that nothing is under way any more.
+//! Requests run one at a time on a thread of their own. Responses are limited in size and time, and are read at a limited
+//! rate so that the music on air has priority. A request that times out is still reported, so the caller knows that nothing
+//! is in flight.
 
 mod connection;
 
@@ -69,7 +70,7 @@ pub struct Fetched {
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
     /// Nobody is there, or it took too long.
-    #[error("asking {addr} for {path}: {why}")]
+    #[error("cannot request {path} from {addr}: {why}")]
     Failed {
         /// Who was asked.
         addr: SocketAddr,
@@ -79,7 +80,7 @@ pub enum FetchError {
         why: String,
     },
     /// The node said no.
-    #[error("{addr} refuses {path}: {why} (HTTP {status})")]
+    #[error("{addr} refused the request for {path}: {why} (HTTP {status})")]
     Refused {
         /// Who was asked.
         addr: SocketAddr,
@@ -91,7 +92,7 @@ pub enum FetchError {
         why: String,
     },
     /// More than was asked for.
-    #[error("{addr} sends more than {limit_bytes} bytes for {path}")]
+    #[error("{addr} sent more than {limit_bytes} bytes for {path}")]
     TooLong {
         /// Who was asked.
         addr: SocketAddr,
@@ -107,7 +108,7 @@ impl FetchError {
     pub fn why(&self) -> &str {
         match self {
             FetchError::Failed { why, .. } | FetchError::Refused { why, .. } => why,
-            FetchError::TooLong { .. } => "its answer is too long",
+            FetchError::TooLong { .. } => "the response is too long",
         }
     }
 }
@@ -232,7 +233,7 @@ pub fn nonce(home: Home, addr: SocketAddr, patience: Duration) -> Result<u128, F
     };
     let text = exchange(Some(home), &job, None, u32::MAX)?;
     u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
-        .map_err(|_| job.failed("that is no nonce".into()))
+        .map_err(|_| job.failed("the response is not a valid nonce".into()))
 }
 
 impl Job {
@@ -302,7 +303,7 @@ fn exchange(
             let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
             return is_genuine
                 .then_some(bytes)
-                .ok_or_else(|| failed("whoever answers does not have the passphrase".into()));
+                .ok_or_else(|| failed("the response is not signed with the passphrase".into()));
         }
         bytes.extend_from_slice(&chunk[..read]);
         if bytes.len() > job.limit_bytes {
@@ -319,7 +320,7 @@ fn exchange(
 /// What has gone wrong, without the names that the library has for it.
 fn why(error: ureq::Error) -> String {
     match error {
-        ureq::Error::Timeout(_) => "no answer in time".into(),
+        ureq::Error::Timeout(_) => "the request timed out".into(),
         error => error.into_io().to_string(),
     }
 }

@@ -35,16 +35,16 @@ pub const MAX_PLAN_BYTES: usize = 2 << 20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum PlanError {
     /// More than any plan has.
-    #[error("plan of {0} bytes, more than {MAX_PLAN_BYTES}")]
+    #[error("the plan has {0} bytes, more than the limit of {MAX_PLAN_BYTES}")]
     TooLong(usize),
     /// Not postcard.
     #[error("malformed plan of {0} bytes")]
     Malformed(usize),
     /// Entries or runs that overlap, go back, or lie beyond time; text that is too long; too many parts.
-    #[error("plan with {0} out of order or range")]
+    #[error("the plan has {0} out of order or out of range")]
     Range(&'static str),
     /// Another plan than the one that was asked for.
-    #[error("plan {got:06x} instead of {asked:06x}")]
+    #[error("received plan {got:06x} instead of {asked:06x}")]
     Digest {
         /// What was asked for.
         asked: u32,

@@ -1,4 +1,4 @@
-//! What somebody at this computer wants to hear: who answers him?
+//! Authorisation and dispatch of the requests that reach this node by HTTP or MPD.
 
 use std::net::IpAddr;
 
@@ -37,7 +37,7 @@ impl Member {
             | What::MayAnnounce
                 if is_guest =>
             {
-                "guests only add songs here; do this at a computer that sends or listens"
+                "guests can only add songs; do this on a computer that sends or listens"
             }
             What::Change { .. }
             | What::Volume { .. }
@@ -46,13 +46,13 @@ impl Member {
             | What::Dismiss(_)
                 if !may_stop() && !is_neighbour(from) =>
             {
-                "only computers on this network change the queue; run lanradio there"
+                "only computers on the station's network can change the queue; run lanradio on one of them"
             }
             What::Stop if !may_stop() => {
-                "only nodes of the station, and lanradio stop, end the music; run lanradio there"
+                "only the station's computers and lanradio stop can end the music; run lanradio stop on the station's network"
             }
             What::Append(_) if !self.engine.may_add(from, own) => {
-                "only nodes of the station add music; run lanradio there"
+                "only the station's computers can add music; run lanradio on one of them"
             }
             _ => return None,
         })
@@ -108,7 +108,7 @@ impl Member {
         if matches!(question.what, What::Change { .. })
             && self.engine.node.followed_term().is_none()
         {
-            let why = "nothing is on air here; see lanradio send";
+            let why = "nothing is on air; start some music with lanradio send";
             return question.answer(Answer::Refused(404, why.into()));
         }
         let node = &mut self.engine.node;
@@ -123,16 +123,23 @@ impl Member {
             } => {
                 let called = |room: &String| node.room_called(room);
                 let Some(room) = room.as_ref().map_or(Some(node.config().node), called) else {
-                    let why = "no computer of the station is called so; GET /status lists them";
+                    let why =
+                        "the station has no computer with that name; GET /status lists the names";
                     return question.answer(Answer::Refused(404, why.into()));
                 };
                 (*number, node.handle_volume(*number, room, *change, now))
             }
-            _ => return question.answer(Answer::Refused(500, "no command".into())),
+            _ => {
+                return question
+                    .answer(Answer::Refused(500, "the request is not a command".into()));
+            }
         };
         match is_taken {
             true => self.commands.push((number, question)),
-            false => question.answer(Answer::Refused(503, "too much at a time; try again".into())),
+            false => question.answer(Answer::Refused(
+                503,
+                "too many commands at once; try again".into(),
+            )),
         }
     }
 

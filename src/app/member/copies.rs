@@ -1,4 +1,4 @@
-//! What is done with what came from other nodes, and what is told of the copies?
+//! Handling of fetched plans and frames, and reports on the progress of copying.
 
 use std::collections::BTreeSet;
 
@@ -65,7 +65,7 @@ impl Member {
         self.refusals = self.refusals.saturating_add(1);
         if self.refusals == TOLD_REFUSAL && !std::mem::replace(&mut self.refusal_told, true) {
             let text = format!(
-                "your music is not in the programme yet, which is tried again: {}. At the latest it plays when the other music is over",
+                "cannot add your music to the queue yet: {}. Retrying; at the latest, it plays when the current music ends",
                 sanitize(error.why())
             );
             session.warn(console, &text);
@@ -114,8 +114,8 @@ impl Member {
     fn tell_full(&mut self, session: &mut Session, console: &mut dyn Console) {
         if !std::mem::replace(&mut self.full_told, true) {
             let text = format!(
-                "no room for more than {} MiB of music: this computer cannot copy the rest, nor go on with it if the sender drops \
-                 out (see --cache)",
+                "the cache is full at {} MiB: this computer cannot copy the rest of the music, or play it if the sender \
+                 drops out (raise --cache)",
                 self.library.budget_bytes() >> 20
             );
             session.warn(console, &text);

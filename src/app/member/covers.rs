@@ -1,4 +1,6 @@
-//! What do people see of a song beside its title? The album, and the path of the cover, once that is here.
+//! Album names and artwork paths of songs.
+//!
+//! A song has an artwork path once this node holds the picture.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! What does a node keep of all the music that comes by?
+//! Cache eviction policy for encoded music.
 //!
-//! All that is to come, as far as it has room for it. Of what was played, and in a long loop comes again much later, it keeps the last
-//! songs, so that people can go back to them.
+//! A node keeps all upcoming music that fits. Of the music that has played, which a long loop repeats only much later, it
+//! keeps the last few songs so that people can go back to them.
 
 use super::Member;
 use crate::station::Frames;

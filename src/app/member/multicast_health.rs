@@ -1,4 +1,6 @@
-//! What is done and said about what this node hears, and does not hear? The rules are in `station::multicast_health`.
+//! Remedies and warnings for multicast outages and interface changes.
+//!
+//! The rules that detect them are in `station::multicast_health`.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use crate::station::programme::KEPT_FRAMES;
 use crate::wire::at_port;
 
 /// What usually keeps multicast from a machine that unicast reaches.
-const CULPRITS: &str = "to check: a switch with IGMP snooping and no querier, Wi-Fi that keeps multicast from its clients, a firewall";
+const CULPRITS: &str = "check for a switch with IGMP snooping but no querier, Wi-Fi that blocks multicast, or a firewall";
 
 impl Member {
     /// Looks how the interface is, if it is time to.
@@ -159,50 +161,52 @@ impl Situation<'_> {
         } = self;
         let control_port = media_port + 2;
         let fetching = match self.fetches {
-            true => format!("; meanwhile the music comes from {leader} by unicast"),
+            true => format!("; fetching the music from {leader} by unicast meanwhile"),
             false => String::new(),
         };
         match told {
             Told::Deaf(OutageKind::Media) => format!(
-                "no music arrives by multicast on {interface} though {leader} is heard: joined the group again{fetching} (does a \
-                 firewall block UDP port {media_port}?)"
+                "no music arrives by multicast on {interface}, although heartbeats from {leader} do: rejoined the \
+                 group{fetching} (does a firewall block UDP port {media_port}?)"
             ),
             Told::Deaf(OutageKind::Control) => format!(
-                "music arrives by multicast on {interface}, and nothing from its leader {leader}: joined the group again; meanwhile asking \
-                 {leader} by unicast (does a firewall block UDP port {control_port}?)"
+                "music arrives by multicast on {interface}, but heartbeats from the leader {leader} do not: rejoined \
+                 the group; polling {leader} by unicast meanwhile (does a firewall block UDP port {control_port}?)"
             ),
             Told::Deaf(OutageKind::Group) => format!(
-                "nothing arrives by multicast on {interface} though {leader} answers: joined the group again{fetching} ({CULPRITS})"
+                "nothing arrives by multicast on {interface}, although {leader} answers by unicast: rejoined the \
+                 group{fetching} ({CULPRITS})"
             ),
             Told::Deaf(OutageKind::Hellos) => format!(
-                "nothing arrives by multicast on {interface} from the other computers though they answer: joined the group again ({CULPRITS})"
+                "nothing arrives by multicast on {interface} from the other computers, although they answer by unicast: \
+                 rejoined the group ({CULPRITS})"
             ),
             Told::Again { after } => {
                 format!(
-                    "multicast is heard again on {interface}, after {}",
+                    "multicast works again on {interface} after {}",
                     seconds(after)
                 )
             }
             Told::Link(Link::NoCarrier) => {
                 format!(
-                    "{interface} has no carrier: cable out, or no access point? Waiting for it to come back"
+                    "{interface} has no carrier (cable unplugged, or no access point?); waiting for it to come back"
                 )
             }
             Told::Link(Link::SwitchedOff) => {
-                format!("{interface} is switched off; waiting until it is on")
+                format!("{interface} is down; waiting for it to come up")
             }
             Told::Link(Link::NoAddress) => {
-                format!("{interface} has no {family} address any more; waiting for one")
+                format!("{interface} has lost its {family} address; waiting for a new one")
             }
             Told::Link(Link::Gone | Link::There) => {
-                format!("{interface} is gone; waiting until there is one of that name")
+                format!("{interface} is gone; waiting for an interface with that name")
             }
-            Told::Back { after } => format!("{interface} is back, after {}", seconds(after)),
+            Told::Back { after } => format!("{interface} is back after {}", seconds(after)),
             Told::Remade => {
-                format!("{interface} was removed and made again: joined the group again")
+                format!("{interface} was removed and recreated: rejoined the group")
             }
             Told::Address { now, before } => format!(
-                "{interface} has another address, {now} instead of {before}: joined the group again, and sending from there"
+                "{interface} changed its address from {before} to {now}: rejoined the group and sending from the new address"
             ),
         }
     }
@@ -212,16 +216,16 @@ impl Situation<'_> {
 fn text_of_move(left: &Left, to: Option<(&str, IpAddr)>) -> String {
     let name = &left.name;
     let why = match left.link {
-        _ if left.was_loopback => "the network is there".into(),
+        _ if left.was_loopback => "the network is up".into(),
         Link::There => format!("leaving {name}"),
         Link::NoCarrier => format!("{name} has no carrier"),
-        Link::SwitchedOff => format!("{name} is switched off"),
-        Link::NoAddress => format!("{name} has no address any more"),
+        Link::SwitchedOff => format!("{name} is down"),
+        Link::NoAddress => format!("{name} has lost its address"),
         Link::Gone => format!("{name} is gone"),
     };
     match to {
-        Some((interface, address)) => format!("{why}: going on by {interface} ({address})"),
-        None => format!("{why}: until there is a network, lanradio reaches only this computer"),
+        Some((interface, address)) => format!("{why}: switching to {interface} ({address})"),
+        None => format!("{why}: lanradio reaches only this computer until a network is available"),
     }
 }
 
@@ -249,22 +253,22 @@ mod tests {
             (
                 left("lo", Link::There),
                 wifi,
-                "the network is there: going on by wlan0 (10.0.0.6)",
+                "the network is up: switching to wlan0 (10.0.0.6)",
             ),
             (
                 left("eth0", Link::NoCarrier),
                 wifi,
-                "eth0 has no carrier: going on by wlan0 (10.0.0.6)",
+                "eth0 has no carrier: switching to wlan0 (10.0.0.6)",
             ),
             (
                 left("eth0", Link::There),
                 wifi,
-                "leaving eth0: going on by wlan0 (10.0.0.6)",
+                "leaving eth0: switching to wlan0 (10.0.0.6)",
             ),
             (
                 left("eth0", Link::NoAddress),
                 None,
-                "eth0 has no address any more: until there is a network, lanradio reaches only this computer",
+                "eth0 has lost its address: lanradio reaches only this computer until a network is available",
             ),
         ];
         for (left, to, text) in cases {
@@ -286,42 +290,42 @@ mod tests {
         let cases = [
             (
                 Told::Deaf(OutageKind::Media),
-                "no music arrives by multicast on lan0 though kitchen is heard: joined the group again; meanwhile the music comes \
-                 from kitchen by unicast (does a firewall block UDP port 5004?)",
+                "no music arrives by multicast on lan0, although heartbeats from kitchen do: rejoined the group; \
+                 fetching the music from kitchen by unicast meanwhile (does a firewall block UDP port 5004?)",
             ),
             (
                 Told::Deaf(OutageKind::Control),
-                "music arrives by multicast on lan0, and nothing from its leader kitchen: joined the group again; meanwhile asking kitchen \
-                 by unicast (does a firewall block UDP port 5006?)",
+                "music arrives by multicast on lan0, but heartbeats from the leader kitchen do not: rejoined the \
+                 group; polling kitchen by unicast meanwhile (does a firewall block UDP port 5006?)",
             ),
             (
                 Told::Deaf(OutageKind::Group),
-                "nothing arrives by multicast on lan0 though kitchen answers: joined the group again; meanwhile the music comes from \
-                 kitchen by unicast (to check: a switch with IGMP snooping and no querier, Wi-Fi that keeps multicast \
-                 from its clients, a firewall)",
+                "nothing arrives by multicast on lan0, although kitchen answers by unicast: rejoined the group; \
+                 fetching the music from kitchen by unicast meanwhile (check for a switch with IGMP snooping but no \
+                 querier, Wi-Fi that blocks multicast, or a firewall)",
             ),
             (
                 Told::Again { after },
-                "multicast is heard again on lan0, after 3.1 s",
+                "multicast works again on lan0 after 3.1 s",
             ),
             (
                 Told::Link(Link::NoCarrier),
-                "lan0 has no carrier: cable out, or no access point? Waiting for it to come back",
+                "lan0 has no carrier (cable unplugged, or no access point?); waiting for it to come back",
             ),
             (
                 Told::Link(Link::NoAddress),
-                "lan0 has no IPv4 address any more; waiting for one",
+                "lan0 has lost its IPv4 address; waiting for a new one",
             ),
-            (Told::Back { after: after * 30 }, "lan0 is back, after 94 s"),
+            (Told::Back { after: after * 30 }, "lan0 is back after 94 s"),
             (
                 Told::Address { now, before },
-                "lan0 has another address, 10.0.0.7 instead of 10.0.0.5: joined the group again, and sending from there",
+                "lan0 changed its address from 10.0.0.5 to 10.0.0.7: rejoined the group and sending from the new address",
             ),
         ];
         for (told, text) in cases {
             assert_eq!(situation(true).text(told), text);
         }
         let sender = situation(false).text(Told::Deaf(OutageKind::Group));
-        assert!(!sender.contains("the music comes"), "{sender}");
+        assert!(!sender.contains("fetching the music"), "{sender}");
     }
 }

@@ -1,7 +1,7 @@
-//! What is new for those who watch (see `io::news`)?
+//! Change detection for clients that watch the station.
 //!
-//! The plan's name, the covers and the place at which the playing song began say whether the queue has changed: one comparison a turn. The rooms, of
-//! which there are few, are compared ten times a second.
+//! The plan's digest, the artwork and the start of the current song show whether the queue has changed, at the cost of one
+//! comparison per turn. There are few rooms, so they are compared ten times a second.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

@@ -1,4 +1,6 @@
-//! What is on air, for those who do not hear the group? Frames by their slots: as the player has them, or as the plan says.
+//! The frames on air, by slot, for clients that do not receive the multicast group.
+//!
+//! A frame comes from the player if it has one, and otherwise from the plan.
 
 use super::Member;
 use crate::io::on_air::{OnAir, SILENT_PACKET, Wanted};

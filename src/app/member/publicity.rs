@@ -1,4 +1,7 @@
-//! How is a station found? Its leader lists it for lanradio and announces it to players; each node offers its own ports to phones.
+//! Advertising of the station and of this node's services.
+//!
+//! The leader lists the station in lanradio's directory and announces it to players by SAP. Every node offers its own ports
+//! to phones by mDNS.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -75,7 +78,7 @@ impl Member {
         let (_, responder) = self.publicity.responder.get_or_insert_with(|| {
             let tell = |error| {
                 console.detail(&format!(
-                    "phones will not find this computer by themselves: {error}"
+                    "phones will not discover this computer automatically: {error}"
                 ))
             };
             (

@@ -1,4 +1,6 @@
-//! Which connections to Icecast does this node keep, and what does it say of them? Who has to is decided in `station::relays`.
+//! This node's connections to Icecast servers, and their status messages.
+//!
+//! `station::relays` decides which node relays.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +44,7 @@ impl Member {
         let target = target_of(mount, session.node, session);
         if target.len() > MAX_TARGET_BYTES {
             return Err(AppError::Refused(format!(
-                "address and password have more than {MAX_TARGET_BYTES} bytes; choose shorter ones"
+                "the Icecast address and password are longer than {MAX_TARGET_BYTES} bytes together; choose shorter ones"
             )));
         }
         let name = blake3::hash(mount.to_string().as_bytes())
@@ -72,7 +74,7 @@ impl Member {
             .filter(|own| own.origin == own.node)
         {
             if !session.signals.was_typed() {
-                return console.note("a standby goes on with the relay; to end it, start lanradio relay again and press Ctrl-C");
+                return console.note("a standby takes over the relay; to end it, start lanradio relay again and press Ctrl-C");
             }
             let message = Message::Relaying(Relaying {
                 ends: true,
@@ -176,16 +178,16 @@ impl Connection {
             State::Connected => None,
             State::Unauthorized if self.origin.is_some() => {
                 return Err(AppError::Refused(format!(
-                    "{mount} refuses the user or the password (401); they are in the server's icecast.xml, as source-password"
+                    "{mount} rejected the user name or password (401); see source-password in the server's icecast.xml"
                 )));
             }
-            State::Unauthorized => Some("the password is refused"),
-            State::Taken => Some("the mount is in use, or the server takes no more sources"),
+            State::Unauthorized => Some("the server rejected the password"),
+            State::Taken => Some("the mount is in use, or the server accepts no more sources"),
             State::Failed(why) => Some(why.as_str()),
         };
         self.failures = why.map_or(0, |_| self.failures + 1);
         match why {
-            None => console.note(&format!("relaying: others listen at http://{mount}")),
+            None => console.note(&format!("relaying to http://{mount}")),
             Some(why) if self.failures == 1 => session.warn(
                 console,
                 &format!("cannot relay to {mount}: {why}; trying again"),

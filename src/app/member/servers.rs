@@ -1,4 +1,4 @@
-//! At which addresses do others reach this node by TCP? Other computers of the station at one, and people at another one.
+//! This node's TCP servers: the node API for other computers, and the web page and MPD for people.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -93,7 +93,7 @@ impl Member {
         if let Some(mpd) = &self.mpd {
             let at = seen_from_outside(mpd.local_addr(), own);
             let (host, port) = (at.ip(), at.port());
-            console.note(&format!("for apps that know MPD: host {host}, port {port}"));
+            console.note(&format!("for MPD clients: host {host}, port {port}"));
         }
     }
 

@@ -1,4 +1,4 @@
-//! What are people and scripts told when another computer sends the music?
+//! Messages and events about covering, takeover and handover.
 
 use serde_json::json;
 
@@ -18,12 +18,14 @@ pub(super) fn tell_succession(
         Event::Covering { frame } => {
             events.write("covering", json!({ "frame": frame.0 }));
             console.detail(&format!(
-                "the sender is silent: sending in its place from frame {frame} on"
+                "the sender is silent: covering for it from frame {frame}"
             ));
         }
         Event::CoverEnd { frame, sent } => {
             events.write("cover_end", json!({ "frame": frame.0, "sent": sent }));
-            console.detail(&format!("sent {sent} frames in its place, up to {frame}"));
+            console.detail(&format!(
+                "covered {sent} frames for the sender, up to frame {frame}"
+            ));
         }
         Event::TookOver {
             term,
@@ -38,7 +40,7 @@ pub(super) fn tell_succession(
         }
         Event::Solo { frame } => {
             events.write("solo", json!({ "frame": frame.0 }));
-            console.note("no other computer is left; going on alone");
+            console.note("no other computer is left; continuing alone");
         }
         Event::SteppedDown { reason } => {
             events.write("stepped_down", json!({ "reason": reason }));
@@ -49,7 +51,7 @@ pub(super) fn tell_succession(
             let fields = json!({ "to": to.to_string(), "frame": frame.0 });
             events.write("handed_over", fields);
             console.note(
-                "another computer has taken over, and the music goes on (lanradio stop ends it for everybody)",
+                "another computer has taken over, and the music continues (lanradio stop ends it for everybody)",
             );
         }
         other => return Some(other),

@@ -1,6 +1,6 @@
-//! What goes out: how is what the engine has decided done, heard and told?
+//! Handling of the engine's outputs: playback, messages and events.
 //!
-//! Who sends tells of the programme when it goes on air, and who only listens when it is heard.
+//! A sender reports a song when it goes on air; a listener reports it when it is heard.
 
 use serde_json::json;
 
@@ -45,7 +45,7 @@ impl Participant {
                 Output::Node(node::Output::Event(event)) => self.tell_as_listener(event, console),
                 Output::OtherRelease(error) => {
                     let text = format!(
-                        "another computer here runs another release of lanradio; update the older one ({error})"
+                        "another computer on this network runs a different release of lanradio; update the older one ({error})"
                     );
                     self.session.warn(console, &text);
                 }
@@ -147,7 +147,7 @@ impl Participant {
                 console.note(&format!("on air as {}", self.session.name));
                 console.detail(&format!("station {station}"));
                 if self.member.engine.unplayable() > 0 {
-                    self.session.warn(console, "another program is sending to the same group; give one of the two another --group");
+                    self.session.warn(console, "another program is sending to the same group; give one of the two a different --group");
                 }
             }
             Event::Leader { term, reason } => self.session.events.leader(term, reason),
@@ -181,12 +181,13 @@ impl Participant {
             } => {
                 let what = title_of(&title, &artist);
                 let yours = match self.is_speaking() {
-                    true => "what sounds here comes first",
-                    false => "your music joins the programme",
+                    true => "your audio interrupts it",
+                    false => "your music joins the queue",
                 };
                 if self.live.is_some() && self.buffer < self.buffer() {
                     let text = format!(
-                        "the station keeps its buffer of {} ms; for less delay, give --buffer to the send that begins it",
+                        "the station keeps its buffer of {} ms; for less delay, pass --buffer to the lanradio send that \
+                         starts the station",
                         self.buffer().as_millis()
                     );
                     self.session.warn(console, &text);
@@ -202,8 +203,8 @@ impl Participant {
             }
             Event::Busy { station } => {
                 self.busy = Some(format!(
-                    "another computer is on air on {} (station {station}) but does not answer: is UDP port {} open there? Or choose \
-                     another --group",
+                    "another computer is on air on {} (station {station}) but does not answer; open UDP port {} on that \
+                     computer, or choose a different --group",
                     self.session.group,
                     self.session.group.port() + 2
                 ));
@@ -230,10 +231,11 @@ impl Participant {
                 self.session.events.write("safe", fields);
             }
             Event::Found => console.note(
-                "music that was sent from here before is still playing; only songs that are new are added (--replace plays this list instead)",
+                "music sent earlier from this computer is still playing; adding only the new songs (use --replace to \
+                 play this playlist instead)",
             ),
             Event::LiveSkipped => {
-                console.note("somebody has skipped the live sound");
+                console.note("somebody skipped the live input");
                 if let Some(live) = &mut self.live {
                     live.skip(&mut self.member, &self.session);
                 }
@@ -244,7 +246,7 @@ impl Participant {
             Event::Done => {
                 self.done = true;
                 if self.departs {
-                    console.note("your music plays on without this computer (lanradio stop ends it for everybody)");
+                    console.note("your music keeps playing without this computer (lanradio stop ends it for everybody)");
                 }
             }
             // Told already, as every member does.

@@ -1,4 +1,4 @@
-//! `lanradio add`: where do the songs go, and when has this computer done its part?
+//! Placement of the songs of `lanradio add`, and the condition on which the command exits.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -109,7 +109,8 @@ impl Participant {
         let (node, now) = (&mut self.member.engine.node, self.session.clock.now());
         let waited = now.since(self.session.started);
         if adding.patience.is_some_and(|patience| waited > patience) {
-            let why = "no computer of the station has copied it; see lanradio status";
+            let why =
+                "none of the station's computers copied the music in time; see lanradio status";
             return Err(AppError::Files(why.into()));
         }
         let me = node.config().node;

@@ -1,4 +1,6 @@
-//! What do the keys of the terminal do? The same as the commands, for everybody who listens.
+//! Keyboard shortcuts in the terminal.
+//!
+//! They have the same effect as the commands, for everybody who listens.
 
 use super::Participant;
 use crate::app::console::Console;
@@ -8,7 +10,7 @@ use crate::wire::NodeId;
 use crate::wire::command::Change;
 use crate::wire::room::{Volume, VolumeChange};
 
-const HELP: &str = "space: pause, or go on · n: next song · p: the one before · + and -: volume · m: mute · q: quit";
+const HELP: &str = "space: pause or resume · n: next song · p: previous song · + and -: volume · m: mute · q: quit";
 /// By so much a key turns the volume, in per cent.
 const STEP: i16 = 5;
 
@@ -23,10 +25,10 @@ impl Participant {
         }
         match Keys::start(&self.session.signals, self.session.waiter.waker()) {
             Ok(keys) => self.keys = keys,
-            Err(error) => console.detail(&format!("keys do nothing here: {error}")),
+            Err(error) => console.detail(&format!("keyboard shortcuts are unavailable: {error}")),
         }
         if self.keys.is_some() {
-            console.note("press ? for the keys");
+            console.note("press ? for keyboard shortcuts");
         }
     }
 
@@ -69,7 +71,7 @@ impl Participant {
             }
         };
         if rooms.is_empty() {
-            console.note("nobody listens");
+            console.note("nobody is listening");
         }
         let change = change(rooms.iter().all(|(_, volume)| volume.is_muted));
         for (room, _) in rooms {

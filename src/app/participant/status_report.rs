@@ -1,4 +1,4 @@
-//! What is told once a second: to the other nodes, to scripts and to people?
+//! Status reports, sent once a second to other nodes, scripts and the terminal.
 
 use std::time::Duration;
 
@@ -179,8 +179,8 @@ impl Participant {
         let fields = json!({ "paused": paused });
         self.session.events.write("paused", fields);
         console.note(match paused {
-            true => "paused (lanradio play goes on)",
-            false => "the music goes on",
+            true => "paused (resume with lanradio play)",
+            false => "resumed",
         });
     }
 
@@ -208,8 +208,8 @@ impl Participant {
         *told = now;
         let still = self
             .still_to_copy()
-            .unwrap_or_else(|| "others are not ready yet".into());
-        console.note(&format!("{still}; Ctrl-C again to leave now"));
+            .unwrap_or_else(|| "the other computers are not ready yet".into());
+        console.note(&format!("{still}; press Ctrl-C again to leave now"));
     }
 
     /// What would be lost if this node left now.

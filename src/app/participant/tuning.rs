@@ -1,4 +1,6 @@
-//! When does a listener go to another group? When its station is there, or when it has chosen none and only one is on air.
+//! Retuning of a listener to another multicast group.
+//!
+//! A listener moves when its chosen station is on that group, or when it has chosen none and only one station is on air.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -87,6 +89,6 @@ impl Participant {
             }
             _ => {}
         }
-        Some((home, "the station without a name".into()))
+        Some((home, "the unnamed station".into()))
     }
 }

@@ -1,4 +1,6 @@
-//! How do a command's datagrams come and go? Through the gate, if there is a passphrase: nothing above knows of tags.
+//! Sending and receiving of a command's datagrams.
+//!
+//! With a passphrase they pass through the gate, so the code above never sees authentication tags.
 
 use std::io;
 use std::net::SocketAddr;

@@ -1,5 +1,7 @@
-//! What does a command have before it has a network, and what does it do until it has one? After a power cut, programs are started
-//! seconds before the router gives their machine an address: those that stay wait for it.
+//! Start-up of a command, and the wait for a network.
+//!
+//! After a power cut, programs start seconds before the router gives their machine an address, so long-running commands
+//! wait for one.
 
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;

@@ -1,6 +1,7 @@
-//! What are people told of a computer whose passphrase is not this one's? One sentence an hour, on both sides.
+//! Warnings about computers whose passphrase differs from this one's.
 //!
-//! Each side sees it in what the other sends, so nobody answers a stranger. Names in such datagrams are not vouched for, and are left out.
+//! Both sides warn, once an hour. Each detects the mismatch in the other's packets, so no node has to answer a stranger.
+//! Names in such packets are not authenticated and are left out.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -49,16 +50,17 @@ impl Stranger {
         let at = self.at;
         match self.mismatch {
             Mismatch::HasKey => format!(
-                "the station at {at} has a passphrase, and this computer has none: it can only listen, and not in step"
+                "the station at {at} has a passphrase and this computer has none, so it can only listen, and not in \
+                 sync with other rooms"
             ),
             Mismatch::HasNoKey => format!(
-                "{at} has no passphrase, or a lanradio that is too old for one: what it sends is ignored"
+                "{at} has no passphrase, or its lanradio is too old to support one: ignoring its packets"
             ),
             Mismatch::HasOtherKey => format!(
-                "{at} has another passphrase than this computer: one of the two has a wrong or an old key"
+                "{at} has a different passphrase from this computer: one of the two keys is wrong or out of date"
             ),
             Mismatch::DoesNotAnswer => format!(
-                "what comes from {at} has the passphrase, but nobody there answers: it is ignored"
+                "packets from {at} have the right passphrase, but that computer does not answer: ignoring them"
             ),
         }
     }
@@ -66,13 +68,15 @@ impl Stranger {
     /// What to do about it.
     pub fn remedy(self) -> &'static str {
         match self.mismatch {
-            Mismatch::HasKey => "lanradio key enter asks for it",
+            Mismatch::HasKey => "set the passphrase with lanradio key enter",
             Mismatch::HasNoKey => {
-                "if it belongs here, run lanradio key enter there; to join an open station, use --no-key here"
+                "to let that computer join, run lanradio key enter on it; to join an open station, use --no-key here"
             }
-            Mismatch::HasOtherKey => "lanradio key shows it, lanradio key enter sets it",
+            Mismatch::HasOtherKey => {
+                "show the passphrase with lanradio key, and set it with lanradio key enter"
+            }
             Mismatch::DoesNotAnswer => {
-                "somebody replays a recording, or a firewall drops UDP between the two"
+                "somebody is replaying recorded packets, or a firewall drops UDP between the two computers"
             }
         }
     }

@@ -1,6 +1,6 @@
-//! On which group is the station that a command means? The directory says so.
+//! Lookup of a station's multicast group in the directory.
 //!
-//! With a passphrase listings pass the gate like all else: nobody else can lure a listener away.
+//! With a passphrase, listings pass through the gate like all other packets, so an outsider cannot redirect a listener.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -57,7 +57,7 @@ impl Session {
     pub fn other_stations(&self) -> Option<String> {
         let names = self.directory.choices();
         let text = format!(
-            "on air here: {}; choose one with --station NAME",
+            "several stations are on air: {}; choose one with --station NAME",
             names.join(", ")
         );
         (!names.is_empty()).then(|| sanitize(&text))
@@ -73,7 +73,7 @@ impl Session {
         if group != self.group {
             if self.directory.find(&name).is_none() {
                 console.note(&format!(
-                    "another station has the group {}, so {name} takes the next one",
+                    "another station uses the group {}, so {name} uses the next one",
                     self.group
                 ));
             }

@@ -1,7 +1,7 @@
-//! How is another node reached? From one of the ports that this station's nodes have, and on the interface that leads to it.
+//! TCP connections to other nodes, from the station's port range and on the right interface.
 //!
-//! ureq connects from any port, which a firewall without a memory does not let the answer in to, and it reads where to from a URL,
-//! which cannot name the interface of an address that is good for one link only. So it is given a connection.
+//! ureq connects from an arbitrary port, for which a stateless firewall drops the response. It also takes its destination
+//! from a URL, which cannot name the interface of a link-local address. This module therefore supplies the connection.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};

@@ -135,8 +135,8 @@ impl Node {
         if !self.told.stations.contains(&beat.station) && self.told.stations.len() < MAX_WARNED_OF {
             self.told.stations.push(beat.station);
             self.tell(Event::Warning(format!(
-                "another station ({}) is on air on the same group, sent by {} at {}: listeners hear one of the two; stop one \
-                 or give it another --group",
+                "another station ({}) is on air on the same group, sent by {} at {}: each listener hears only one of \
+                 the two; stop one, or give it a different --group",
                 beat.station, beat.name, from
             )));
         }

@@ -152,7 +152,8 @@ impl Node {
         }
         following.told_too_few = true;
         self.tell(Event::Warning(format!(
-            "the music waits: {quorum} nodes have to agree (--quorum), {agreed} so far; it goes on as soon as there are enough"
+            "waiting for a quorum: {quorum} computers must agree (--quorum), {agreed} so far; the music plays as soon \
+             as there are enough"
         )));
     }
 }

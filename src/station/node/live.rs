@@ -94,7 +94,8 @@ impl Node {
         }
         if warns {
             let leader = self.leader_name();
-            self.tell(Event::Warning(format!("the live sound waits, because {leader} does not make way: update lanradio there, or see lanradio doctor")));
+            self.tell(Event::Warning(format!("the live input is waiting because {leader} does not hand over the station: update lanradio on that \
+             computer, or run lanradio doctor")));
         }
         Some(now + ASK_AGAIN)
     }

@@ -97,7 +97,7 @@ impl Doubt {
             Doubt::Clock => Some("a heartbeat from the future"),
             Doubt::Sender => Some("a heartbeat in the leader's name from another address"),
             Doubt::Crowd => Some("more computers than a station can have"),
-            Doubt::Flood => Some("too many questions"),
+            Doubt::Flood => Some("too many requests"),
             Doubt::Frame
             | Doubt::Stranger
             | Doubt::Reporter

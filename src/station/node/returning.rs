@@ -192,8 +192,8 @@ impl Node {
             self.returning.replaces = false;
             let leader = self.leader_name().to_owned();
             self.tell(Event::Warning(format!(
-                "the old list goes on beside this one: {leader} runs an older lanradio, which cannot replace it; update it, or end the \
-                 programme (lanradio stop) and send again"
+                "the old playlist stays in the queue: {leader} runs an older lanradio that cannot replace it; update \
+                 lanradio on that computer, or run lanradio stop and send again"
             )));
         }
         self.returning.replaces

@@ -85,13 +85,13 @@ pub enum SubmissionError {
     #[error("malformed submission of {0} bytes")]
     Malformed(usize),
     /// This node does not lead, or is about to leave.
-    #[error("another computer leads the station, or is about to")]
+    #[error("another computer leads the station, or is about to take over")]
     NotLeading,
     /// Its owner has not said hello to this node yet: nothing could be copied from it.
-    #[error("its owner is not known here yet; it has to say hello first")]
+    #[error("the leader has not heard from the sending computer yet")]
     Stranger,
     /// The list has no place for all of it.
-    #[error("the programme is full: it has {MAX_TRACKS} tracks")]
+    #[error("the queue is full: it has {MAX_TRACKS} tracks")]
     Full,
 }
 
@@ -186,23 +186,23 @@ impl Node {
         let why = if !has_port {
             let port = self.config.http_port;
             format!(
-                "{leader} cannot copy it. To have it play sooner, open TCP port {port} in the firewall of this computer, and send it again"
+                "{leader} cannot copy it. To play it sooner, open TCP port {port} in this computer's firewall and send it again"
             )
         } else if is_bridged {
-            "that comes here by a bridge. To have it play sooner, send it on the other network"
+            "that station reaches this network through a bridge. To play it sooner, send it on the other network"
                 .into()
         } else if let Some(api) = api {
             format!(
-                "{leader} cannot be asked to add it. To have it play sooner, open TCP port {} in the firewall there",
+                "this computer cannot reach {leader} to add it. To play it sooner, open TCP port {} in that computer's firewall",
                 api.port()
             )
         } else {
             format!(
-                "{leader} cannot be asked to add it. To have it play sooner, start {leader} without --http"
+                "this computer cannot reach {leader} to add it. To play it sooner, start {leader} without --http"
             )
         };
         self.tell(Event::Warning(format!(
-            "your music waits until that of {leader} is over, because {why}"
+            "your music waits until the music from {leader} ends, because {why}"
         )));
         None
     }

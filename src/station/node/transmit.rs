@@ -393,9 +393,9 @@ impl Node {
                 .leader()
                 .is_some_and(|leader| from == leader.first && !leader.is_founder);
             let cause = if is_new {
-                "nobody sent"
+                "no computer was sending"
             } else {
-                "this computer stood still"
+                "this computer stalled"
             };
             self.tell(Event::Warning(format!(
                 "{cause} for longer than the buffer of {buffer_ms} ms: {lost_ms} ms of music was not sent"
@@ -434,7 +434,7 @@ impl Node {
                 self.skipped += 1;
                 if self.told.missing.replace(track) != Some(track) {
                     self.tell(Event::Warning(format!(
-                        "a piece of the music is missing and was not sent: frame {k} of track {track}"
+                        "part of the music is missing and was not sent: frame {k} of track {track}"
                     )));
                 }
             }

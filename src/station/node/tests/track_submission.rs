@@ -413,7 +413,7 @@ fn a_sender_that_was_not_heeded_says_so_and_founds_a_station_when_that_one_is_ov
         })
         .collect();
     assert!(
-        said.len() == 1 && said[0].contains("cannot be asked to add it"),
+        said.len() == 1 && said[0].contains("this computer cannot reach"),
         "{said:?}"
     );
     assert!(joiner.is_done());
