@@ -1,4 +1,4 @@
-//! How loud is it in a room, and how is that changed?
+//! Volume of a room, and the messages that change and report it.
 
 use serde::{Deserialize, Serialize};
 
@@ -55,6 +55,21 @@ pub struct Loudness {
     pub volume: Volume,
     /// Somebody there hears gaps, or nothing.
     pub suffers: bool,
+}
+
+/// A room's place in the balance between rooms, which its volume alone does not show after all rooms were turned down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Balance {
+    /// The station.
+    pub station: StationId,
+    /// The sender: the node that changed all rooms, or the room itself.
+    pub node: NodeId,
+    /// The room.
+    pub room: NodeId,
+    /// The room's volume after the change. The weight holds until the room reports another volume.
+    pub percent: u16,
+    /// The room's volume in per cent when the balance was last set.
+    pub weight: u16,
 }
 
 /// What each of several rooms is asked for, if all together are to be so loud. They keep their proportions: the loudest one is the measure.
