@@ -1,5 +1,6 @@
 //! `lanradio status`, `dismiss` and `stop`: ask the leader of the station.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -11,7 +12,7 @@ use super::session::{CommonConfig, Session};
 use super::table::table;
 use super::target::Target;
 use super::{absences, describe};
-use crate::io::http_client::{FetchError, Job};
+use crate::io::http_client::{self, FetchError, Home, Job};
 use crate::io::sockets::Join;
 use crate::io::terminal::sanitize;
 use crate::wire::at_port;
@@ -22,6 +23,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 /// The longest status: a thousand nodes.
 const MAX_STATUS_BYTES: usize = 2 << 20;
+
+/// The paths used by commands that the first release already served.
+const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
 
 /// What `status` prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -212,15 +216,61 @@ pub(super) fn ask_leader(
                 "{} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {port}?)",
                 beat.name
             ))),
-            FetchError::Refused {
-                status: 404, why, ..
-            } if why.starts_with("no such path") => Unanswered::For(AppError::Refused(format!(
+            FetchError::Refused { status: 404, addr, .. } if is_unknown_to(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
                 "{} runs an older lanradio, which cannot do that; update it",
                 sanitize(&beat.name)
             ))),
-            error if path.starts_with("/api/") || path.starts_with("/dismiss") => {
+            error if !FIRST_RELEASE_PATHS.contains(&path) => {
                 Unanswered::For(AppError::Refused(sanitize(error.why())))
             }
             error => Unanswered::For(AppError::Refused(sanitize(&error.to_string()))),
         })
+}
+
+/// Whether a 404 from `node` means that it lacks `path`, as opposed to a missing song, room or station.
+///
+/// Only the first release lacks paths, and it is also the only one that does not serve nonces.
+fn is_unknown_to(node: SocketAddr, path: &str, home: Home) -> bool {
+    !FIRST_RELEASE_PATHS.contains(&path)
+        && matches!(
+            http_client::nonce(home, node, ANSWER_TIMEOUT),
+            Err(FetchError::Refused { status: 404, .. })
+        )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+
+    use super::*;
+    use crate::io::thread;
+
+    /// A node that responds to one request with this status and body.
+    fn node(status: u16, body: &'static str) -> SocketAddr {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let addr = listener.local_addr().unwrap();
+        let respond = move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let mut head = BufReader::new(&stream).lines();
+            head.find(|line| line.as_ref().unwrap().is_empty());
+            let length = body.len();
+            let response = format!("HTTP/1.1 {status} X\r\ncontent-length: {length}\r\n\r\n{body}");
+            stream.write_all(response.as_bytes()).unwrap();
+        };
+        thread::spawn("node", respond).unwrap();
+        addr
+    }
+
+    #[test]
+    fn first_release_is_recognised_whatever_its_errors_say() {
+        let is_unknown = |addr, path| {
+            let media_port = u16::MAX;
+            is_unknown_to(addr, path, Home { addr, media_port })
+        };
+        let first = node(404, r#"{"error":"any wording"}"#);
+        assert!(!is_unknown(first, "/status"));
+        assert!(is_unknown(first, "/api/v1/queue"));
+        assert!(!is_unknown(node(200, "c0ffee"), "/api/v1/queue"));
+    }
 }

@@ -90,6 +90,7 @@ async fn dismiss(client: State<Client>, Query(whom): Query<Whom>) -> Response {
     ask(client, What::Dismiss(whom.name)).await
 }
 
+/// Released command-line clients look for the first three words of this message.
 async fn no_such_path() -> Response {
     refused(
         404,

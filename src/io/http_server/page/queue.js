@@ -45,9 +45,14 @@ function askWithout(isGone, command, about) {
 }
 
 const placeOf = song => coming(wanted('queue')).findIndex(other => other.id === song);
-const ACTIONS = {
+/** Buttons for every song, by label. */
+const PLAY_ACTIONS = {
   'Play now': song => askInstead('play', { song }, playingOf(wanted('queue'))?.id, song),
   'Play next': song => moveTo(0, song),
+};
+/** Buttons for an upcoming song. */
+const ACTIONS = {
+  ...PLAY_ACTIONS,
   'Up': song => moveTo(Math.max(0, placeOf(song) - 1), song),
   'Down': song => moveTo(placeOf(song) + 1, song),
   'Remove': (song, row) => {
@@ -80,7 +85,7 @@ function showSong(row, song) {
   button.setAttribute('aria-expanded', isOpen);
   if (actions && !isOpen) actions.remove();
   if (actions || !isOpen) return;
-  const names = Object.keys(ACTIONS).filter(name => song.state === 'waiting' || name.startsWith('Play'));
+  const names = Object.keys(song.state === 'waiting' ? ACTIONS : PLAY_ACTIONS);
   const buttons = names.map(name => make('button', { type: 'button', onclick: () => ACTIONS[name](song.id, row) }, name));
   row.append(make('div', { className: 'actions', role: 'group', 'aria-label': song.title }, ...buttons));
 }
@@ -110,10 +115,13 @@ $('more').onclick = () => {
 };
 /** It cannot be taken back, so it takes two clicks. */
 $('clear').onclick = () => {
-  const [button, first, second] = [$('clear'), 'Clear', 'Take out all of them?'];
-  const isSure = button.textContent === second;
+  const button = $('clear');
+  const setArmed = isArmed => {
+    button.isArmed = isArmed;
+    setText(button, isArmed ? 'Take out all of them?' : 'Clear');
+  };
   clearTimeout(button.timer);
-  button.textContent = isSure ? first : second;
-  if (isSure) askWithout(song => song.state === 'waiting', 'clear');
-  else button.timer = setTimeout(setText, 5000, button, first);
+  setArmed(!button.isArmed);
+  if (button.isArmed) button.timer = setTimeout(setArmed, 5000, false);
+  else askWithout(song => song.state === 'waiting', 'clear');
 };
