@@ -1,4 +1,4 @@
-//! What are people and scripts told of listeners that come, go and are missing?
+//! Messages and events for listeners that join, leave or go missing.
 
 use std::time::Duration;
 
@@ -20,11 +20,11 @@ pub(super) fn tell(change: &Change, session: &mut Session, console: &mut dyn Con
     match change {
         Change::Joined(node, _) if *node == session.node => {}
         Change::Joined(node, name) => {
-            console.detail(&format!("{name} listens"));
+            console.detail(&format!("{name} started listening"));
             session.events.write("joined", who(node, name));
         }
         Change::Quit(node, name) | Change::Lost(node, name) => {
-            console.detail(&format!("{name} listens no more"));
+            console.detail(&format!("{name} stopped listening"));
             let mut fields = who(node, name);
             fields["reason"] = json!(if matches!(change, Change::Quit(..)) {
                 "quit"
@@ -40,7 +40,7 @@ pub(super) fn tell(change: &Change, session: &mut Session, console: &mut dyn Con
         }
         Change::Back(absence) => {
             let after = clock(Duration::from_secs(absence.for_s.into()));
-            console.note(&format!("{} is back, after {after}", absence.name));
+            console.note(&format!("{} is back after {after}", absence.name));
             session
                 .events
                 .write("returned", to_json(absence, session.clock));

@@ -1,4 +1,6 @@
-//! What does a node answer to a request? (The paths are in `io::http_server`.)
+//! A node's responses to HTTP API requests.
+//!
+//! The HTTP server defines the routes; this module runs on the node's thread.
 
 use std::net::SocketAddr;
 
@@ -25,7 +27,8 @@ use crate::wire::{NodeId, TrackId};
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
 pub const PIECE_BYTES: usize = 256 << 10;
 const JSON: &str = "application/json";
-const NO_LEADER: &str = "this node does not lead; ask the leader (see lanradio status)";
+const NO_LEADER: &str =
+    "this node is not the leader; send the request to the leader (see lanradio status)";
 
 /// Answers one question.
 pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: Instant) -> Answer {
@@ -42,18 +45,23 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
         What::Cover(song) => cover(member, *song),
         // Whoever leads answers: see `Member::take_command`.
         What::Change { .. } | What::Volume { .. } => {
-            Answer::Refused(500, "a command that nobody has taken".into())
+            Answer::Refused(500, "internal error: the command was not dispatched".into())
         }
         What::MayUpload => may_upload(member),
         What::MayAnnounce => content(json!({})),
         What::OnAir(wanted) => Answer::OnAir(member.on_air(*wanted, now)),
-        What::Upload(_) => Answer::Refused(500, "a song that nobody has taken".into()),
+        What::Upload(_) => {
+            Answer::Refused(500, "internal error: the upload was not dispatched".into())
+        }
         What::Plan(digest) => match member.engine.node.plan_bytes(*digest) {
             Some(bytes) => Answer::Content {
                 kind: "application/octet-stream",
                 bytes,
             },
-            None => Answer::Refused(404, format!("plan {:06x} is not held here", digest.0)),
+            None => Answer::Refused(
+                404,
+                format!("this node does not have plan {:06x}", digest.0),
+            ),
         },
         What::Frames { track, from } => frames(member, *track, *from),
         What::File(track) => file(member, *track),
@@ -79,7 +87,7 @@ fn dismiss(member: &mut Member, name: Option<&str>) -> Answer {
     match member.engine.attendance.dismiss(name) {
         names if names.is_empty() && name.is_some() => Answer::Refused(
             404,
-            "nobody of that name is missing; see lanradio status".into(),
+            "no listener with that name is missing; see lanradio status".into(),
         ),
         names => content(json!({ "dismissed": names })),
     }
@@ -89,7 +97,7 @@ fn dismiss(member: &mut Member, name: Option<&str>) -> Answer {
 fn may_upload(member: &Member) -> Answer {
     let songs = member.engine.node.programme().list().tracks().len();
     if songs >= MAX_TRACKS {
-        let why = format!("the queue has {MAX_TRACKS} songs, and no place for more; take some out");
+        let why = format!("the queue is full ({MAX_TRACKS} songs); remove some songs first");
         Answer::Refused(409, why)
     } else {
         content(json!({}))
@@ -107,7 +115,7 @@ fn frames(member: &Member, track: TrackId, from: u64) -> Answer {
     let library = &member.library;
     let listed = member.engine.node.programme().listed(track);
     if listed.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
-        return Answer::Refused(404, format!("track {track} is not in this programme"));
+        return Answer::Refused(404, format!("track {track} is not in the queue"));
     }
     // A track as a file has its pieces, too.
     let held = match listed {
@@ -125,13 +133,13 @@ fn frames(member: &Member, track: TrackId, from: u64) -> Answer {
 
 fn file(member: &Member, track: TrackId) -> Answer {
     let Some(listed) = member.engine.node.programme().listed(track) else {
-        return Answer::Refused(404, format!("track {track} is not in this programme"));
+        return Answer::Refused(404, format!("track {track} is not in the queue"));
     };
     let held = member.library.held_from(track, 0);
     let Some(frames) = listed.frames.filter(|frames| held >= *frames) else {
         return Answer::Refused(
             409,
-            format!("only the first {held} frames of track {track} are here"),
+            format!("this node has only the first {held} frames of track {track}; try again later"),
         );
     };
     // As it sounds alone.
@@ -173,7 +181,7 @@ fn cover(member: &Member, song: TrackId) -> Answer {
     let cover = listed.and_then(|song| song.hints.cover);
     match cover.and_then(|cover| member.library.picture(cover)) {
         Some(picture) => Answer::Picture(picture),
-        None => Answer::Refused(404, format!("no picture of song {song} is here")),
+        None => Answer::Refused(404, format!("this node has no artwork for song {song}")),
     }
 }
 
@@ -181,12 +189,12 @@ fn cover(member: &Member, song: TrackId) -> Answer {
 fn queue(member: &Member, now: Instant) -> Answer {
     let node = &member.engine.node;
     if node.followed_term().is_none() {
-        return Answer::Refused(404, "this node hears no station".into());
+        return Answer::Refused(404, "this node is not receiving a station".into());
     }
     if node.term().is_none() && !node.config().standby {
         return Answer::Refused(
             409,
-            "this node keeps no copy of the queue; ask another one (see GET /status)".into(),
+            "this node keeps no copy of the queue; ask another node (see GET /status)".into(),
         );
     }
     content(json!(news::queue(member, now)))
@@ -205,7 +213,7 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
         node.station_buffer(),
     );
     let (Some(term), Some(quorum), Some(buffer)) = station else {
-        return Answer::Refused(404, "this node hears no station".into());
+        return Answer::Refused(404, "this node is not receiving a station".into());
     };
     let position = node.play_position();
     let programme = node.programme();

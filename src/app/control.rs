@@ -1,4 +1,4 @@
-//! `lanradio status`, `dismiss` and `stop`: ask the leader of the station.
+//! The `status`, `dismiss` and `stop` commands, and the request to the leader that they share.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -70,7 +70,7 @@ impl Status {
         let status = body.map(|body| serde_json::from_slice(&body).map(Status));
         status.transpose().map_err(|error| {
             AppError::Refused(format!(
-                "the sender's answer cannot be read (another release of lanradio?): {error}"
+                "cannot read the sender's response (does it run another release of lanradio?): {error}"
             ))
         })
     }
@@ -99,7 +99,7 @@ impl Status {
             return Ok(());
         }
         let mut said = vec![format!(
-            "listeners with sound: {count} of the {expected} that are expected"
+            "listeners with sound: {count} of {expected} expected"
         )];
         said.extend(all("missing").map(absences::in_words));
         Err(AppError::TooFew(said.join("; ")))
@@ -120,9 +120,11 @@ pub fn dismiss(
     let query = name.map(|name| format!("?name={}", utf8_percent_encode(name, NON_ALPHANUMERIC)));
     let path = format!("/dismiss{}", query.unwrap_or_default());
     if ask_leader(&mut session, &path, Some(Vec::new()), console)?.is_some() {
-        console.note(&name.map_or("nobody is missed any more".into(), |name| {
-            format!("{name} is not missed any more")
-        }));
+        console.note(
+            &name.map_or("cleared the list of missing listeners".into(), |name| {
+                format!("removed {name} from the list of missing listeners")
+            }),
+        );
     }
     Ok(())
 }
@@ -146,7 +148,7 @@ pub fn stop_at(
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     if ask_leader(&mut session, "/stop", Some(Vec::new()), console)?.is_some() {
-        console.note("the music is stopped for everybody");
+        console.note("stopped the music in every room");
     }
     Ok(())
 }
@@ -197,7 +199,7 @@ pub(super) fn ask_leader(
     let port = beat.succession.http_port;
     if port == 0 {
         return Err(Unanswered::For(AppError::Refused(format!(
-            "{} is on air, but answers no other computer: start it there without --http",
+            "{} is on air, but does not accept requests from other computers: restart it without --http",
             sanitize(&beat.name)
         ))));
     }
@@ -217,7 +219,7 @@ pub(super) fn ask_leader(
                 beat.name
             ))),
             FetchError::Refused { status: 404, addr, .. } if is_unknown_to(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
-                "{} runs an older lanradio, which cannot do that; update it",
+                "{} runs an older lanradio that does not support this command; update it",
                 sanitize(&beat.name)
             ))),
             error if !FIRST_RELEASE_PATHS.contains(&path) => {

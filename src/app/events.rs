@@ -1,5 +1,7 @@
-//! What do scripts learn? One JSON object per line per event (`docs/events-and-api.md`), the same for every command. Nobody waits for
-//! their reader (`io::lines`).
+//! The event stream for scripts: one JSON object per line.
+//!
+//! The format is the same for every command (`docs/events-and-api.md`). Lines are written by a separate thread, so a slow reader never
+//! blocks the node.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -156,7 +158,7 @@ fn line(clock: Clock, event: &str, fields: Value) -> String {
 
 /// What stands in the place of events that were dropped.
 fn missed(clock: Clock, count: u64) -> String {
-    let text = format!("{count} events are missing here: they were not read in time");
+    let text = format!("{count} events were dropped because they were not read in time");
     line(clock, "warning", json!({ "text": text }))
 }
 

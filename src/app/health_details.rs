@@ -1,6 +1,6 @@
-//! What explains how a listener fares? Its figures in words, as lines beneath its row of the table of `status`.
+//! Detailed figures for one listener, printed below its row in the `status` table.
 //!
-//! From the leader's JSON, which may be that of another release: what it does not tell, and what is zero, is left out.
+//! They are read from the leader's JSON, which may come from another release. Missing and zero values are left out.
 
 use std::time::Duration;
 
@@ -40,8 +40,8 @@ pub(super) fn lines(node: &Value) -> String {
     ];
     out += &line("repaired", ways.map(repaired));
     let within = [
-        ("repair_ms_p50", "half of them"),
-        ("repair_ms_p99", "99 of 100"),
+        ("repair_ms_p50", "median"),
+        ("repair_ms_p99", "99th percentile"),
     ];
     let within = within.map(|(field, share)| {
         let ms = node[field].as_f64()?;
@@ -58,9 +58,9 @@ pub(super) fn lines(node: &Value) -> String {
     out += &line("lost in a row", bursts.into_iter().chain([longest]));
     let jitter = node["jitter_ms"].as_f64().filter(|ms| *ms > 0.0);
     let packets = [
-        counted(&node["duplicate"], "came twice"),
+        counted(&node["duplicate"], "duplicated"),
         counted(&node["reordered"], "out of order"),
-        counted(&node["rejected"], "refused"),
+        counted(&node["rejected"], "rejected"),
         jitter.map(|ms| format!("jitter {}", of_ms(ms))),
     ];
     out += &line("packets", packets);
@@ -186,9 +186,9 @@ mod tests {
         let said = lines(&report_json(Some(&suffering()), Some(1.0)));
         let expected = "    frames         30412 received, 3710 repaired
     repaired       12 from its own copy, 3600 by unicast, 98 by multicast
-    repaired in    4.2 ms (half of them), 34 ms (99 of 100)
+    repaired in    4.2 ms (median), 34 ms (99th percentile)
     lost in a row  3000 × 1, 300 × 2, 35 × 3-4, 1 × 5-8, longest 5 (100 ms)
-    packets        3 came twice, 2 out of order, 9 refused, jitter 1.2 ms
+    packets        3 duplicated, 2 out of order, 9 rejected, jitter 1.2 ms
     sound device   stuttered 7 times, drift -12.3 ppm
 ";
         assert_eq!(said, expected);

@@ -1,4 +1,6 @@
-//! How does a node fare, in plain words? From what it reports: for `status`, and for the live line of whoever leads.
+//! One-line summaries of a node's health.
+//!
+//! They are derived from the node's reports, for `status` and for the leader's status line.
 
 use serde_json::{Value, json};
 
@@ -18,7 +20,7 @@ pub fn in_words(report: &Report) -> String {
         Some(Severity::NoSound) if is_mute(&report.lately) => {
             "no sound: check its sound device or disk".into()
         }
-        Some(Severity::NoSound) => "no sound: no music arrives there".into(),
+        Some(Severity::NoSound) => "no sound: no audio is arriving".into(),
         _ => of_sound(&report.lately, ""),
     }
 }
@@ -29,7 +31,7 @@ pub(super) fn trouble(report: &Report, is_wireless: bool) -> Option<Trouble> {
     let network = if is_wireless { "Wi-Fi" } else { "the network" };
     let words = match severity {
         Severity::NoSound if is_mute(&report.lately) => "no sound".into(),
-        Severity::NoSound => format!("no sound: {network} loses everything"),
+        Severity::NoSound => format!("no sound: {network} is losing every packet"),
         Severity::Gaps | Severity::Repaired => of_sound(&report.lately, &format!("{network} ")),
     };
     Some(Trouble { severity, words })
@@ -209,7 +211,7 @@ mod tests {
             ((500, 54, 5, 3), "loses 11 %, 1 % arrives too late", true),
             ((500, 25, 25, 25), "5 % arrives too late", true),
             ((500, 25, 25, 1), "loses 5 %, heard as gaps", true),
-            ((500, 500, 500, 0), "no sound: no music arrives there", true),
+            ((500, 500, 500, 0), "no sound: no audio is arriving", true),
             ((500, 49, 2, 0), "loses 9.8 %, 0.4 % heard as gaps", true),
             ((5_000, 2, 2, 0), "loses under 0.1 %, heard as gaps", true),
             // They came and do not decode.
@@ -290,7 +292,10 @@ mod tests {
             ),
             (
                 (500, 500, 500, 0),
-                Some((Severity::NoSound, "no sound: the network loses everything")),
+                Some((
+                    Severity::NoSound,
+                    "no sound: the network is losing every packet",
+                )),
             ),
         ];
         for ((frames, missed, concealed, late), said) in table {

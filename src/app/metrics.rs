@@ -1,4 +1,6 @@
-//! What does Prometheus learn (`GET /metrics`)? What `status` says, in its text format: a node of itself, the leader of everybody.
+//! Prometheus metrics (`GET /metrics`).
+//!
+//! These are the figures of `status` in the Prometheus text format. A node reports its own; the leader reports those of every listener.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -16,19 +18,19 @@ type OfReport = (&'static str, &'static str, fn(&Report) -> Option<f64>);
 
 #[rustfmt::skip]
 const OF_NODES: [OfReport; 13] = [
-    ("frames_received_total", "Frames of 20 ms played with their data.", |r| Some(r.totals.received as f64)),
-    ("frames_repaired_total", "Frames that the network lost, and that came in time all the same.", |r| Some(r.totals.repaired() as f64)),
-    ("frames_late_total", "Frames that came after their time.", |r| Some(r.totals.late as f64)),
-    ("frames_lost_total", "Frames that never came.", |r| Some(r.totals.lost as f64)),
+    ("frames_received_total", "Frames of 20 ms that were played from received data.", |r| Some(r.totals.received as f64)),
+    ("frames_repaired_total", "Frames that the network lost and that were repaired in time.", |r| Some(r.totals.repaired() as f64)),
+    ("frames_late_total", "Frames that arrived too late to be played.", |r| Some(r.totals.late as f64)),
+    ("frames_lost_total", "Frames that never arrived.", |r| Some(r.totals.lost as f64)),
     ("frames_concealed_total", "Frames that were heard as gaps.", |r| Some(r.totals.concealed as f64)),
-    ("underruns_total", "Times that the sound device ran dry.", |r| Some(r.totals.underruns as f64)),
+    ("underruns_total", "Buffer underruns of the sound device.", |r| Some(r.totals.underruns as f64)),
     ("suffering", "Whether there were gaps in the last ten seconds.", |r| Some(r.suffers().into())),
-    ("silent", "Whether there is no sound at all.", |r| Some(r.is_silent().into())),
-    ("buffer_seconds", "Time between sending and hearing.", |r| Some(f64::from(r.buffer_ms) / 1e3)),
-    ("jitter_seconds", "How much the packets' travel time varies.", |r| Some(f64::from(r.jitter_us) / 1e6)),
-    ("sync_error_seconds", "How much too late the sound is.", |r| Some(f64::from(r.timing?.sync_us) / 1e6)),
-    ("drift_ratio", "How much faster than the sound device the station is.", |r| Some(f64::from(r.timing?.drift_ppb) / 1e9)),
-    ("replica_ratio", "How much of the programme is copied.", |r| Some(f64::from(r.replica_percent) / 100.0)),
+    ("silent", "Whether the listener has no sound at all.", |r| Some(r.is_silent().into())),
+    ("buffer_seconds", "Delay between sending and playback.", |r| Some(f64::from(r.buffer_ms) / 1e3)),
+    ("jitter_seconds", "Variation in packet transit time.", |r| Some(f64::from(r.jitter_us) / 1e6)),
+    ("sync_error_seconds", "Playback timing error; positive means late.", |r| Some(f64::from(r.timing?.sync_us) / 1e6)),
+    ("drift_ratio", "Clock drift; positive means that the station's clock is faster than the sound device's.", |r| Some(f64::from(r.timing?.drift_ppb) / 1e9)),
+    ("replica_ratio", "Fraction of the queue that this node has copied.", |r| Some(f64::from(r.replica_percent) / 100.0)),
 ];
 
 /// All metrics; there are some also while nothing is on air.
@@ -39,28 +41,32 @@ pub(super) fn text(member: &Member, now: Instant) -> String {
     for (name, help, value) in [
         (
             "on_air",
-            "Whether this node takes part in a station.",
+            "Whether this node is part of a station.",
             term.is_some().into(),
         ),
-        ("leader", "Whether it leads.", node.term().is_some().into()),
+        (
+            "leader",
+            "Whether this node is the leader.",
+            node.term().is_some().into(),
+        ),
         (
             "term",
-            "Rises with every takeover.",
+            "Leader term; increases with every takeover.",
             term.map_or(0, |term| term.counter).into(),
         ),
         (
             "listeners",
-            "Nodes that listen.",
+            "Number of nodes that are listening.",
             engine.listener_count() as f64,
         ),
         (
             "heirs",
-            "Nodes that would take over.",
+            "Number of nodes that are ready to take over.",
             node.roster().heirs().len() as f64,
         ),
         (
             "listeners_missing",
-            "Listeners that are gone or silent.",
+            "Number of listeners that are missing or silent.",
             engine.attendance.missing(now).count() as f64,
         ),
         (
@@ -74,7 +80,7 @@ pub(super) fn text(member: &Member, now: Instant) -> String {
     family(
         &mut out,
         "build_info",
-        "The release.",
+        "The version of lanradio.",
         [(label("version", env!("CARGO_PKG_VERSION")), 1.0)],
     );
     let rejected = member
@@ -85,7 +91,7 @@ pub(super) fn text(member: &Member, now: Instant) -> String {
     family(
         &mut out,
         "rejected_total",
-        "Packets and requests that were not used.",
+        "Packets and requests that were rejected, by reason.",
         rejected,
     );
     let missing = engine
@@ -95,7 +101,7 @@ pub(super) fn text(member: &Member, now: Instant) -> String {
     family(
         &mut out,
         "missing_seconds",
-        "For how long a listener has been gone or silent.",
+        "How long a listener has been missing or silent.",
         missing.collect::<BTreeMap<_, _>>(),
     );
 

@@ -1,4 +1,4 @@
-//! `lanradio qr`: at which address does a phone find the page?
+//! Lookup of the web page's address for the `qr` command.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -47,7 +47,7 @@ pub fn find(
         return Ok(None);
     };
     let none =
-        "the computer that sends has no page that others can open (see lanradio help send, --page)";
+        "the sender has no web page that other devices can open (see lanradio help send, --page)";
     let page = page_of(&rooms).ok_or_else(|| AppError::Refused(none.into()));
     page.map(|page| Some(page + &key))
 }

@@ -1,6 +1,7 @@
-//! `lanradio queue`, and the commands that change it: `next`, `pause`, `remove` and the others.
+//! The `queue` command, and the commands that change the queue (`next`, `pause`, `remove` and others).
 //!
-//! All are asked of the leader. Should it die before it has answered, the one after it is asked for the same command, which is done once.
+//! Every command goes to the leader. If the leader dies before it responds, the command is sent to its successor under the same id, so it
+//! runs only once.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -111,7 +112,7 @@ pub(super) fn ask(
             Ok(answer) => {
                 let read = |answer: Vec<u8>| serde_json::from_slice(&answer);
                 return answer.map(read).transpose().map_err(|error| {
-                    AppError::Refused(format!("the sender's answer cannot be read: {error}"))
+                    AppError::Refused(format!("cannot read the sender's response: {error}"))
                 });
             }
             // It may have died just now.
@@ -178,7 +179,7 @@ fn listing(queue: &Value) -> String {
     }
     let mut said = Vec::new();
     if queue["paused"] == true {
-        said.push("paused: lanradio play goes on".to_owned());
+        said.push("paused (resume with lanradio play)".to_owned());
     }
     if let Some(repeat @ ("all" | "one")) = queue["repeat"].as_str() {
         said.push(format!("repeat: {repeat}"));
@@ -242,7 +243,7 @@ mod tests {
             "songs": [song("first", "played"), song("second", "playing"), song("third", "waiting")],
             "position_ms": 5_000, "paused": true, "repeat": "all",
         });
-        let expected = "  1  first  1:01\n▶ 2  second  0:05 / 1:01\n  3  third  1:01\npaused: lanradio play goes on · repeat: all\n";
+        let expected = "  1  first  1:01\n▶ 2  second  0:05 / 1:01\n  3  third  1:01\npaused (resume with lanradio play) · repeat: all\n";
         assert_eq!(listing(&queue), expected);
         assert_eq!(listing(&json!({})), "the queue is empty\n");
     }

@@ -1,4 +1,4 @@
-//! By what do people control the station at this computer, besides the command line?
+//! Settings for remote control: the web page, MPD and access rights.
 
 use std::net::SocketAddr;
 

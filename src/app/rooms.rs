@@ -1,4 +1,4 @@
-//! `lanradio volume`: how loud is it in each room, and how is that changed?
+//! The `volume` command, which shows and changes the volume of rooms.
 
 use std::time::Duration;
 
@@ -66,7 +66,9 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
         .cloned()
         .collect();
     if all.is_empty() {
-        return Err(AppError::Refused("nobody listens".into()));
+        return Err(AppError::Refused(
+            "no room is listening; run lanradio listen in a room first".into(),
+        ));
     }
     let Some(called) = called else {
         return Ok(all);
@@ -78,7 +80,7 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
         true => {
             let names: Vec<String> = all.iter().map(name).collect();
             let text = format!(
-                "no room is called {called}; there are: {}",
+                "there is no room named {called}; the rooms are: {}",
                 names.join(", ")
             );
             Err(AppError::Refused(text))

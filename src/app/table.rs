@@ -1,6 +1,6 @@
-//! What does `status` print for people? What plays, who listens, and how each of them fares.
+//! The table that `status` prints: what is playing, the listeners and their health.
 //!
-//! From the leader's JSON, which may be that of another release: what it does not tell is left out, or a dash.
+//! It is built from the leader's JSON, which may come from another release. Missing fields are left out or shown as a dash.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::health_details::{self, clock, of_length, of_signed_ms};
 use crate::io::terminal::sanitize;
 
 /// The columns of the table. The first one marks those that have trouble.
-const COLUMNS: [&str; 7] = ["", "name", "role", "copied", "buffer", "sync", "now"];
+const COLUMNS: [&str; 7] = ["", "name", "role", "copied", "buffer", "sync", "health"];
 /// Blanks after each of them.
 const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 0];
 /// Of what comes so many titles are named, unless everything is asked for.
@@ -56,11 +56,12 @@ pub(super) fn table(status: &Value, everything: bool) -> String {
         text(&status["name"]),
         summary(&nodes, missing.len())
     );
-    out.extend(
-        missing
-            .iter()
-            .map(|absence| format!("! {} (or lanradio dismiss)\n", absences::in_words(absence))),
-    );
+    out.extend(missing.iter().map(|absence| {
+        format!(
+            "! {} (or run lanradio dismiss)\n",
+            absences::in_words(absence)
+        )
+    }));
     if everything {
         let (station, term) = (text(&status["station"]), &status["term"]["counter"]);
         out += &format!(
@@ -83,7 +84,7 @@ fn summary(nodes: &[&Value], missing: usize) -> String {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
         (listening, 0) => format!(" · {listening} listening, all well"),
-        (listening, troubled) => format!(" · {listening} listening, {troubled} with trouble (!)"),
+        (listening, troubled) => format!(" · {listening} listening, {troubled} with problems (!)"),
     }
 }
 
@@ -227,9 +228,9 @@ mod tests {
         );
         let table = [
             "nothing is playing",
-            "sent by kitchen · 5 listening, 3 with trouble (!)",
+            "sent by kitchen · 5 listening, 3 with problems (!)",
             "",
-            "  name     role       copied  buffer  sync      now",
+            "  name     role       copied  buffer  sync      health",
             "! porch    listener   0 %     500 ms  –         no sound: check its sound device or disk",
             "    frames         90000 received",
             "! hall     listener   0 %     500 ms  –         loses 12 %, heard as gaps",
@@ -293,8 +294,8 @@ mod tests {
         let table: [(&[&Report], &str); 4] = [
             (&[], ""),
             (&[&good], " · 1 listening, all well"),
-            (&[&bad], " · 1 listening, 1 with trouble (!)"),
-            (&[&good, &bad], " · 2 listening, 1 with trouble (!)"),
+            (&[&bad], " · 1 listening, 1 with problems (!)"),
+            (&[&good, &bad], " · 2 listening, 1 with problems (!)"),
         ];
         for (reports, said) in table {
             let nodes = reports

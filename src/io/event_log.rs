@@ -1,8 +1,9 @@
-//! Where do events go? Into a file, one line per write(2), so that several nodes can append to one file and a reader never
-//! sees half a line.
+//! The file that events are appended to.
 //!
-//! A write that fails (full disk) is reported once, and the next lines are tried again, silently. A reader that
-//! sleeps is waited for: whoever writes here has nothing else to do.
+//! Each line is one write(2), so several nodes can append to one file and a reader never sees half a line.
+//!
+//! A failed write (a full disk) is reported once; later lines are still attempted, silently. Writes block on a slow reader, because the
+//! writing thread has no other work.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
@@ -42,7 +43,7 @@ pub enum EventLogError {
         source: io::Error,
     },
     /// Later; said once.
-    #[error("writing the event log {}: {source}; events are lost until there is room again", path.display())]
+    #[error("writing the event log {}: {source}; events are lost until space is available again", path.display())]
     Write {
         /// As the user gave it.
         path: PathBuf,
@@ -133,7 +134,7 @@ fn remedy(path: &Path, source: &io::Error) -> String {
             folder.display()
         ),
         None if files::has_no_reader(source) => {
-            " (nobody reads this FIFO: start its reader first)".into()
+            " (this FIFO has no reader: start the reader first)".into()
         }
         None => " (see --events)".into(),
     }

@@ -1,4 +1,4 @@
-//! Where do servers live? All on one thread, whose event loop they share.
+//! The thread and event loop that all servers share.
 
 use std::convert::Infallible;
 use std::fmt;

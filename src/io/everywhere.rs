@@ -1,4 +1,4 @@
-//! How does one listen for everybody, whether they come by IPv4 or IPv6? With one socket, where the machine has both.
+//! TCP listener on all addresses, with one socket for IPv4 and IPv6 where the machine has both.
 
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};

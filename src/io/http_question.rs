@@ -1,4 +1,4 @@
-//! What can be asked of a node, and what does it answer? The words between the threads of its servers and its own.
+//! Requests and responses between the server thread and the node's thread.
 
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -102,12 +102,12 @@ impl NodeHandle {
             answer,
         };
         if self.questions.try_send(question).is_err() {
-            return Answer::Refused(503, "too many requests at a time; try again".into());
+            return Answer::Refused(503, "too many pending requests; try again".into());
         }
         self.waker.wake();
         match tokio::time::timeout(patience, answered).await {
             Ok(Ok(answer)) => answer,
-            _ => Answer::Refused(503, "the node does not answer; try again".into()),
+            _ => Answer::Refused(503, "the node did not respond in time; try again".into()),
         }
     }
 }

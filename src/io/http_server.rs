@@ -1,10 +1,9 @@
-//! How do others read what this node knows, and tell it what to do? By HTTP/1.1, on the thread of the servers.
+//! HTTP/1.1 server for the web page, the API and transfers between nodes.
 //!
-//! This file knows nothing of stations: each request becomes a [`Question`](super::http_question::Question) to the thread that owns the node, which is woken and
-//! answers; so nothing is shared and nothing is locked. Whatever a client does stays here: the number of connections, the
-//! sizes and the times are limited, one request is served per connection, and a client that does not read is dropped. A track
-//! that still grows is sent in pieces as they come, each asked for when the one before it has gone out, so that a slow client
-//! makes nobody hold more than one piece.
+//! The server runs on the servers' thread and knows nothing about stations. Each request becomes a `Question` to the node's thread,
+//! which wakes up and responds, so nothing is shared or locked. A misbehaving client affects only this thread: connections, sizes and
+//! times are limited, each connection serves one request, and a client that stops reading is dropped. A growing track is sent in pieces,
+//! each fetched after the previous one has gone out, so a slow client holds at most one piece in memory.
 
 mod body;
 mod commands;
@@ -335,7 +334,9 @@ impl Client {
             Answer::Content { kind, bytes } => content(kind, bytes),
             Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
             Answer::Picture(picture) => cover::picture(picture),
-            Answer::File { .. } | Answer::OnAir(_) => refused(500, "a file where there is none"),
+            Answer::File { .. } | Answer::OnAir(_) => {
+                refused(500, "internal error: unexpected type of response")
+            }
             Answer::Refused(status, why) => refused(status, &why),
         }
     }

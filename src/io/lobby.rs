@@ -1,5 +1,7 @@
-//! How do members get at a server that strangers hold open? Whoever has not shown the key yet waits in a lobby. When that is full, the
-//! newcomer is not turned away: the address with the most connections there loses its oldest.
+//! Waiting area for connections that have not authenticated yet.
+//!
+//! It keeps a server reachable for members while strangers hold connections open. When the lobby is full, a new connection is still
+//! accepted, and the address with the most connections in the lobby loses its oldest one.
 
 use std::cell::Cell;
 use std::collections::HashMap;

@@ -1,8 +1,8 @@
-//! How do apps for the Music Player Daemon control the station?
+//! Server for Music Player Daemon (MPD) clients.
 //!
-//! Each connection watches the news, as pages do, and asks the node the same questions. All of them live on the thread of the HTTP
-//! server, and share the numbers by which clients know songs. Who waits for news may wait for ever: only who is gone, reads nothing or
-//! speaks another protocol is hung up on.
+//! Each connection subscribes to changes and sends the node the same requests as a web page does. All connections run on the HTTP
+//! server's thread and share the song ids. An idle client may wait forever; a client is disconnected only if it has vanished, stops
+//! reading or speaks another protocol.
 
 mod answers;
 mod client;
@@ -43,7 +43,7 @@ struct Station {
 
 /// Apps cannot be served.
 #[derive(Debug, thiserror::Error)]
-#[error("listening for apps for MPD on {addr}: {source} (see --mpd)")]
+#[error("listening for MPD clients on {addr}: {source} (see --mpd)")]
 pub struct MpdError {
     addr: SocketAddr,
     source: std::io::Error,

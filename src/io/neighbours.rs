@@ -1,4 +1,6 @@
-//! Is somebody on one of this computer's networks? Whoever is in the same house may choose the music, whoever comes by a router may not.
+//! Check whether an address is on one of this computer's local networks.
+//!
+//! Clients on a local network may control the music; clients behind a router may not.
 
 use std::net::IpAddr;
 

@@ -1,7 +1,7 @@
-//! How does everybody who wants to know hear at once what plays, what comes and how loud it is? Pages and MPD's clients watch.
+//! Change notifications for web pages and MPD clients: the queue and the rooms.
 //!
-//! The thread that owns the node writes news for all of them together, only while somebody watches, and only when something in them has
-//! changed. That time passes is no news: whoever shows a position counts on from the last one.
+//! The node's thread publishes one snapshot for all subscribers, only while there are any, and only when something has changed. The
+//! passing of time is not a change: clients extrapolate the position from the last snapshot.
 
 use std::fmt::Display;
 use std::ops::Deref;

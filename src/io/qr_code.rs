@@ -1,4 +1,4 @@
-//! How does an address get into a phone? As a picture that its camera reads.
+//! QR codes for the web page's address, as SVG or terminal text.
 
 use qrcode::render::{svg, unicode::Dense1x2};
 use qrcode::{EcLevel, QrCode};

@@ -1,8 +1,8 @@
-//! What do the apps of the Music Player Daemon say, and how are they answered?
+//! Parser for the Music Player Daemon (MPD) protocol.
 //!
-//! MPD's protocol has lines of text. The server greets; a client sends commands with arguments, one a line; each is answered with lines of
-//! `key: value` and then `OK`, or with one that begins with `ACK` and says what is wrong. [`Conversation`] finds commands in the bytes of a
-//! connection, [`Command`] says what they mean, and [`Filter`] which songs are looked for. What is answered is not said here.
+//! The protocol is line-based text. The server sends a greeting, and the client sends one command per line. Each response is `key: value`
+//! lines followed by `OK`, or an error line that begins with `ACK`. [`Conversation`] splits a connection's bytes into commands, [`Command`]
+//! parses them, and [`Filter`] selects songs. The responses are built elsewhere.
 //!
 //! <https://mpd.readthedocs.io/en/stable/protocol.html>
 
@@ -101,7 +101,9 @@ fn words(line: &str) -> Result<Vec<String>, Ack> {
     let (mut words, mut rest) = (Vec::new(), line.trim_ascii());
     while !rest.is_empty() {
         if words.len() == MAX_WORDS {
-            return Err(Ack::argument(format!("more than {MAX_WORDS} words")));
+            return Err(Ack::argument(format!(
+                "the command has more than {MAX_WORDS} words"
+            )));
         }
         let word = match rest.strip_prefix('"') {
             Some(quoted) => take_quoted(quoted, '"').map(|(word, after)| {
@@ -116,7 +118,9 @@ fn words(line: &str) -> Result<Vec<String>, Ack> {
             }
         };
         if !rest.is_empty() && !rest.starts_with(|c: char| c.is_ascii_whitespace()) {
-            return Err(Ack::argument("a blank has to follow a quotation mark"));
+            return Err(Ack::argument(
+                "a closing quotation mark must be followed by a space",
+            ));
         }
         rest = rest.trim_ascii_start();
         words.push(word);
@@ -134,7 +138,9 @@ fn take_quoted(text: &str, mark: char) -> Result<(String, &str), Ack> {
             other => word.push(other),
         }
     }
-    Err(Ack::argument(format!("a quotation mark {mark} is missing")))
+    Err(Ack::argument(format!(
+        "the closing quotation mark {mark} is missing"
+    )))
 }
 
 #[cfg(test)]

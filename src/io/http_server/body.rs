@@ -1,4 +1,4 @@
-//! How is a short body read whole, and a long one not?
+//! Reading of request bodies, up to a size limit.
 
 use axum::body::Body;
 use futures_util::StreamExt;

@@ -1,4 +1,4 @@
-//! How do people and programs change the queue? By `POST /api/v1/NAME`; what it is about stands in the body, as JSON.
+//! Queue and volume commands: `POST /api/v1/NAME`, with the arguments as a JSON body.
 
 use axum::body::Body;
 use axum::extract::{Path, State};
@@ -47,14 +47,18 @@ pub(super) async fn command(
     if is_form(&headers) {
         return refused(
             415,
-            "a command is JSON; say so with Content-Type: application/json, as curl --json does",
+            "commands must be JSON; send Content-Type: application/json, as curl --json does",
         );
     }
     let idle = client.shared.limits.idle;
     let bytes = match tokio::time::timeout(idle, read(body, MAX_BYTES)).await {
         Ok(Ok(bytes)) => bytes,
-        Ok(Err(Unread::TooLong)) => return refused(413, "no command is that long"),
-        Ok(Err(Unread::Broken)) | Err(_) => return refused(400, "the body did not come whole"),
+        Ok(Err(Unread::TooLong)) => {
+            return refused(413, "the request body is too long for a command");
+        }
+        Ok(Err(Unread::Broken)) | Err(_) => {
+            return refused(400, "the request body is incomplete; send it again");
+        }
     };
     let read = match bytes.is_empty() {
         true => Ok(About::default()),
@@ -87,7 +91,7 @@ fn volume(about: &About) -> Result<VolumeChange, String> {
         (None, Some(by), None) if by.unsigned_abs() <= most => Ok(VolumeChange::By(by)),
         (None, None, Some(is_muted)) => Ok(VolumeChange::Mute(is_muted)),
         _ => Err(format!(
-            "volume needs one of these: percent (0 to {most}), by (how many more, or fewer), or muted (true or false)"
+            "volume needs one of these: percent (0 to {most}), by (a positive or negative step), or muted (true or false)"
         )),
     }
 }
@@ -95,21 +99,19 @@ fn volume(about: &About) -> Result<VolumeChange, String> {
 fn number(id: Option<&str>) -> Result<u64, String> {
     match id {
         Some(id) => u64::from_str_radix(id, 16)
-            .map_err(|_| "id has up to 16 hexadecimal digits, drawn at random".into()),
+            .map_err(|_| "id must be a random number of up to 16 hexadecimal digits".into()),
         None => random::node_id().map_err(|error| error.to_string()),
     }
 }
 
 fn change(name: &str, body: &About) -> Result<Change, String> {
     let track = |field: &Option<String>, name: &str| match field.as_deref().map(track_id) {
-        Some(None) => Err(format!(
-            "{name} is the id of a song, as GET /api/v1/queue has it"
-        )),
+        Some(None) => Err(format!("{name} must be a song id from GET /api/v1/queue")),
         track => Ok(track.flatten()),
     };
     let (song, before) = (track(&body.song, "song")?, track(&body.before, "before")?);
     let named = || -> Result<TrackId, String> {
-        song.ok_or_else(|| format!("{name} needs a song: its id, as GET /api/v1/queue has it"))
+        song.ok_or_else(|| format!("{name} needs a song: set song to an id from GET /api/v1/queue"))
     };
     let frames_of = |ms: u64| ms.saturating_mul(1_000) / FRAME_MICROS;
     Ok(match name {
@@ -143,7 +145,7 @@ fn change(name: &str, body: &About) -> Result<Change, String> {
             Some("one") => Repeat::One,
             _ => return Err("repeat needs a mode: off, all or one".into()),
         }),
-        _ => return Err(format!("no command is called so; there are {COMMANDS}")),
+        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
     })
 }
 
@@ -176,7 +178,7 @@ mod tests {
                 Ok(Change::Repeat(Repeat::One)),
             ),
             ("repeat", r#"{"mode":"two"}"#.into(), Err("off, all or one")),
-            ("jump", "{}".into(), Err("there are next")),
+            ("jump", "{}".into(), Err("commands are next")),
         ];
         for (name, body, expected) in table {
             let read = change(name, &serde_json::from_str(&body).unwrap());

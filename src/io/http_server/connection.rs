@@ -1,7 +1,7 @@
-//! What does a client get whose request never comes to a route? An answer as from a route: a status, and JSON that says what is wrong.
+//! Handling of one HTTP connection, including requests that never reach a route.
 //!
-//! hyper answers what it cannot read with a status and nothing else, and what does not come in time not at all. So what it says before
-//! the router was asked is held back here, and said properly.
+//! Every error is a status with a JSON explanation. hyper answers an unreadable request with a bare status, and a request that times out
+//! with nothing. So whatever hyper writes before the router is called is held back and replaced with a full response.
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind, IoSlice};
@@ -36,7 +36,7 @@ use crate::wire::signature::Signer;
 /// never read why.
 const LINGER: Duration = Duration::from_millis(200);
 const LINGER_BYTES: usize = 1 << 20;
-const TOO_MANY: &str = "too many connections at a time; close some of yours, or try again";
+const TOO_MANY: &str = "too many open connections; close some, or try again later";
 
 /// Serves the one request of a connection.
 pub(super) async fn handle(
@@ -144,14 +144,14 @@ pub(super) fn turn_away(stream: &TcpStream) {
 fn why(status: StatusCode, limits: Limits) -> String {
     match status {
         StatusCode::REQUEST_TIMEOUT => format!(
-            "no request came within {} s of connecting; connect when there is something to ask",
+            "no request arrived within {} s of connecting; send the request as soon as you connect",
             limits.head.as_secs_f32()
         ),
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => format!(
-            "the path and the headers have more than {} bytes; send fewer or shorter ones",
+            "the path and headers exceed {} bytes; send fewer or shorter headers",
             limits.head_bytes
         ),
-        _ => "this is no HTTP/1.1 request; GET /status is one that works".into(),
+        _ => "not a valid HTTP/1.1 request; try GET /status".into(),
     }
 }
 

@@ -1,4 +1,4 @@
-//! `GET /api/v1/songs/{id}/cover`: what does a song look like?
+//! Artwork of a song: `GET /api/v1/songs/{id}/cover`.
 
 use axum::body::Bytes;
 use axum::extract::{Path, State};
@@ -14,7 +14,7 @@ pub(super) async fn cover(State(client): State<Client>, Path(song): Path<String>
         Some(song) => client.content(What::Cover(song)).await,
         None => refused(
             404,
-            "a song is named by 32 hexadecimal digits; GET /api/v1/queue lists them",
+            "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids",
         ),
     }
 }

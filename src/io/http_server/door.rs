@@ -1,5 +1,7 @@
-//! Who gets in where there is a passphrase? Nodes and the page by a signature, scripts by a password. That is decided on the head of a
-//! request, before it takes a place or reaches the node.
+//! Authentication for stations with a passphrase.
+//!
+//! Nodes and the web page sign their requests; scripts send a password. The check uses only the request head, before the request takes
+//! a connection slot or reaches the node.
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -117,7 +119,7 @@ impl Door {
                     tagged(route(request).await, signed).await
                 }
                 Some(request) => route(request).await,
-                None => refused(400, "the body is not the one that was signed"),
+                None => refused(400, "the request body does not match its signature"),
             },
             Pass::Public | Pass::Guest | Pass::Password => route(request).await,
         }
@@ -137,7 +139,7 @@ fn bearer<B>(request: &Request<B>) -> Option<&str> {
 }
 
 fn unauthorized() -> Response {
-    let why = "this station has a passphrase: send what lanradio key api prints, as Authorization: Bearer PASSWORD";
+    let why = "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD";
     let mut response = refused(401, why);
     response
         .headers_mut()
@@ -168,7 +170,7 @@ async fn tagged(response: Response, signed: Signed) -> Response {
     }
     let (mut head, body) = response.into_parts();
     let Ok(bytes) = to_bytes(body, MAX_ANSWER_BYTES).await else {
-        return refused(500, "the answer is too long to be signed");
+        return refused(500, "the response is too long to sign");
     };
     if let Ok(tag) = HeaderValue::from_str(&signed.answer_tag(&bytes).to_hex()) {
         head.headers.insert(ANSWER_TAG, tag);

@@ -1,4 +1,4 @@
-//! How does a page hear at once what has changed? By server-sent events (`EventSource` in browsers): an answer that goes on.
+//! Server-sent events (`EventSource` in browsers) that notify web pages of changes.
 
 use std::convert::Infallible;
 use std::sync::Arc;

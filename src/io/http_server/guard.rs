@@ -1,8 +1,8 @@
-//! How does a web site anywhere not get at the music here? Every browser on this network could carry its requests.
+//! Protection against requests from other web sites (DNS rebinding and CSRF).
 //!
-//! A browser says by which name it has found this computer. A site that lets its own name lead here (DNS rebinding) is known by that:
-//! names that nobody outside can give are the only ones that count. And it says which page wants something to be changed: only one that
-//! came from here may.
+//! Any browser on the network could carry a foreign site's requests. The `Host` header exposes a site that points its own name at this
+//! computer, so only names that no outsider can register are accepted. The `Origin` header names the page that requests a change, and
+//! only a page served from here may make one.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -52,13 +52,13 @@ fn refusal(request: &Request, names: &[String]) -> Option<(u16, String)> {
     if let Some(foreign) = hosts.find(|host| !is_own(host, names)) {
         let name = name_of(foreign);
         let why = format!(
-            "{name} is not known to be this computer: ask for it by its IP address, or start lanradio with --http-name {name}"
+            "{name} is not a known name of this computer: use its IP address, or start lanradio with --http-name {name}"
         );
         return Some((421, why));
     }
     let changes = ![Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
     (changes && !is_from_here(headers)).then(|| {
-        let why = "only the page of this computer changes something here; open it, or use a program of your own";
+        let why = "other web sites cannot make changes; use this computer's own web page, or a client such as curl";
         (403, why.into())
     })
 }

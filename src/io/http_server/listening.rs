@@ -1,4 +1,7 @@
-//! How does one listen by HTTP? Any player takes the stream, some seconds behind. The page takes packets ahead of time, and the clock.
+//! Listening over HTTP.
+//!
+//! Any media player can open the Ogg stream, which runs a few seconds behind. The web page plays in sync: it fetches packets ahead of
+//! time and reads the station clock.
 
 use std::convert::Infallible;
 
@@ -131,7 +134,7 @@ impl Client {
         match self.ask(What::OnAir(wanted)).await {
             Answer::OnAir(Some(on_air)) => (NO_STORE, answer(on_air)).into_response(),
             Answer::Refused(status, why) => refused(status, &why),
-            _ => refused(404, "this node hears no station"),
+            _ => refused(404, "this node is not receiving a station"),
         }
     }
 }

@@ -1,4 +1,6 @@
-//! How are all pages told of a long queue without a burst that holds up the music? One piece after the other, whoever reads it.
+//! Rate limit for updates to web pages.
+//!
+//! Sending a long queue to every page at once would delay the audio, so all pages share one rate and receive it piece by piece.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

@@ -1,7 +1,7 @@
-//! What do people see who open a node in a browser? The page, in which they choose what plays and how loud it is.
+//! The web page, where people control the queue and the volume.
 //!
-//! It is one file with script and style in it, put together here from a file for each of its parts. It asks for nothing but what the HTTP
-//! API has. The browser runs only what has the answer's nonce, so a title made of HTML stays text even where the script forgot that it is.
+//! It is served as one file with inline script and style, assembled here from one source file per part, and uses only the HTTP API. The
+//! browser runs only code that carries the response's nonce, so HTML in a title cannot run even if the script fails to treat it as text.
 
 use std::net::SocketAddr;
 use std::sync::LazyLock;
@@ -43,7 +43,7 @@ pub(super) async fn page(State(client): State<Client>) -> Response {
         _ => "none",
     };
     let (Ok(one), Ok(other)) = (random::node_id(), random::node_id()) else {
-        return refused(500, "the system gives no random numbers");
+        return refused(500, "cannot get random numbers from the operating system");
     };
     let nonce = format!("{one:016x}{other:016x}");
     // `http:` for the way to another node when this one is gone.
@@ -85,7 +85,7 @@ pub(super) async fn qr_code(of: Result<Query<Of>, QueryRejection>) -> Response {
         Some(svg) => content("image/svg+xml", svg),
         None => refused(
             400,
-            "address is an IP address and a port, as in ?address=192.0.2.7:7777",
+            "address must be an IP address and a port, as in ?address=192.0.2.7:7777",
         ),
     }
 }

@@ -1,8 +1,8 @@
-//! For whom is there a place? Other computers copy the music, pages keep their connections, and people want something now and then: none
-//! takes the others' places.
+//! Connection limits for each kind of client.
 //!
-//! What a connection is for is known as soon as its request has come. One address never has more than half of the places of a kind: it may
-//! be one computer that went mad, or a router behind which there are many.
+//! Nodes that copy music, pages that hold a connection open and one-off requests have separate pools, so none can starve the others.
+//! The kind is known as soon as the request arrives. One address gets at most half of a pool: it may be one misbehaving computer, or a
+//! router with many clients behind it.
 
 use std::collections::HashMap;
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! Which paths are there, and what does each ask of the node?
+//! The HTTP routes, and the request that each one makes to the node.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -66,7 +66,7 @@ pub(super) fn router(client: Client) -> Router {
         .method_not_allowed_fallback(|| async {
             refused(
                 405,
-                "not with this method: GET reads; POST /programme, /stop and /api/v1/{command} change",
+                "method not allowed: use GET to read, and POST for changes (/programme, /stop and /api/v1/{command})",
             )
         })
         .layer(middleware::from_fn_with_state(
@@ -122,14 +122,17 @@ async fn append(State(client): State<Client>, body: Body) -> Response {
             let most = limits.body_bytes;
             refused(
                 413,
-                &format!("the body has more than {most} bytes; send less at a time"),
+                &format!("the request body exceeds {most} bytes; send less per request"),
             )
         }
         Ok(Err(Unread::Broken)) => refused(
             400,
-            "the body is not encoded as its headers say; send it with its content-length",
+            "the request body does not match its headers; send it with a correct content-length",
         ),
-        Err(_) => refused(408, "the body did not come in time; send all of it at once"),
+        Err(_) => refused(
+            408,
+            "timed out waiting for the request body; send all of it at once",
+        ),
     };
     client
         .shared
@@ -142,10 +145,7 @@ async fn append(State(client): State<Client>, body: Body) -> Response {
 async fn plan(State(client): State<Client>, Path(digest): Path<String>) -> Response {
     match u32::from_str_radix(&digest, 16) {
         Ok(digest) if digest < 1 << 24 => client.content(What::Plan(PlanDigest(digest))).await,
-        _ => refused(
-            404,
-            "a plan is named by six hexadecimal digits, as nodes do it",
-        ),
+        _ => refused(404, "a plan digest has six hexadecimal digits"),
     }
 }
 
@@ -163,7 +163,7 @@ async fn track(
     piece: Result<Query<Piece>, QueryRejection>,
 ) -> Response {
     let Ok(Query(piece)) = piece else {
-        return refused(400, "from is the number of a frame, as in ?from=250");
+        return refused(400, "from must be a frame number, as in ?from=250");
     };
     let (id, file) = match name.strip_suffix(".opus") {
         Some(id) => (id, true),
@@ -172,7 +172,7 @@ async fn track(
     let Some(track) = track_id(id) else {
         return refused(
             404,
-            "a track is named by 32 hexadecimal digits; GET /programme lists them",
+            "a track id has 32 hexadecimal digits; GET /programme lists the ids",
         );
     };
     if file {

@@ -1,4 +1,4 @@
-//! A server that a test answers for, and clients that behave and do not.
+//! Tests of the HTTP server against a mock node, with well-behaved and misbehaving clients.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -280,8 +280,8 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         ("GET /tracks/12", "", 404, "GET /programme"),
         (&format!("GET /tracks/{track}?from=x"), "", 400, "from"),
         ("GET /tracks/%ff", "", 400, "UTF-8"),
-        ("DELETE /status", "", 405, "GET reads"),
-        ("POST /status", "", 405, "GET reads"),
+        ("DELETE /status", "", 405, "use GET to read"),
+        ("POST /status", "", 405, "use GET to read"),
         ("GET /programme", "", 503, "try again"),
         (
             "POST /programme",
@@ -730,6 +730,6 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
         ask(&genuine, &target, Some(b"mine"))
             .unwrap_err()
             .why()
-            .contains("not the one that was signed")
+            .contains("does not match its signature")
     );
 }

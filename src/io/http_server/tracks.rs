@@ -1,5 +1,6 @@
-//! How is a track sent that may still grow, and how does it become a file? In pieces, each of which the node is asked for when the one
-//! before it has gone out.
+//! Download of a track, as frames (while it may still grow) or as an Ogg Opus file.
+//!
+//! Each piece is fetched from the node after the previous one has been sent.
 
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ impl Client {
                 parts,
             } => (title, artist, parts),
             Answer::Refused(status, why) => return refused(status, &why),
-            _ => return refused(500, "no file where there should be one"),
+            _ => return refused(500, "internal error: expected a file"),
         };
         let frames = parts.iter().map(|part| part.end - part.start).sum();
         let begun = (self, parts, OggOpus::new(&title, &artist, frames));
@@ -65,7 +66,7 @@ impl Client {
             Answer::Refused(status, why) => return refused(status, &why),
             Answer::Content { kind, bytes } => return content(kind, bytes),
             Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) => {
-                return refused(500, "a file where frames were asked for");
+                return refused(500, "internal error: expected frames");
             }
         };
         if once || complete {

@@ -1,7 +1,7 @@
-//! How does a song get from somebody's phone into the queue? As the body of a request, which is written to a file as it comes.
+//! Upload of songs and announcements: the request body is written to a file as it arrives.
 //!
-//! Whoever may not, or sends too much, is told before he has sent all of it. Writing to a disk may take long, and this thread answers
-//! others, too; so threads of the runtime do it.
+//! A client that lacks permission or sends too much is refused before it has sent everything. Disk writes can be slow and this thread
+//! serves other clients too, so they run on the runtime's blocking threads.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -90,7 +90,7 @@ pub(super) async fn announce(
         Ok(mut told) => match told.recv().await {
             Some(Told::Failed { error }) => refused(422, &error),
             Some(taken) => content(JSON, serde_json::to_string(&taken).unwrap_or_default()),
-            None => refused(503, "the announcement was not made; try again"),
+            None => refused(503, "the announcement was not played; try again"),
         },
         Err(refusal) => refuse(refusal, &headers, pieces).await,
     }
@@ -125,7 +125,8 @@ fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
         (Some(_), None) => Ok(Place::Next),
         (None, Some(Some(song))) => Ok(Place::Before(song)),
         _ => {
-            let why = "before is the id of a song, as GET /api/v1/queue has it, and does not go with next";
+            let why =
+                "before must be a song id from GET /api/v1/queue, and cannot be combined with next";
             Err((400, why.into()))
         }
     }
@@ -147,7 +148,7 @@ impl Client {
         pieces: &mut BodyDataStream,
     ) -> Result<Receiver<Told>, Refusal> {
         if is_form(headers) && !headers.contains_key(NO_FORM) {
-            let why = "a song is no form: send the file itself, as curl -T does, or with the header X-Lanradio: 1";
+            let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
             return Err((415, why.into()));
         }
         let may_upload = self
@@ -159,7 +160,7 @@ impl Client {
             .await;
         let uploads = Arc::clone(&self.shared.uploads);
         let Ok(among_uploads) = uploads.try_acquire_owned() else {
-            let why = "too many songs at a time are on their way; send this one when another one is there";
+            let why = "too many uploads are in progress; try again when one has finished";
             return Err((503, why.into()));
         };
         if let Answer::Refused(status, why) = may_upload {
@@ -169,7 +170,8 @@ impl Client {
         let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
         let file = receive(pieces, length, self.shared.limits);
         let file = tokio::time::timeout(ARRIVES_WITHIN, file).await;
-        let file = file.unwrap_or_else(|_| Err((408, "it came too slowly; try again".into())))?;
+        let file =
+            file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
         let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
         match self.ask(What::Upload(upload.into())).await {
             Answer::Refused(status, why) => Err((status, why)),
@@ -193,12 +195,12 @@ async fn receive(
             Ok(Some(Ok(piece))) => piece,
             Ok(None) => Bytes::new(),
             Ok(Some(Err(_))) => {
-                return Err((400, "the file did not come whole; send it again".into()));
+                return Err((400, "the upload is incomplete; send the file again".into()));
             }
             Err(_) => {
                 return Err((
                     408,
-                    "the rest of the file did not come; send it again".into(),
+                    "timed out waiting for the rest of the file; send it again".into(),
                 ));
             }
         };
@@ -210,7 +212,7 @@ async fn receive(
             spool = off_thread(move || spool.write(&bytes).map(|()| spool)).await?;
         }
         match (is_over, is_empty) {
-            (true, true) => return Err((400, "there is nothing in it; send a music file".into())),
+            (true, true) => return Err((400, "the upload is empty; send a music file".into())),
             (true, false) => return Ok(spool),
             (false, _) => {}
         }
@@ -222,7 +224,7 @@ async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SpoolError> + Send + 'static,
 ) -> Result<T, Refusal> {
     let done = tokio::task::spawn_blocking(work).await;
-    let done = done.map_err(|_| (500, "the file could not be kept; try again".to_owned()))?;
+    let done = done.map_err(|_| (500, "cannot store the file; try again".to_owned()))?;
     done.map_err(|error| {
         let status = match error {
             SpoolError::TooLong(_) => 413,

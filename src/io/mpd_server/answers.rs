@@ -1,4 +1,4 @@
-//! What is there to say to a command?
+//! Responses to MPD commands.
 
 use super::lines::{Lines, Seconds, file, whole_seconds};
 use super::orders::places;

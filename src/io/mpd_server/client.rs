@@ -1,4 +1,4 @@
-//! What becomes of what one client says?
+//! One MPD connection: reads commands, runs them and writes the responses.
 
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
@@ -301,13 +301,16 @@ impl Client {
                 .await
             {
                 Answer::Picture(picture) => picture,
-                _ if is_old => return Err(Ack::new(AckCode::NotThere, "this song has no picture")),
+                _ if is_old => return Err(Ack::new(AckCode::NotThere, "this song has no artwork")),
                 _ => return Ok(Vec::new()),
             },
         };
         let bytes = picture.as_ref();
         let Some(rest) = bytes.get(from..) else {
-            let text = format!("the picture has {} bytes", bytes.len());
+            let text = format!(
+                "the offset is past the end of the artwork ({} bytes)",
+                bytes.len()
+            );
             return Err(Ack::new(AckCode::Argument, text));
         };
         let part = &rest[..rest.len().min(self.picture_bytes)];

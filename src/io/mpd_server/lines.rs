@@ -1,4 +1,4 @@
-//! How is something written for clients? In lines of `key: value`.
+//! Formatting of MPD responses as `key: value` lines.
 
 use std::fmt::{self, Display, Formatter};
 

@@ -1,6 +1,6 @@
-//! What does the station have to do for a client's order?
+//! Translation of MPD commands into station commands.
 //!
-//! Clients speak of positions and numbers, the station of songs: what somebody else has changed meanwhile is not hit by mistake.
+//! Clients refer to positions and ids, while the station refers to tracks, so a concurrent change cannot make a command hit the wrong song.
 
 use std::ops::Range;
 
@@ -45,7 +45,10 @@ pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
             });
             let volumes: Vec<Volume> = volumes.collect();
             if volumes.is_empty() {
-                return Err(Ack::new(AckCode::System, "nobody listens"));
+                return Err(Ack::new(
+                    AckCode::System,
+                    "no room is listening; run lanradio listen in a room first",
+                ));
             }
             let changes = together(&volumes, *change);
             rooms.map(|room| room.id).zip(changes).collect()
@@ -54,7 +57,7 @@ pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
             let mut rooms = view.outputs();
             let room = rooms.find(|(number, _)| number == output);
             let (_, room) = room.ok_or_else(|| {
-                let text = format!("no room has the number {output}; outputs lists them");
+                let text = format!("there is no output {output}; the outputs command lists them");
                 Ack::new(AckCode::NotThere, text)
             })?;
             let is_muted = room.muted == Some(true);
@@ -103,7 +106,7 @@ fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
         Order::Add { file, place, .. } => {
             let at = known(view, file)?;
             if songs[at].state != SongState::Played || repeat == Repeat::All {
-                let text = "this song is in the queue already, where each is once; moveid puts it elsewhere";
+                let text = "this song is already in the queue and cannot be added twice; use moveid to move it";
                 return Err(Ack::new(AckCode::Exists, text));
             }
             // It is heard again from its new place.
@@ -118,8 +121,7 @@ fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
         Order::Repeat(false) => vec![Change::Repeat(Repeat::Off)],
         Order::Single(is_single) => match (repeat, is_single) {
             (Repeat::Off, true) => {
-                let text =
-                    "the music does not stop after a song; with repeat, this one is played again";
+                let text = "stopping after one song is not supported; turn on repeat first to repeat this song";
                 return Err(Ack::new(AckCode::Argument, text));
             }
             (Repeat::All, true) => vec![Change::Repeat(Repeat::One)],
@@ -138,7 +140,7 @@ pub(super) fn places(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
         Songs::Id(id) => {
             let at = view.entries.iter().position(|entry| entry.id == *id);
             let at = at.ok_or_else(|| {
-                let text = format!("no song of the queue has the number {id} (any more)");
+                let text = format!("there is no song with id {id} in the queue");
                 Ack::new(AckCode::NotThere, text)
             })?;
             Ok(at..at + 1)
@@ -147,7 +149,8 @@ pub(super) fn places(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
 }
 
 fn no_song_at(position: usize, length: usize) -> Ack {
-    let text = format!("there is no song at {position}: the queue has {length}, counted from 0");
+    let text =
+        format!("there is no song at position {position}: the queue has {length}, numbered from 0");
     Ack::new(AckCode::Argument, text)
 }
 
@@ -168,7 +171,7 @@ fn one(view: &View, song: &Songs) -> Result<usize, Ack> {
 pub(super) fn known(view: &View, name: &str) -> Result<usize, Ack> {
     let mut songs = view.queue().songs.iter();
     songs.position(|song| file(song) == name).ok_or_else(|| {
-        let text = "the station knows no such song; lanradio add FILE brings new ones";
+        let text = "no such song; add new songs with lanradio add FILE";
         Ack::new(AckCode::NotThere, text)
     })
 }
@@ -181,7 +184,7 @@ fn moves(view: &View, moved: Range<usize>, to: Place) -> Result<Vec<Change>, Ack
     let current = || {
         let playing = view.current().map(|at| songs[at]);
         let current = playing.and_then(|playing| others.iter().position(|song| *song == playing));
-        let text = "this counts from the song that plays, which there is none of, or which is moved itself";
+        let text = "a relative position needs a playing song that is not itself being moved";
         current.ok_or_else(|| Ack::new(AckCode::NothingPlays, text))
     };
     let to = match to {

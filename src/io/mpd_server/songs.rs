@@ -1,6 +1,6 @@
-//! Which songs does the station know?
+//! The song database that MPD clients see.
 //!
-//! To clients they are a library with one folder: the songs of the queue, with those that were played.
+//! It is a library with one folder, which holds the songs of the queue, including those already played.
 
 use std::collections::{BTreeMap, BTreeSet};
 

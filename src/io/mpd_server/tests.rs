@@ -1,4 +1,4 @@
-//! Clients of a server, for which a test answers and writes the news.
+//! Tests of the MPD server against a mock node.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -143,7 +143,7 @@ fn who_waits_hears_what_has_changed_since_it_knew() {
     );
     assert_eq!(
         client.ask("idle weather\n"),
-        ["ACK [2@0] {idle} nothing is called weather"]
+        ["ACK [2@0] {idle} unknown subsystem weather"]
     );
     assert_eq!(
         other.ask("idle\n"),

@@ -1,7 +1,7 @@
-//! By which numbers do clients know songs and rooms, and what has changed since they looked?
+//! The station as MPD clients see it: song ids, outputs and change counters.
 //!
-//! The station knows songs by their tracks. MPD's clients know them by numbers below 2³¹, which each node gives by itself. A song keeps its
-//! number as long as the program runs, whoever is connected.
+//! The station identifies songs by track id. MPD clients need numbers below 2³¹, which each node assigns on its own. A song keeps its
+//! number for as long as the program runs, across connections.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! How loud is it in each room?
+//! Volume control for rooms.
 //!
-//! The node that plays there knows, and does what it is asked for by any other one, which asks again until it has answered. It tells all
-//! others at once and now and then, so that each has a list of all rooms, whoever drops out.
+//! Each node owns the volume of its room and applies commands from any other node, which repeats a command until it is acknowledged. A
+//! node announces its volume on every change and periodically, so every node has a list of all rooms, whichever node fails.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;

@@ -1,4 +1,4 @@
-//! What do the words after a command mean? Numbers, songs and places in the queue.
+//! Arguments of MPD commands: numbers, songs and queue positions.
 
 use std::ops::Range;
 
@@ -138,7 +138,7 @@ pub(super) fn number(word: &str) -> Result<u32, Ack> {
     let is_plain = word.bytes().all(|byte| byte.is_ascii_digit());
     let number = word.parse().ok().filter(|_| is_plain);
     let number = number.filter(|number| *number <= i32::MAX as u32);
-    number.ok_or_else(|| Ack::argument(format!("{word} is no whole number from 0 on")))
+    number.ok_or_else(|| Ack::argument(format!("{word} is not a non-negative integer")))
 }
 
 /// A position, or several: see [`Arguments::range`].
@@ -156,7 +156,9 @@ pub(super) fn range(word: &str) -> Result<Range<usize>, Ack> {
     };
     match range.start <= range.end {
         true => Ok(range),
-        false => Err(Ack::argument(format!("{word} ends before it begins"))),
+        false => Err(Ack::argument(format!(
+            "the range {word} ends before it begins"
+        ))),
     }
 }
 
@@ -168,7 +170,7 @@ pub(super) fn time(word: &str) -> Result<u64, Ack> {
     let seconds = word.parse::<f64>().ok();
     let seconds = seconds.filter(|seconds| (0.0..=MAX_SECONDS).contains(seconds));
     let frames = seconds.map(|seconds| (seconds / FRAME.as_secs_f64()).round() as u64);
-    frames.ok_or_else(|| Ack::argument(format!("{word} is no time in seconds")))
+    frames.ok_or_else(|| Ack::argument(format!("{word} is not a time in seconds")))
 }
 
 #[cfg(test)]

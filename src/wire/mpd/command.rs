@@ -1,8 +1,7 @@
-//! What does a client want that sends this line?
+//! The supported MPD commands and their parsers.
 //!
-//! [`COMMANDS`] has all commands there are: clients show a button for each that is listed, so none is answered that is not listed, and none
-//! listed that does nothing. Clients also ask for things that do not exist here, when they connect; these are answered as by a
-//! server that has none of them.
+//! [`COMMANDS`] lists them all. Clients show a button for each listed command, so unlisted commands are refused and no command is listed
+//! without an effect. On connecting, clients also query features that do not exist here, and get the response of a server that has none.
 
 use super::arguments::{Arguments, Place, Songs, number, time};
 use super::filter::{Filter, Query};
@@ -206,7 +205,7 @@ const COMMANDS: &[(&str, Reader)] = &[
         match words.range_or_all()? == Songs::ALL {
             true => plain(Change::Shuffle),
             false => Err(Ack::argument(
-                "only all that comes can be shuffled: leave out the range",
+                "shuffle always applies to all upcoming songs: leave out the range",
             )),
         }
     }),
@@ -236,16 +235,16 @@ const COMMANDS: &[(&str, Reader)] = &[
 
 /// What clients switch off when they connect, and cannot switch on: which word means off, and why.
 const ALWAYS_OFF: [(&str, &str, &str); 3] = [
-    ("consume", "0", "songs that were played stay in the queue"),
     (
-        "crossfade",
+        "consume",
         "0",
-        "songs follow each other as they were recorded",
+        "consume is not supported: played songs stay in the queue",
     ),
+    ("crossfade", "0", "crossfade is not supported"),
     (
         "replay_gain_mode",
         "off",
-        "songs are as loud as they were recorded",
+        "replay_gain_mode is not supported",
     ),
 ];
 
@@ -268,7 +267,7 @@ impl Command {
             };
         }
         let Some((known, read)) = COMMANDS.iter().find(|(known, _)| known == name) else {
-            let text = format!("there is no command {name} here");
+            let text = format!("unknown command {name}");
             return ("", Err(Ack::new(AckCode::Unknown, text)));
         };
         let mut words = Arguments(words);
@@ -521,11 +520,11 @@ mod tests {
             (
                 "sticker get song a b",
                 AckCode::Unknown,
-                "no command sticker",
+                "unknown command sticker",
             ),
             ("update", AckCode::Unknown, "update"),
             ("consume 1", AckCode::Argument, "stay in the queue"),
-            ("play x", AckCode::Argument, "no whole number"),
+            ("play x", AckCode::Argument, "not a non-negative integer"),
             ("play 1 2", AckCode::Argument, "too many"),
             ("seek 1", AckCode::Argument, "missing"),
             ("repeat 2", AckCode::Argument, "neither 0 nor 1"),

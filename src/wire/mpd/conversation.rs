@@ -1,7 +1,7 @@
-//! Where does a command begin and end in the bytes of a connection, and whose turn is it?
+//! Framing of an MPD connection: single commands, command lists and `idle`.
 //!
-//! A client may send a whole list of commands, which are done together, and may wait for news: then it says nothing but that it no longer
-//! waits. Who breaks these rules speaks another protocol, such as a browser that some web page has sent here, and is hung up on.
+//! A command list runs as a unit. An idle client may send only `noidle`. A client that breaks these rules speaks another protocol (for
+//! example, a browser sent here by some web page) and is disconnected.
 
 use thiserror::Error;
 
@@ -35,16 +35,16 @@ pub enum Rudeness {
     #[error("this is not the MPD protocol")]
     OtherProtocol,
     /// It would fill the memory.
-    #[error("a line has more than {MAX_LINE_BYTES} bytes")]
+    #[error("a line exceeds {MAX_LINE_BYTES} bytes")]
     LongLine,
     /// So would this.
-    #[error("a list of commands has more than {MAX_LIST_BYTES} bytes")]
+    #[error("a command list exceeds {MAX_LIST_BYTES} bytes")]
     LongList,
     /// Only `noidle` can be said then.
-    #[error("a command came while the client was waiting for news")]
+    #[error("the client sent a command other than noidle while idle")]
     WhileWaiting,
     /// Nothing can be waited for in a list.
-    #[error("a client wants to wait in the middle of a list of commands")]
+    #[error("the client sent idle or noidle inside a command list")]
     WaitInList,
 }
 

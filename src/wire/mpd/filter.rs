@@ -1,7 +1,7 @@
-//! Which songs is a client looking for?
+//! MPD song filters.
 //!
-//! Old clients send pairs of a tag and its value. Newer ones send expressions, which are `(TAG OPERATOR 'VALUE')`, `(!EXPRESSION)`
-//! or `(EXPRESSION AND EXPRESSION …)`.
+//! Old clients send pairs of a tag and a value. Newer ones send expressions: `(TAG OPERATOR 'VALUE')`, `(!EXPRESSION)` or
+//! `(EXPRESSION AND EXPRESSION …)`.
 
 use std::ops::Range;
 
@@ -212,9 +212,7 @@ impl<'a> Expression<'a> {
 
     fn filter(&mut self, depth: usize) -> Result<Filter, Ack> {
         if depth == MAX_DEPTH {
-            return Err(Ack::argument(
-                "the filter has too many brackets in brackets",
-            ));
+            return Err(Ack::argument("the filter has too many nested brackets"));
         }
         self.need("(")?;
         let filter = if self.take("!") {

@@ -1,4 +1,4 @@
-//! What can a client wait for?
+//! The subsystems that an MPD client can wait for with `idle`.
 
 use super::{Ack, words};
 
@@ -62,7 +62,7 @@ impl Subsystem {
             let found = all.find(|subsystem| subsystem.name() == name);
             match found.is_some() || STILL.contains(&name.as_str()) {
                 true => Ok(found),
-                false => Err(Ack::argument(format!("nothing is called {name}"))),
+                false => Err(Ack::argument(format!("unknown subsystem {name}"))),
             }
         };
         match names.is_empty() {

@@ -1,4 +1,4 @@
-//! What do clients call the things that are known of a song?
+//! MPD tag names, and the song fields that they map to.
 
 use super::{Ack, AckCode};
 

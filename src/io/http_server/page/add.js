@@ -1,4 +1,4 @@
-// How does music get from here into the queue? One file after the other.
+// Upload of music files to the queue, one at a time.
 
 /** What was chosen, in order. `state` is `waiting`, `sending`, `added` (the node knows what it is), `done` or `failed`. */
 let uploads = [];
@@ -7,7 +7,7 @@ let chosen = 0;
 const countUnsent = () => uploads.filter(({ state }) => state === 'waiting' || state === 'sending').length;
 
 function add(files) {
-  const added = files.map(file => ({ id: ++chosen, file, title: file.name, state: 'waiting', words: 'waits', share: 0 }));
+  const added = files.map(file => ({ id: ++chosen, file, title: file.name, state: 'waiting', words: 'waiting', share: 0 }));
   uploads = [...uploads.filter(({ state }) => state !== 'done'), ...added];
   uploadNext();
 }
@@ -33,13 +33,13 @@ async function upload(one) {
   if (!uploads.includes(one)) return; // cancelled meanwhile
   request.setRequestHeader('X-Lanradio', '1');
   request.upload.onprogress = ({ loaded, total }) => {
-    const words = loaded < total ? `${Math.floor(loaded / total * 100)} %` : 'is there; being read…';
+    const words = loaded < total ? `${Math.floor(loaded / total * 100)} %` : 'uploaded; processing…';
     change(one, { share: loaded / total, words });
   };
   request.onprogress = () => heed(one, request.responseText.replace(/[^\n]*$/, ''));
   request.onload = () => heed(one, request.responseText, request.status);
   request.onerror = () => {
-    change(one, { state: 'failed', words: 'The connection broke off.' });
+    change(one, { state: 'failed', words: 'The connection was lost.' });
     findNode();
   };
   request.send(one.file);
@@ -54,10 +54,10 @@ function heed(one, text, status) {
     answer = {};
   }
   const { id, title, duration_ms: length, safe_on: others, error } = answer;
-  if (error || (status && !id)) return change(one, { state: 'failed', words: error ?? `It was not taken (${status}).` });
+  if (error || (status && !id)) return change(one, { state: 'failed', words: error ?? `The upload was rejected (HTTP ${status}).` });
   if (!id) return;
-  const copies = others === 1 ? 'one other computer has it, too' : `${others} other computers have it, too`;
-  const safe = others === undefined ? 'being copied to others…' : others ? copies : 'no other computer has it yet';
+  const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
+  const safe = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
   const words = `${length ? `${time(length)}, ` : ''}in the queue; ${safe}`;
   change(one, { state: status ? 'done' : 'added', title, words });
 }
@@ -73,7 +73,7 @@ function makeUpload(one) {
   const makeButton = (text, onclick) => {
     return make('button', { type: 'button', className: 'small', onclick, 'aria-label': `${text}: ${one.file.name}` }, text);
   };
-  const again = makeButton('Try again', () => change(one, { state: 'waiting', words: 'waits' }));
+  const again = makeButton('Try again', () => change(one, { state: 'waiting', words: 'waiting' }));
   return make('li', {}, words, again, makeButton('Cancel', () => drop(one)));
 }
 

@@ -1,4 +1,4 @@
-// How does a recording get over the music? Without HTTPS a page has no microphone, so it takes what the phone's own recorder has made.
+// Announcements. Without HTTPS a page has no microphone, so it uploads a file from the phone's own recorder.
 
 $('voice').onchange = async () => {
   const [file] = $('voice').files;
@@ -8,8 +8,8 @@ $('voice').onchange = async () => {
   try {
     const path = await signed('POST', `/api/v1/announce${$('chime').checked ? '?chime' : ''}`);
     const { error } = await (await fetch(path, { method: 'POST', headers: { 'X-Lanradio': '1' }, body: file })).json();
-    setText($('announced'), error ?? `The station has ${file.name}, and plays it next.`);
+    setText($('announced'), error ?? `Sent ${file.name}. It will play next.`);
   } catch {
-    setText($('announced'), 'The connection broke off. Choose the recording again.');
+    setText($('announced'), 'The connection was lost. Choose the recording again.');
   }
 };

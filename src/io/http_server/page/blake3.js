@@ -1,4 +1,4 @@
-// How does the page hash? Browsers keep their own cryptography from pages without HTTPS, so here is BLAKE3, by its specification.
+// BLAKE3, written from its specification. Browsers offer their own cryptography only to HTTPS pages.
 
 /** 32 bytes of `bytes`; with `key` (32 bytes), the keyed hash. */
 function blake3(bytes, key) {

@@ -1,4 +1,4 @@
-// How does this browser play in step with the rooms? It fetches packets ahead of time, asks the time once a second, and schedules buffers.
+// Playback in the browser, in sync with the rooms. It fetches packets ahead of time, reads the clock once a second, and schedules buffers.
 //
 // Three clocks meet: the station's, which counts slots of 20 ms; the page's; and the sound card's, which counts samples. An AudioWorklet and
 // WebCodecs would need HTTPS.
@@ -164,7 +164,7 @@ async function startListening() {
   } catch {
     decoderScript = null;
     stopListening();
-    return say(`This browser cannot play in step. Any player can open ${location.origin}/stream.opus`);
+    return say(`This browser cannot play in sync. To listen in any media player, open ${location.origin}/stream.opus`);
   }
   repeat(player, askTime, () => player.times.length < 4 ? 200 : 1000);
   // Live sound is never far ahead.
@@ -178,8 +178,8 @@ function showHere() {
   $('timing').hidden = !here;
   style.setProperty('--share', (value - min) / (max - min));
   const moved = `${Math.abs(value)} ms ${value > 0 ? 'earlier' : 'later'}`;
-  const hint = Number(value) ? moved : 'Does it sound late, as by Bluetooth? Move this to the right.';
-  setText($('how-early'), here?.lag ? `This live sound comes too late to be in step: it plays ${here.lag} ms behind the rooms.` : hint);
+  const hint = Number(value) ? moved : 'If the sound is late, for example over Bluetooth, move the slider to the right.';
+  setText($('how-early'), here?.lag ? `The live audio arrives too late to play in sync. It plays ${here.lag} ms behind the rooms.` : hint);
 }
 
 $('here').onclick = () => !here ? startListening() : here.context.state === 'running' ? stopListening() : here.context.resume();

@@ -1,4 +1,4 @@
-// How does the page show that it may, where there is a passphrase? It signs each request with a password that never leaves the browser.
+// Authentication for stations with a passphrase. Each request is signed with a password that never leaves the browser.
 
 /** `none`, `needed`, or `optional` where guests are let in. */
 const KEY = '{{key}}';

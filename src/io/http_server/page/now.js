@@ -1,4 +1,4 @@
-// What plays, where is it, and how is that changed?
+// The current song, its position and the playback controls.
 
 const playingOf = queue => queue.songs.find(song => song.state === 'playing');
 
@@ -94,8 +94,8 @@ function showPosition(queue) {
 function showNow(queue) {
   const song = playingOf(queue);
   const isStill = queue.paused || !song;
-  setText($('title'), song ? song.title || 'Untitled' : 'Nothing plays');
-  setText($('artist'), song ? [song.artist, song.album].filter(Boolean).join(' · ') : 'Add music, and it begins in every room.');
+  setText($('title'), song ? song.title || 'Untitled' : 'Nothing is playing');
+  setText($('artist'), song ? [song.artist, song.album].filter(Boolean).join(' · ') : 'Add music to start playing in every room.');
   document.title = song ? `${song.title} – lanradio` : 'lanradio';
   showCover(song);
   setIcon($('toggle'), isStill ? 'play' : 'pause');

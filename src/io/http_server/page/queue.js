@@ -1,4 +1,4 @@
-// What comes next, and how is its order changed? Songs are named by their ids, so that two people who change it at a time do not mix them up.
+// The list of upcoming songs. Commands name songs by id, so two people who edit the queue at once do not mix them up.
 
 /** So many songs are shown at first. */
 const SHOWN = 50;
@@ -99,8 +99,8 @@ function showQueue(queue) {
   setText($('count'), all.length ? all.length.toLocaleString('en') : '');
   $('find').hidden = all.length <= MANY && !words.length;
   fill($('songs'), found.slice(0, shownAtMost), makeSong, showSong);
-  const after = queue.repeat === 'all' ? 'Then the queue begins again.' : all.length ? '' : 'Nothing comes after this song.';
-  setText($('after'), words.length && !found.length ? 'No song is called so.' : after);
+  const after = queue.repeat === 'all' ? 'Then the queue repeats.' : all.length ? '' : 'No more songs in the queue.';
+  setText($('after'), words.length && !found.length ? 'No songs found.' : after);
   $('more').hidden = found.length <= shownAtMost;
   $('clear').hidden = !all.length;
   $('clear').classList.toggle('pending', isPending(wish => wish.command === 'clear'));
@@ -118,7 +118,7 @@ $('clear').onclick = () => {
   const button = $('clear');
   const setArmed = isArmed => {
     button.isArmed = isArmed;
-    setText(button, isArmed ? 'Take out all of them?' : 'Clear');
+    setText(button, isArmed ? 'Remove all upcoming songs?' : 'Clear');
   };
   clearTimeout(button.timer);
   setArmed(!button.isArmed);

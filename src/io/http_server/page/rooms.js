@@ -1,4 +1,4 @@
-// How loud is it in each room, and how is that changed without a fright?
+// Volume controls for the rooms, designed so that a slip never causes a sudden jump.
 
 /** Nobody turns it up further than this here; a terminal can. */
 const MOST = 100;
@@ -90,9 +90,9 @@ function turnable(box, slider, current) {
 function showRoom(row, room) {
   const [mute, slider] = [row.querySelector('button'), row.querySelector('input')];
   const { name, volume_percent: percent, muted, isGone = false } = room;
-  const words = isGone ? 'not there now' : muted ? 'muted' : `${percent} %`;
+  const words = isGone ? 'offline' : muted ? 'muted' : `${percent} %`;
   setText(row.querySelector('.names .wide'), name);
-  setText(row.querySelector('.number'), room.suffers && !isGone ? `hears gaps · ${words}` : words);
+  setText(row.querySelector('.number'), room.suffers && !isGone ? `dropouts · ${words}` : words);
   row.querySelector('.number').classList.toggle('pending', isPending(wish => wish.lane === room.id));
   slider.max = Math.max(MOST, percent);
   slider.value = percent;

@@ -1,4 +1,4 @@
-// How does something become visible? Titles and names come from strangers' files: they are only ever text.
+// DOM helpers. Titles and names come from untrusted files, so they are only ever inserted as text.
 
 const $ = id => document.getElementById(id);
 

@@ -1,4 +1,4 @@
-// What does the node say, what does somebody at this page want, and where is another node when this one is gone?
+// Connection to the node: its state, pending commands, and failover to another node.
 //
 // There are two topics, `queue` and `rooms`: the objects of GET /api/v1/queue and /api/v1/rooms, told anew whenever something in them
 // changes. A wish is shown at once: as long as the node says otherwise, it is applied to what the node says.
@@ -76,7 +76,7 @@ async function send({ command, about, since }) {
       });
       if (answer.status === 401) {
         location.reload(); // the station has got a passphrase, or another one
-        return 'This needs a password now.';
+        return 'A password is now required.';
       }
       if (answer.status === 403 && KEY === 'optional') $('lock').hidden = false;
       return answer.ok ? null : (await answer.json()).error;
@@ -84,7 +84,7 @@ async function send({ command, about, since }) {
       await findNode();
     }
   }
-  return 'That was not done, as no computer has answered. Try again.';
+  return 'The command failed because no computer responded. Try again.';
 }
 
 /** Lets go of the wishes that the node has fulfilled, or will not. */
@@ -159,8 +159,8 @@ async function goOn() {
   const others = told.rooms.rooms.filter(room => room.page && !room.is_here && !room.isGone).map(room => new URL(room.page));
   let isLost = false;
   while (!await isThere(location).catch(() => null)) {
-    const hope = others.length ? 'The music plays on; looking for another computer…' : 'Waiting for it…';
-    if (!isLost) say(`${nameHere()} does not answer. ${hope}`, true);
+    const hope = others.length ? 'The music keeps playing. Looking for another computer…' : 'Waiting for it to come back…';
+    if (!isLost) say(`${nameHere()} is not responding. ${hope}`, true);
     isLost = true;
     const found = await Promise.any(others.map(page => isThere(page).then(() => page))).catch(() => null);
     if (found) {
@@ -179,8 +179,8 @@ function greet() {
   setPassword(location.hash.match(/key=(\w+)/)?.[1]);
   history.replaceState(null, '', '/');
   if (sign !== 'instead') return;
-  const lost = Number(unsent) > 0 ? ` Files that were not added yet: ${Number(unsent)}. Choose them again.` : '';
-  say(`The computer that this page came from is gone. It goes on at another one.${lost}`);
+  const lost = Number(unsent) > 0 ? ` Files not added yet: ${Number(unsent)}. Choose them again.` : '';
+  say(`The computer that served this page went offline. Switched to another one.${lost}`);
 }
 
 /** A line at the edge of the page. It goes by itself, unless it is to stay. */
