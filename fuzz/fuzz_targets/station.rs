@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use lanradio::engine::{self, Datagram, Engine, Replica};
+use lanradio::engine::{self, Datagram, Engine};
 use lanradio::playout::player;
 use lanradio::station::node::{Config, Fetch, Frames, Output};
 use lanradio::station::programme::Programme;
@@ -17,6 +17,7 @@ use lanradio::wire::control::{EndReason, Heartbeat, Hello, Message, State};
 use lanradio::wire::election::{
     Confirm, Offer, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
 };
+use lanradio::wire::frames::Replica;
 use lanradio::wire::ids::{FRAME_MICROS, Numbering};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::probe::{Probe, Time};

@@ -17,9 +17,9 @@ use crate::io::sound_callback::Stamps;
 use crate::media::device_rate::{DELAY, DeviceRate};
 use crate::media::opus::FRAME_VALUES;
 use crate::playout::device_clock::{DeviceClock, Learned, Tick};
-use crate::playout::fade;
 use crate::playout::servo::{Placement, Servo, TAIL};
 use crate::time::Instant;
+use crate::wire::fade;
 use crate::wire::ids::FRAME;
 use crate::wire::report::Timing;
 

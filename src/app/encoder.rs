@@ -22,7 +22,7 @@ use crate::media::picture::Picture;
 use crate::media::source::Source;
 use crate::media::source_error::SourceError;
 use crate::media::track_encoder::TrackEncoder;
-use crate::station::apart::Apart;
+use crate::wire::apart::Apart;
 use crate::wire::control::MAX_TEXT_BYTES;
 use crate::wire::{TrackId, clip};
 

@@ -15,7 +15,7 @@ use super::waiting::off_air;
 use crate::media::opus::{Decoder, FRAME_VALUES, LONGEST_VALUES};
 use crate::playout::Statistics;
 use crate::playout::external_rtp::{ExternalRtp, Output as Decision};
-use crate::playout::fade::{self, Concealment};
+use crate::wire::fade::{self, Concealment};
 
 /// The decoder of foreign streams and what of its sound is not a whole block yet.
 pub(super) struct ExternalDecoder {

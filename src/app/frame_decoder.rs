@@ -5,11 +5,11 @@ use super::device_feed::Due;
 use super::error::AppError;
 use super::output::Output;
 use crate::media::opus::{Decoder, FRAME_VALUES};
-use crate::playout::fade::{self, Concealment};
 use crate::playout::player::Output as Decision;
 use crate::playout::station_selector::StationSelector;
 use crate::time::Instant;
 use crate::wire::FrameIndex;
+use crate::wire::fade::{self, Concealment};
 
 /// The decoder and the block that it writes to.
 pub(super) struct FrameDecoder {

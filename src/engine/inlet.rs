@@ -1,11 +1,12 @@
 //! What of a network crosses a bridge? What the leader says that this node follows there, unless it has come by a bridge itself.
 
-use super::{Datagram, Engine, Replica};
+use super::{Datagram, Engine};
 use crate::station::node::StreamPacket;
 use crate::station::outlet::Crossing;
 use crate::time::Instant;
 use crate::wire::Channel;
 use crate::wire::control::Message;
+use crate::wire::frames::Replica;
 use crate::wire::media::{Flags, MediaPacket};
 
 impl Engine {

@@ -39,7 +39,7 @@ use crate::wire::presence::Ping;
 use crate::wire::{StationId, Term};
 use askers::Askers;
 use playing::Held;
-pub use receive::{Datagram, Replica};
+pub use receive::Datagram;
 
 /// How late a frame may be decided for the sake of fewer wake-ups: the packet that arrives at about the same time does not cost a second
 /// one. What counts as late is judged by the player, in exact time.

@@ -5,12 +5,13 @@ use std::net::SocketAddr;
 use super::{Engine, Output};
 use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
-use crate::station::node::{Frames, Repaired, Verdict};
+use crate::station::node::{Repaired, Verdict};
 use crate::time::Instant;
 use crate::wire::control::{ControlError, Message, State};
 use crate::wire::foreign::ForeignPacket;
+use crate::wire::frames::Replica;
 use crate::wire::media::{MediaError, MediaPacket};
-use crate::wire::{Channel, TrackId, rtcp, seal};
+use crate::wire::{Channel, rtcp, seal};
 
 /// What another computer has sent.
 #[derive(Clone, Copy, Debug)]
@@ -23,12 +24,6 @@ pub struct Datagram<'a> {
     pub arrived: Instant,
     /// All of it.
     pub bytes: &'a [u8],
-}
-
-/// Where frames that were heard are kept, to be played again, repaired from and copied.
-pub trait Replica: Frames {
-    /// Frame `k` of a track was heard.
-    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]);
 }
 
 impl Engine {

@@ -9,6 +9,7 @@ use crate::playout::store::Via;
 use crate::station::multicast_health::{OutageKind, Told};
 use crate::station::node::Fetch;
 use crate::wire::control::{Heartbeat, Message};
+use crate::wire::frames::Replica;
 use crate::wire::ids::Numbering;
 use crate::wire::media::{Flags, MediaPacket};
 use crate::wire::repair::Nack;

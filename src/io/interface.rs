@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockAddr, Socket, Type};
 
 use super::system::interfaces as system;
-use crate::station::multicast_health::Link;
+use crate::wire::link::Link;
 
 /// Interfaces that lead to containers, virtual machines or a VPN rather than to the neighbours.
 const VIRTUAL_PREFIXES: [&str; 16] = [

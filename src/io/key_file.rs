@@ -5,10 +5,10 @@ use std::io::{self, BufRead, Read, Write};
 use std::path::{Path, PathBuf};
 
 use super::random::{self, RandomError};
-use super::settings_files::as_text;
 use super::system::files::{private, settings_folders};
 use super::terminal;
 use super::thread::ThreadError;
+use crate::media::text::as_text;
 
 /// What the file is called, beside the settings.
 const NAME: &str = "lanradio.key";

@@ -4,10 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use encoding_rs::UTF_16LE;
-
 use super::system::files::settings_folders;
-use crate::media::text::{code_page, decode, utf_16};
+use crate::media::text::as_text;
 
 /// What each of them is called.
 pub const NAME: &str = "lanradio.conf";
@@ -42,16 +40,6 @@ fn text_of(path: &Path) -> io::Result<String> {
         return Err(io::Error::other("it is not a short text file"));
     }
     Ok(as_text(&fs::read(path)?))
-}
-
-/// The text of a file, whichever editor has saved it. Lines end with `\n`.
-pub(super) fn as_text(bytes: &[u8]) -> String {
-    let text = match bytes.contains(&0) {
-        true => utf_16(bytes, UTF_16LE), // what PowerShell's `>` writes
-        false => decode(bytes, code_page([bytes])),
-    };
-    let text = text.trim_start_matches('\u{feff}');
-    text.replace("\r\n", "\n").replace('\r', "\n")
 }
 
 #[cfg(test)]

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::picture::Picture;
-use crate::station::cover::{COVER, Cover, MAX_COVER_BYTES, packets};
 use crate::wire::TrackId;
+use crate::wire::cover::{COVER, Cover, MAX_COVER_BYTES, packets};
 use crate::wire::media::MAX_PAYLOAD_BYTES;
 
 /// The part of the budget that covers may take.

@@ -11,15 +11,15 @@ use super::copied_track::CopiedTrack;
 use super::covers::Covers;
 use super::picture::Picture;
 use super::track::{Digest, PushError, Track};
-use crate::engine::Replica;
-use crate::station::Frames;
-use crate::station::apart::{Apart, BEGINNING, ENDING, LAP, pieces_of};
-use crate::station::cover::{COVER, Cover};
 use crate::wire::TrackId;
+use crate::wire::apart::{Apart, BEGINNING, ENDING, LAP, pieces_of};
 use crate::wire::block::{BLOCK_FRAMES, Block};
+use crate::wire::cover::{COVER, Cover};
+use crate::wire::frames::Frames;
+use crate::wire::frames::Replica;
 
 /// Tracks that are copied at a time; a list has no more.
-const MAX_COPIES: usize = crate::station::playlist::MAX_TRACKS;
+const MAX_COPIES: usize = crate::wire::frames::MAX_TRACKS;
 
 /// All tracks of a node.
 #[derive(Debug)]

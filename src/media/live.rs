@@ -15,9 +15,9 @@ use super::SAMPLE_RATE;
 use super::device_rate::DEVICE_RATES;
 use super::mixer::ramp;
 use super::opus::{FRAME_SAMPLES, FRAME_VALUES};
-use crate::playout::fade::fade_in_5ms;
 use crate::time::Instant;
 use crate::wire::FRAME;
+use crate::wire::fade::fade_in_5ms;
 use pace::{Pace, Step};
 
 /// Live sound on its way to the encoder.

@@ -8,10 +8,10 @@ use std::cell::RefCell;
 use super::library::Library;
 use super::live::LiveBuffer;
 use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_PACKET_BYTES};
-use crate::station::Frames;
-use crate::station::cover::Cover;
-use crate::station::mix::Recipe;
 use crate::time::Instant;
+use crate::wire::cover::Cover;
+use crate::wire::frames::Frames;
+use crate::wire::frames::Recipe;
 use crate::wire::{FrameIndex, TrackId};
 
 /// Frames that new codecs make for nothing. Without prediction that brings them to where others would be.

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use crate::station::cover::MAX_COVER_BYTES;
+use crate::wire::cover::MAX_COVER_BYTES;
 
 /// A JPEG, PNG or WebP of at most [`MAX_COVER_BYTES`]. Clones share it.
 #[derive(Clone, Debug, PartialEq, Eq)]

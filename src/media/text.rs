@@ -124,6 +124,16 @@ fn order_of(bytes: &[u8]) -> Option<&'static Encoding> {
     }
 }
 
+/// The text of a file, whichever editor has saved it. Lines end with `\n`.
+pub(crate) fn as_text(bytes: &[u8]) -> String {
+    let text = match bytes.contains(&0) {
+        true => utf_16(bytes, encoding_rs::UTF_16LE), // what PowerShell's `>` writes
+        false => decode(bytes, code_page([bytes])),
+    };
+    let text = text.trim_start_matches('\u{feff}');
+    text.replace("\r\n", "\n").replace('\r', "\n")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,7 +15,7 @@ use super::opus::{
 };
 use super::source::{Source, SourceError};
 use super::tags::Tags;
-use crate::station::apart::{Apart, BEGINNING_FRAMES, LAP_FRAMES};
+use crate::wire::apart::{Apart, BEGINNING_FRAMES, LAP_FRAMES};
 
 /// How many packets at the beginning of a track are made a second time, for when it does not follow its neighbour.
 const FRESH_FRAMES: usize = BEGINNING_FRAMES as usize;

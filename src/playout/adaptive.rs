@@ -29,8 +29,10 @@ use crate::time::Instant;
 
 /// What the buffer is longer than the latest frame needed, in µs: one frame.
 const MARGIN: i64 = 20_000;
+/// The output corrects a timing error beyond this with a cut, and a smaller one by resampling.
+pub const JUMP: Duration = Duration::from_millis(30);
 /// How far the buffer moves with each frame that is played, in µs: 150 ppm. The servo makes up for
-/// twice that ([`super::servo`]).
+/// twice that.
 const GLIDE: i64 = 3;
 /// What may be added without a cut, in µs: less than the 30 ms at which the servo makes one.
 const UNHEARD_STEP: i64 = 20_000;

@@ -6,7 +6,6 @@
 //! * [`adaptive`]: how long the buffer has to be, and how it gets there unheard
 //! * [`player`]: one station's packets in, decisions out: each frame index is played or concealed exactly once, in order
 //! * [`external_rtp`]: what other programs send, with nothing but its packets to go by
-//! * [`fade`]: how loud a concealed block is
 //! * [`servo`]: how fast a block is played, so that a device with a clock of its own stays with the station
 //! * [`device_supervisor`]: when a sound device is opened, given up and let go
 //! * [`statistics`]: the counters, and what exactly they count; [`histogram`]: those that are more than one number;
@@ -19,7 +18,6 @@ pub mod adaptive;
 pub mod device_clock;
 pub mod device_supervisor;
 pub mod external_rtp;
-pub mod fade;
 pub mod histogram;
 pub mod player;
 mod probation;
@@ -32,7 +30,7 @@ pub mod store;
 pub mod timeline;
 mod tracks;
 
-pub use fade::Concealment;
+pub use crate::wire::fade::Concealment;
 pub use player::{Config, Output, Player, Rejection};
 pub use statistics::Statistics;
 pub use store::ReceivedFrames;

@@ -26,7 +26,6 @@ use thiserror::Error;
 
 use super::adaptive::AdaptiveBuffer;
 pub use super::adaptive::BufferChoice;
-use super::fade::Concealment;
 use super::probation::Probation;
 use super::runs::Runs;
 use super::statistics::Statistics;
@@ -35,6 +34,7 @@ use super::timeline::Timeline;
 use super::tracks::Tracks;
 use crate::time::Instant;
 use crate::wire::control::{EndReason, State, TrackInfo};
+use crate::wire::fade::Concealment;
 use crate::wire::ids::{Numbering, ShortTerm};
 use crate::wire::{FRAME, FrameIndex, Slot, StationId, Term};
 use buffering::Buffering;

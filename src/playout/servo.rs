@@ -11,6 +11,8 @@
 
 use std::time::Duration;
 
+use crate::playout::adaptive::JUMP;
+
 /// The error would be gone after this time, in s, if it is not that large.
 const HORIZON_S: f64 = 3.0;
 /// The rate that an error makes, at most, in ppm.
@@ -21,8 +23,6 @@ const MAX_STEP_PPM: f64 = 2.0;
 const TOLD_BLOCKS: f64 = 50.0;
 /// If the device has moved, what follows is placed exactly from this error on.
 const MOVED_US: f64 = 1_500.0;
-/// Beyond this error the place is corrected at once.
-pub const JUMP: Duration = Duration::from_millis(30);
 /// What is played of a block that is cut off: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 

@@ -16,9 +16,9 @@ use std::num::NonZeroU16;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::cover::Cover;
 use super::wishes::Wishes;
 use crate::wire::control::MAX_TEXT_BYTES;
+use crate::wire::cover::Cover;
 use crate::wire::{TrackId, clip};
 
 /// Frames in one track: longer than anybody lives.

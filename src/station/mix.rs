@@ -7,12 +7,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::wire::frames::{LIVE, Recipe, SILENCE, is_interlude};
 use crate::wire::{FrameIndex, NodeId, TrackId};
 
-/// What an entry names that is the leader's live sound. Nobody holds it beforehand.
-pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
-/// What an entry names that carries a voice while there is no music.
-pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
 /// Voices that wait or speak at a time.
 pub const MAX_VOICES: usize = 16;
 /// The longest voice in frames: ten minutes.
@@ -29,11 +26,6 @@ pub const FADE: u64 = 10;
 const DUCKED_DB: f32 = -15.0;
 /// Fades that are remembered, and voices with those that are over.
 const MAX_KEPT: usize = 4 * MAX_VOICES;
-
-/// Whether an entry of this name is no song.
-pub fn is_interlude(track: TrackId) -> bool {
-    [LIVE, SILENCE].contains(&track)
-}
 
 /// An announcement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,24 +149,6 @@ impl Overlay {
         self.fades
             .drain(..self.fades.len().saturating_sub(MAX_KEPT));
         self.voices.truncate(MAX_KEPT);
-    }
-}
-
-/// What one frame is mixed of.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Recipe {
-    /// The track and frame of the entry; it may be [`LIVE`] or [`SILENCE`].
-    pub music: (TrackId, u64),
-    /// Its factor at the beginning of the frame, and at the end; 0 to 1.
-    pub gain: [f32; 2],
-    /// The track and frame that are spoken over it.
-    pub voice: Option<(TrackId, u64)>,
-}
-
-impl Recipe {
-    /// Whether it is a song's frame as that was encoded.
-    pub fn is_plain(&self) -> bool {
-        self.gain == [1.0; 2] && !is_interlude(self.music.0)
     }
 }
 

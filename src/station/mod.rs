@@ -2,8 +2,6 @@
 //!
 //! * [`clock`]: the station clock as an affine map of the local one
 //! * [`programme`]: which track's frame plays at which index, in which run
-//! * [`apart`]: tracks that were encoded as one sound, one without the other
-//! * [`cover`]: the picture that belongs to a track
 //! * [`playlist`]: the tracks in play order, who encodes each, and the loop
 //! * [`hints`]: what a plan says beyond what the first release knew; [`wishes`]: what of it people have asked for
 //! * [`frames`]: which of a track's frames a node holds
@@ -21,11 +19,9 @@
 //!
 //! Nothing here knows a socket, thread, clock, file or random source: `now` is an argument, actions are return values.
 
-pub mod apart;
 pub mod arrival_clock;
 pub mod attendance;
 pub mod clock;
-pub mod cover;
 pub mod directory;
 pub mod frame_history;
 pub mod frames;
@@ -43,5 +39,5 @@ pub mod repair;
 pub mod roster;
 pub mod wishes;
 
-pub use frames::Frames;
+pub use crate::wire::frames::Frames;
 pub use node::{Config, Event, Node, Output};

@@ -15,10 +15,9 @@ use serde::{Deserialize, Serialize};
 
 use super::hints::{self, Hints, MAX_FRAMES, Turns};
 use super::wishes::Wishes;
+pub use crate::wire::frames::MAX_TRACKS;
 use crate::wire::{NodeId, TrackId};
 
-/// Tracks in one list: a programme of weeks.
-pub const MAX_TRACKS: usize = 4_096;
 /// Songs that were played and are still in the list, so that one can go back to them.
 pub const MAX_PLAYED: usize = 100;
 /// Nodes that may add to one list at a time.

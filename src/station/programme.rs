@@ -16,10 +16,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::apart::{BEGINNING, LAP};
 use super::hints;
 use super::playlist::{ListedTrack, PlayList};
 use super::wishes::Wishes;
+use crate::wire::apart::{BEGINNING, LAP};
 use crate::wire::control::{MAX_TEXT_BYTES, RunInfo, TrackInfo};
 use crate::wire::ids::{FRAME_MICROS, FrameIndex, PlanDigest, Slot, TrackId};
 

@@ -16,14 +16,24 @@
 //!
 //! Every parser answers with a value or with an error that says what was wrong, in numbers; none panics, whatever comes.
 
+#[doc(hidden)]
+pub mod apart;
 pub mod block;
 pub mod command;
 pub mod control;
+#[doc(hidden)]
+pub mod cover;
 pub mod directory;
 pub mod election;
+#[doc(hidden)]
+pub mod fade;
 pub mod foreign;
+#[doc(hidden)]
+pub mod frames;
 pub mod ids;
 pub mod keys;
+#[doc(hidden)]
+pub mod link;
 pub mod mdns;
 pub mod media;
 #[doc(hidden)]

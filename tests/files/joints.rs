@@ -10,8 +10,8 @@ use lanradio::app::encoder::{Encoded, Encoder, Next};
 use lanradio::media::opus::{Decoder, EncoderConfig, FRAME_VALUES};
 use lanradio::media::source::Source;
 use lanradio::media::track_encoder::TrackEncoder;
-use lanradio::station::apart::LAP_FRAMES;
 use lanradio::wire::TrackId;
+use lanradio::wire::apart::LAP_FRAMES;
 
 use crate::decoded::each;
 use crate::ffmpeg::{self, Folder};

@@ -11,8 +11,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::{Choice, Interface, InterfaceError, Route, decide, is_link_local, link_of};
-use crate::station::multicast_health::Link;
 use crate::time::Instant;
+use crate::wire::link::Link;
 
 /// How long a better interface has to be there; twice as long each time it has disappointed.
 const STEADY: Duration = Duration::from_secs(3);

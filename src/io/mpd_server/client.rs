@@ -21,8 +21,8 @@ use crate::io::lobby::Seat;
 use crate::io::news::Watcher;
 use crate::io::random;
 use crate::media::picture::Picture;
-use crate::station::cover::MAX_COVER_BYTES;
 use crate::wire::TrackId;
+use crate::wire::cover::MAX_COVER_BYTES;
 use crate::wire::keys::Password;
 use crate::wire::mpd::{Ack, AckCode, Command, Conversation, GREETING, OK, Subsystem, Turn};
 

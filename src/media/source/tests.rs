@@ -265,3 +265,10 @@ fn placeholder_lengths_of_pipes_are_no_lengths() {
         assert_eq!((out.len(), failure.is_none()), (9600, true));
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn a_device_is_no_music_file() {
+    let refused = Source::open("/dev/null".as_ref()).err();
+    assert!(matches!(refused, Some(SourceError::NotAFile)));
+}

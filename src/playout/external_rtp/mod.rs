@@ -25,11 +25,11 @@ use std::time::Duration;
 use thiserror::Error;
 
 use super::adaptive::BufferChoice;
-use super::fade::Concealment;
 use super::statistics::Statistics;
 use crate::time::Instant;
 use crate::wire::StationId;
 use crate::wire::control::EndReason;
+use crate::wire::fade::Concealment;
 use crate::wire::foreign::ForeignPacket;
 use probation::{Candidate, Probation};
 use stream::{Misfit, Step, Stream};

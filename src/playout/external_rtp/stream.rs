@@ -14,12 +14,12 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::super::adaptive::AdaptiveBuffer;
-use super::super::fade::{Concealment, SILENT_AFTER};
+use super::super::adaptive::JUMP;
 use super::super::player::{LOST_AFTER, SOURCE_LOST_AFTER};
-use super::super::servo::JUMP;
 use super::super::statistics::Statistics;
 use super::super::timeline::Timeline;
 use crate::time::Instant;
+use crate::wire::fade::{Concealment, SILENT_AFTER};
 use crate::wire::foreign::ForeignPacket;
 use crate::wire::{FRAME, StationId};
 

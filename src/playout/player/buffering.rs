@@ -6,9 +6,9 @@
 //! a sound device's queue is heard meanwhile.
 
 use super::*;
+use crate::playout::adaptive::JUMP;
 use crate::playout::adaptive::MAX_OVERDUE;
 use crate::playout::probation::Head;
-use crate::playout::servo::JUMP;
 use crate::playout::store::Via;
 use crate::time::ClockMap;
 

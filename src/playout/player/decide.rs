@@ -265,7 +265,7 @@ impl Player {
             .map(FrameIndex);
         let ends_later = matches!(self.state, Some(State::Over(_)))
             && self.runs.end().is_some_and(|end| end > next);
-        self.hole >= crate::playout::fade::SILENT_AFTER
+        self.hole >= crate::wire::fade::SILENT_AFTER
             && self.now.since(self.heard_at) >= STILL_AFTER
             && !is_known(self.high)
             && !is_known(told)

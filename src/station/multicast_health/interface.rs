@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::wire::StationId;
 use crate::wire::control::Message;
+pub use crate::wire::link::Link;
 
 /// What should be heard now, as far as the node knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,21 +24,6 @@ pub struct Expected {
     pub seeks: bool,
     /// How many other nodes there are.
     pub nodes: usize,
-}
-
-/// How an interface is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Link {
-    /// As it should be.
-    There,
-    /// Switched on, but the cable is out, or no access point is there.
-    NoCarrier,
-    /// Switched off.
-    SwitchedOff,
-    /// It has no address of the group's family.
-    NoAddress,
-    /// There is none of that name.
-    Gone,
 }
 
 /// What was heard.

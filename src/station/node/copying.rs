@@ -13,11 +13,11 @@ use std::time::Duration;
 use super::membership::ELIGIBLE_FRAMES;
 use super::roles::Role;
 use super::{Fetch, Frames, Node};
-use crate::station::apart::ENDING;
 use crate::station::frames::parts;
 use crate::station::playlist::ListedTrack;
 use crate::station::programme::{PlanError, Programme};
 use crate::time::Instant;
+use crate::wire::apart::ENDING;
 use crate::wire::media::{Flags, MediaPacket};
 use crate::wire::{NodeId, PlanDigest, TrackId, at_port};
 

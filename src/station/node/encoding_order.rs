@@ -8,10 +8,10 @@
 use std::collections::BTreeSet;
 
 use super::{Frames, Node};
-use crate::station::apart::pieces_of;
 use crate::station::playlist::ListedTrack;
 use crate::station::programme::KEPT_FRAMES;
 use crate::wire::TrackId;
+use crate::wire::apart::pieces_of;
 
 /// In a loop, what comes after so much music is late: 40 minutes.
 const LATE: u64 = 40 * 60 * 50;

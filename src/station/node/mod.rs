@@ -82,7 +82,6 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::frame_history::FrameHistory;
-pub use super::frames::Frames;
 use super::playlist::ListedTrack;
 use super::programme::Programme;
 use super::random::Random;
@@ -90,6 +89,7 @@ use super::roster::Roster;
 use crate::time::Instant;
 use crate::wire::control::{EndReason, MAX_NAME_BYTES, MAX_TEXT_BYTES, Message};
 use crate::wire::election::TakeoverReadiness;
+pub use crate::wire::frames::Frames;
 use crate::wire::ids::Numbering;
 use crate::wire::media::MediaPacket;
 use crate::wire::report::Report;

@@ -15,11 +15,11 @@ use std::time::Duration;
 use super::own_track::{Fate, OwnTrack};
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, PLANNED_FRAMES};
-use crate::station::apart::pieces_of;
 use crate::station::hints::Origin;
 use crate::station::playlist::ListedTrack;
 use crate::station::programme::{Entry, Programme};
 use crate::time::Instant;
+use crate::wire::apart::pieces_of;
 use crate::wire::{FrameIndex, NodeId, TrackId};
 
 /// Who has just joined knows after this time who else is here: as long as a node is missed before it counts as gone.

@@ -3,8 +3,8 @@
 use std::num::NonZeroU16;
 
 use super::*;
-use crate::station::cover::Cover;
 use crate::station::hints::{Hints, Origin, Turns};
+use crate::wire::cover::Cover;
 
 impl Node {
     /// A track is being encoded: it plays after those before it.

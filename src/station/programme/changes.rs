@@ -2,8 +2,8 @@
 //! see to.
 
 use super::{Entry, Programme};
-use crate::station::apart::{BEGINNING_FRAMES, ENDING};
 use crate::station::mix::LIVE;
+use crate::wire::apart::{BEGINNING_FRAMES, ENDING};
 use crate::wire::{FrameIndex, TrackId};
 
 impl Programme {

@@ -2,9 +2,9 @@
 //! out, and is remembered as in a pause.
 
 use super::{Entry, Programme};
-use crate::station::frames::Frames;
 use crate::station::mix::{LIVE, Overlay, Recipe, SILENCE, is_interlude};
 use crate::station::playlist::ListedTrack;
+use crate::wire::frames::Frames;
 use crate::wire::{FrameIndex, TrackId};
 
 /// The length of live sound that has not ended: 248 days. A node of the first release cuts an entry that nobody holds, unless it is open.

@@ -4,10 +4,10 @@
 //! alone (see `apart`), as entries of their own. People see songs: each track with its pieces.
 
 use super::{Entry, Programme};
-use crate::station::apart::{BEGINNING, BEGINNING_FRAMES, ENDING, LAP, LAP_FRAMES, pieces_of};
-use crate::station::frames::Frames;
 use crate::station::mix::{FADE, LIVE, SILENCE};
 use crate::station::playlist::ListedTrack;
+use crate::wire::apart::{BEGINNING, BEGINNING_FRAMES, ENDING, LAP, LAP_FRAMES, pieces_of};
+use crate::wire::frames::Frames;
 use crate::wire::{FrameIndex, TrackId};
 
 impl Programme {

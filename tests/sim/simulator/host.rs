@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use lanradio::engine::gate::Gate;
-use lanradio::engine::{self, Datagram, Engine, Replica};
+use lanradio::engine::{self, Datagram, Engine};
 use lanradio::playout::player::{self, Output as Decision};
 use lanradio::station::mix::Recipe;
 use lanradio::station::node::{Config, Frames};
 use lanradio::station::random::Random;
 use lanradio::time::Instant;
+use lanradio::wire::frames::Replica;
 use lanradio::wire::{FrameIndex, NodeId, StationId, TrackId};
 
 use crate::simulator::teller::Teller;

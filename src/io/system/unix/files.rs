@@ -110,14 +110,3 @@ pub(crate) fn free_bytes(folder: &Path) -> io::Result<u128> {
     // The types differ from machine to machine.
     Ok(u128::from(disk.blocks_available()) * u128::from(disk.fragment_size()))
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::media::source::{Source, SourceError};
-
-    #[test]
-    fn a_device_is_no_music_file() {
-        let refused = Source::open("/dev/null".as_ref()).err();
-        assert!(matches!(refused, Some(SourceError::NotAFile)));
-    }
-}

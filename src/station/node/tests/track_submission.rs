@@ -1,8 +1,8 @@
 //! What becomes of tracks that one node has and another is to play?
 
 use super::*;
-use crate::station::cover::{COVER, Cover};
 use crate::station::playlist::MAX_PLAYED;
+use crate::wire::cover::{COVER, Cover};
 use crate::wire::election::Succession;
 
 /// The heartbeat that `leader` sent last, as from a node whose API can be reached.

@@ -11,7 +11,7 @@ const FULL: u64 = 3;
 /// Concealed frames that fade to silence after them.
 const FADING: u64 = 3;
 /// From this many concealed frames on, the last sample heard was silence.
-pub(super) const SILENT_AFTER: u64 = FULL + FADING;
+pub const SILENT_AFTER: u64 = FULL + FADING;
 /// Samples of one channel in a frame.
 const FRAME_SAMPLES: u64 = 960;
 /// Samples of one channel in 5 ms.

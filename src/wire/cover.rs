@@ -46,7 +46,7 @@ impl Cover {
     }
 
     /// Whether there can be such a picture: this may have come from anybody.
-    pub(super) fn is_possible(&self) -> bool {
+    pub fn is_possible(&self) -> bool {
         self.packets.get() <= MAX_PACKETS
     }
 

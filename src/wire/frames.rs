@@ -1,0 +1,71 @@
+//! The interface between the protocol and the store of encoded frames.
+//!
+//! The node reads frames through [`Frames`] and the media library implements it, so neither depends on the other.
+
+use super::cover::Cover;
+use super::{FrameIndex, TrackId};
+use crate::time::Instant;
+
+/// Tracks in one list: a programme of weeks.
+pub const MAX_TRACKS: usize = 4_096;
+/// What an entry names that is the leader's live sound. Nobody holds it beforehand.
+pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
+/// What an entry names that carries a voice while there is no music.
+pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
+
+/// Where the encoded frames are.
+pub trait Frames {
+    /// Frame `k` of a track, if it is held.
+    fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]>;
+    /// How many frames of a track are held without a hole, from frame `k` on.
+    fn held_from(&self, track: TrackId, k: u64) -> u64;
+    /// One past the last frame of a track that is held.
+    fn end(&self, track: TrackId) -> u64;
+    /// Whether there is room for a picture, beside the music.
+    fn has_room_for(&self, _cover: Cover) -> bool {
+        true
+    }
+    /// Mixes frame `index`, for which the recipes of its neighbours may be needed, too. What is not held is silence. Live sound is used up by
+    /// this, so it is taken only with `live_due`, the time at which the frame is due. None where nothing can be mixed.
+    fn mix(
+        &self,
+        _index: FrameIndex,
+        _recipe: &dyn Fn(FrameIndex) -> Recipe,
+        _live_due: Option<Instant>,
+    ) -> Option<Vec<u8>> {
+        None
+    }
+    /// Whether live sound flows, and not all of its next frame has come yet.
+    fn is_live_late(&self) -> bool {
+        false
+    }
+}
+
+/// Where frames that were heard are kept, to be played again, repaired from and copied.
+pub trait Replica: Frames {
+    /// Frame `k` of a track was heard.
+    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]);
+}
+
+/// What one frame is mixed of.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Recipe {
+    /// The track and frame of the entry; it may be [`LIVE`] or [`SILENCE`].
+    pub music: (TrackId, u64),
+    /// Its factor at the beginning of the frame, and at the end; 0 to 1.
+    pub gain: [f32; 2],
+    /// The track and frame that are spoken over it.
+    pub voice: Option<(TrackId, u64)>,
+}
+
+impl Recipe {
+    /// Whether it is a song's frame as that was encoded.
+    pub fn is_plain(&self) -> bool {
+        self.gain == [1.0; 2] && !is_interlude(self.music.0)
+    }
+}
+
+/// Whether an entry of this name is no song.
+pub fn is_interlude(track: TrackId) -> bool {
+    [LIVE, SILENCE].contains(&track)
+}
