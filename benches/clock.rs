@@ -11,10 +11,10 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use lanradio::playout::device_clock::{DeviceClock, Tick};
-use lanradio::playout::servo::Servo;
-use lanradio::station::clock::{Answer, ClockFilter, Sample, Sync};
+use lanradio::output::device::clock::{DeviceClock, Tick};
+use lanradio::output::device::servo::Servo;
 use lanradio::time::Instant;
+use lanradio_core::station::clock::{Answer, ClockFilter, Sample, Sync};
 
 /// From probe to probe.
 const EVERY_US: u64 = 200_000;

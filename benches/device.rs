@@ -6,9 +6,9 @@
 )]
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use lanradio::io::sound_callback::{DeviceHealth, fill};
 use lanradio::media::device_rate::DeviceRate;
 use lanradio::media::opus::FRAME_VALUES;
+use lanradio::output::device::callback::{DeviceHealth, fill};
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
 

@@ -6,19 +6,19 @@
     reason = "criterion's macros make functions without documentation, and the simulator serves its tests first"
 )]
 
-#[path = "../tests/sim/simulator/mod.rs"]
+#[path = "../crates/core/tests/sim/simulator/mod.rs"]
 mod simulator;
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use lanradio::station::node::{Fetch, Node, Output};
 use lanradio::time::Instant;
 use lanradio::wire::control::{Hello, Message};
 use lanradio::wire::election::{Confirm, TakeoverReadiness};
 use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{PlanDigest, TrackId};
+use lanradio_core::station::node::{Fetch, Node, Output};
 use simulator::host::{Host, Shelf, config, payload};
 use simulator::world::{Feed, World};
 
@@ -35,7 +35,7 @@ fn shelf() -> Shelf {
 /// A leader with a track of 1,000 frames, which is about to found its station.
 fn leader() -> Node {
     let mut node = Node::new(
-        lanradio::station::Config {
+        lanradio_core::station::Config {
             sends: true,
             ..config(0, 0, 1)
         },

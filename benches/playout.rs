@@ -12,12 +12,12 @@ use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_mai
 use lanradio::media::opus::{
     Decoder, Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES, sample_to_i16,
 };
-use lanradio::playout::station_selector::StationSelector;
-use lanradio::playout::{Config, Output, Player};
 use lanradio::time::Instant;
 use lanradio::wire::ids::{Numbering, PlanDigest, ShortTerm};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FRAME_MICROS, FrameIndex, Slot, StationId};
+use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_core::playout::{Config, Output, Player};
 
 const STATION: StationId = StationId(0x00c0_ffee);
 /// A typical frame at 128 kbit/s.

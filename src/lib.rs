@@ -1,26 +1,44 @@
-//! `lanradio send song.wav` decodes a music file, encodes 20 ms Opus frames and multicasts them as RTP;
-//! `lanradio listen` on other machines plays them, in step with each other.
+//! Synchronised multi-room audio on the local network, with no server.
 //!
-//! # For programs that use this crate
+//! `lanradio send song.wav` decodes a music file, encodes 20 ms Opus frames and multicasts them as RTP.
+//! `lanradio listen` on other computers plays them in step.
 //!
-//! What is shown here keeps working from release to release: [`wire`] reads and writes all datagrams, [`media`] makes frames of files and
-//! sound of frames, [`time`] is the time of both, and the commands are [`app::send::run`], [`app::listen::run`] and their like, with their
-//! configs. `tests/released_api.rs` is a program of the first release that still runs.
+//! # Using this crate
 //!
-//! All other modules are the program's own, public only for its tests, and change as it needs. How they work together, and where to begin, is
-//! in `docs/architecture.md`.
+//! The documented modules keep working from release to release. [`wire`] reads and writes all datagrams, [`media`] encodes
+//! files and decodes frames, and [`time`] has the time types of both. [`app`] has the commands, such as [`app::send::run`] and
+//! [`app::listen::run`].
+//!
+//! The hidden modules are public only for the program's own tests, and may change. `docs/architecture.md` describes them.
 
-pub mod app;
+mod compat;
+pub use compat::*;
+
 #[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]
-pub mod engine;
+pub mod control;
 #[doc(hidden)]
-pub mod io;
-pub mod media;
+pub mod discovery;
 #[doc(hidden)]
-pub mod playout;
+pub mod monitor;
 #[doc(hidden)]
-pub mod station;
-pub mod time;
-pub mod wire;
+pub mod node;
+#[doc(hidden)]
+pub mod outlets;
+#[doc(hidden)]
+pub mod output;
+#[doc(hidden)]
+pub mod sources;
+
+#[doc(hidden)]
+pub mod console;
+mod debug;
+#[doc(hidden)]
+pub mod doctor;
+#[doc(hidden)]
+pub mod error;
+#[doc(hidden)]
+pub mod event_loop;
+#[doc(hidden)]
+pub mod key;

@@ -7,7 +7,7 @@
 use std::sync::atomic::Ordering;
 
 use assert_no_alloc::{AllocDisabler, assert_no_alloc};
-use lanradio::io::sound_callback::{DeviceHealth, fill};
+use lanradio::output::device::callback::{DeviceHealth, fill};
 use ringbuf::HeapRb;
 use ringbuf::traits::{Producer, Split};
 

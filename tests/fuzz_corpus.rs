@@ -8,9 +8,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use lanradio::station::hints::Hints;
-use lanradio::station::node::Submission;
-use lanradio::station::playlist::ListedTrack;
+use lanradio::control::mpd::protocol::{Command as MpdCommand, Conversation, Turn};
 use lanradio::wire::block::Block;
 use lanradio::wire::command::{self, Change, Command, Done, Hush};
 use lanradio::wire::control::{
@@ -22,7 +20,6 @@ use lanradio::wire::election::{
 use lanradio::wire::foreign::ForeignPacket;
 use lanradio::wire::ids::Numbering;
 use lanradio::wire::media::{Flags, HEADER_BYTES, MAX_PAYLOAD_BYTES, MediaPacket};
-use lanradio::wire::mpd::{Command as MpdCommand, Conversation, Turn};
 use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
 use lanradio::wire::relay::Relaying;
@@ -33,6 +30,9 @@ use lanradio::wire::rtcp;
 use lanradio::wire::{
     FrameIndex, NodeId, PlanDigest, RtpTimestamp, Slot, StationId, Term, TrackId,
 };
+use lanradio_core::station::hints::Hints;
+use lanradio_core::station::node::Submission;
+use lanradio_core::station::playlist::ListedTrack;
 use station::{Bytes, Part, World, true_name};
 
 fn corpus(target: &str) -> PathBuf {

@@ -7,8 +7,8 @@ mod report;
 use lanradio::media::live::LiveBuffer;
 use lanradio::media::live::pace::{Pace, Step};
 use lanradio::media::opus::FRAME_VALUES;
-use lanradio::station::random::Random;
 use lanradio::time::Instant;
+use lanradio_core::station::random::Random;
 
 /// Samples count up to this, and begin again.
 const WRAP: u64 = 48_000;

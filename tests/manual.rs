@@ -100,7 +100,7 @@ fn every_event_has_its_row() {
         }
     }
     let mut source = String::new();
-    sources(&root().join("src/app"), &mut source);
+    sources(&root().join("src"), &mut source);
     let source: String = source.split_whitespace().collect();
     let written = ["events.write(\"", "self.write(\""];
     let names = written.iter().flat_map(|call| {
@@ -170,7 +170,7 @@ fn constants_of_the_protocol_are_those_of_the_code() {
     for row in &rows {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         let (name, value, file) = (cells[1].trim_matches('`'), cells[2], cells[3]);
-        let path = root().join("src").join(file.trim_matches('`'));
+        let path = root().join(file.trim_matches('`'));
         let source = fs::read_to_string(path).unwrap_or_default();
         let declared = source.split_once(&format!("const {name}:"));
         let assigned = declared.and_then(|(_, rest)| rest.split_once('='));

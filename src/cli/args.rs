@@ -14,11 +14,11 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use super::values;
-use crate::app::output::OutputConfig;
-use crate::app::queue::{SeekTo, Wish};
-use crate::io::host;
+use crate::control::queue::{SeekTo, Wish};
+use crate::output::writer::OutputConfig;
 pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
+use lanradio_sys::host;
 pub use remotes::RemoteArgs;
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 

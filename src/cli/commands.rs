@@ -11,24 +11,27 @@ use super::conflicts::buffer_limits;
 use super::qr;
 use super::settings::Source;
 use super::values::{self, Buffer};
-use crate::app::console::Console;
-use crate::app::control::{Form, Status};
-use crate::app::error::AppError;
-use crate::app::listen::{ListenConfig, Room};
-use crate::app::remotes::{Control, Remotes, ServerAt};
-use crate::app::send::{Input, Options, Place, SendConfig, Speech};
-use crate::app::session::CommonConfig;
-use crate::app::target::{Station, Target};
-use crate::app::{
-    bridge, control, describe, devices, doctor, key, listen, page_address, queue, relay, rooms,
-    send, stations,
-};
-use crate::io::key_file::{self, Phrases};
-use crate::io::passphrase::Passphrase;
-use crate::io::{music_files, random, standard_error};
-use crate::media::opus::EncoderConfig;
-use crate::playout::player::BufferChoice;
-use crate::station::random::Random;
+use crate::console::Console;
+use crate::control::leader::{Form, Status};
+use crate::control::remotes::{Control, Remotes, ServerAt};
+use crate::control::{leader, page_address, queue, rooms};
+use crate::discovery::{describe, stations};
+use crate::doctor::{self, devices};
+use crate::error::AppError;
+use crate::key::command;
+use crate::key::key_file::{self, Phrases};
+use crate::key::passphrase::Passphrase;
+use crate::node::listen::{ListenConfig, Room};
+use crate::node::send::{Input, Options, Place, SendConfig, Speech};
+use crate::node::session::CommonConfig;
+use crate::node::target::{Station, Target};
+use crate::node::{listen, send};
+use crate::outlets::{bridge, relay};
+use crate::sources::files::music_files;
+use lanradio_core::playout::player::BufferChoice;
+use lanradio_core::station::random::Random;
+use lanradio_media::opus::EncoderConfig;
+use lanradio_sys::{random, standard_error};
 
 /// A station's buffer, unless its founder chooses another.
 const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
@@ -158,13 +161,13 @@ pub(super) fn run(
             print(&page.map(|page| qr::text(&page)).unwrap_or_default())
         }
         Command::Sdp(_) => print(&describe::of(config, &target()?, console)?),
-        Command::Stop(_) => control::stop_at(config, &target()?, console),
+        Command::Stop(_) => leader::stop_at(config, &target()?, console),
         Command::Dismiss(args) => {
-            control::dismiss(config, &target()?, args.room.as_deref(), console)
+            leader::dismiss(config, &target()?, args.room.as_deref(), console)
         }
         Command::Queue(args) => print(&queue::show(config, &target()?, args.json, console)?),
         Command::Stations(args) => print(&stations::run(config, args.json, console)?),
-        Command::Key(args) => print(&key::run(
+        Command::Key(args) => print(&command::run(
             args.what.into(),
             args.common.key_file.clone(),
             console,

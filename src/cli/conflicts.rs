@@ -9,10 +9,10 @@ use clap::{ArgMatches, CommandFactory};
 use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
 use super::settings::{Settings, Source};
 use super::values::Buffer;
-use crate::app::output::OutputConfig;
-use crate::app::relay::Mount;
-use crate::io::terminal;
-use crate::playout::player::LEAST_WAIT;
+use crate::outlets::relay::Mount;
+use crate::output::writer::OutputConfig;
+use lanradio_core::playout::player::LEAST_WAIT;
+use lanradio_sys::terminal;
 
 /// The limits of `--buffer auto`, unless the listener chooses others.
 const MIN_BUFFER: Duration = Duration::from_millis(60);

@@ -9,12 +9,12 @@ use unicode_width::UnicodeWidthStr;
 use super::args::Color;
 use super::live_line::{self, Log};
 use super::screen::Screen;
-use crate::app::console::{Audience, Console, Status};
-use crate::io::clock::Clock;
-use crate::io::lines::{Lines, Mark, Marker};
-use crate::io::system::console;
-use crate::io::thread::ThreadError;
-use crate::io::{standard_error, terminal};
+use crate::console::{Audience, Console, Status};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::lines::{Lines, Mark, Marker};
+use lanradio_sys::system::console;
+use lanradio_sys::thread::ThreadError;
+use lanradio_sys::{standard_error, terminal};
 
 /// Columns of a terminal that does not say how many it has.
 const COLUMNS: usize = 80;
@@ -215,7 +215,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::app::console;
+    use crate::console;
 
     #[test]
     fn titles_that_grow_in_ascii_do_not_push_the_rest_off_the_line() {

@@ -4,10 +4,10 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::app::console::{Audience, Kind, Severity, Status};
-use crate::app::health_details::{clock, of_length, of_ms, of_signed_ms};
-use crate::io::terminal::{cut, sanitize};
-use crate::playout::Statistics;
+use crate::console::{Audience, Kind, Severity, Status};
+use crate::monitor::health_details::{clock, of_length, of_ms, of_signed_ms};
+use lanradio_core::playout::Statistics;
+use lanradio_sys::terminal::{cut, sanitize};
 
 /// Columns that a title keeps while there is something that can give way.
 const TITLE_COLUMNS: usize = 16;
@@ -230,8 +230,8 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::app::console::Trouble;
-    use crate::playout::store::Via;
+    use crate::console::Trouble;
+    use lanradio_core::playout::store::Via;
 
     fn playing<'a>(kind: Kind<'a>) -> Status<'a> {
         Status {

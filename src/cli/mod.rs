@@ -9,6 +9,7 @@ mod live_line;
 mod qr;
 mod screen;
 mod settings;
+mod settings_files;
 mod typed;
 pub mod values;
 
@@ -19,11 +20,11 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::app::console::Console;
-use crate::io::{settings_files, system};
+use crate::console::Console;
 use args::{Cli, Command};
 use conflicts::{check, check_buffer, error_of, loudness};
 use console::StderrConsole;
+use lanradio_sys::system;
 use settings::Settings;
 
 /// The exit code for what cannot be understood.

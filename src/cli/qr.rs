@@ -4,7 +4,8 @@ use std::io::IsTerminal;
 
 use anstyle::{AnsiColor, Color, Style};
 
-use crate::io::{qr_code, standard_error};
+use crate::control::qr_code;
+use lanradio_sys::standard_error;
 
 /// Black on white, also where the terminal is dark: some cameras read nothing else.
 const INK: Style = Style::new()

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
-use crate::io::terminal::{cut, sanitize};
+use lanradio_sys::terminal::{cut, sanitize};
 
 /// From this Jaro similarity on, a name is offered for a wrong one. clap has the same.
 const SIMILAR: f64 = 0.7;

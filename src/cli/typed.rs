@@ -9,9 +9,9 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 
-use crate::io::music_files;
-use crate::io::system::console;
-use crate::io::terminal::sanitize;
+use crate::sources::files::music_files;
+use lanradio_sys::system::console;
+use lanradio_sys::terminal::sanitize;
 
 /// What stands behind a number; as a word of its own it belongs to the number before it.
 const UNITS: [&str; 21] = [

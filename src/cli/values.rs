@@ -6,13 +6,13 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::app::output::OutputConfig;
-use crate::app::queue::SeekTo;
-use crate::app::remotes::ServerAt;
-use crate::io::sound::DeviceChoice;
-use crate::io::system::files;
-use crate::wire::control::MAX_NAME_BYTES;
-use crate::wire::room::{MAX_VOLUME, VolumeChange};
+use crate::control::queue::SeekTo;
+use crate::control::remotes::ServerAt;
+use crate::output::device::sound::DeviceChoice;
+use crate::output::writer::OutputConfig;
+use lanradio_sys::system::files;
+use lanradio_wire::control::MAX_NAME_BYTES;
+use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
 /// The group of a station that nobody configured (administratively scoped, RFC 2365).
 pub const DEFAULT_GROUP: &str = "239.255.77.77:5004";
@@ -329,7 +329,7 @@ pub fn name(text: &str) -> Result<String, String> {
 /// # Errors
 /// Like [`name`].
 pub fn station(text: &str) -> Result<String, String> {
-    name(crate::io::terminal::sanitize(text).trim())
+    name(lanradio_sys::terminal::sanitize(text).trim())
 }
 
 /// Parses `--page` and `--mpd`: an address with a port, `on` or `off`.

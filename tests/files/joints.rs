@@ -6,10 +6,10 @@
 use std::f64::consts::TAU;
 use std::path::{Path, PathBuf};
 
-use lanradio::app::encoder::{Encoded, Encoder, Next};
 use lanradio::media::opus::{Decoder, EncoderConfig, FRAME_VALUES};
 use lanradio::media::source::Source;
 use lanradio::media::track_encoder::TrackEncoder;
+use lanradio::sources::encoder::{Encoded, Encoder, Next};
 use lanradio::wire::TrackId;
 use lanradio::wire::apart::LAP_FRAMES;
 

@@ -6,10 +6,10 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
 
 use super::common::CommonArgs;
-use crate::app::key::Action;
-use crate::app::output::OutputConfig;
 use crate::cli::values;
-use crate::wire::keys::Password;
+use crate::key::command::Action;
+use crate::output::writer::OutputConfig;
+use lanradio_wire::keys::Password;
 
 /// `lanradio key`.
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 use crate::cli::values::{self, Buffer};
-use crate::wire::election::MAX_QUORUM;
+use lanradio_wire::election::MAX_QUORUM;
 
 /// Flags of every command.
 #[derive(Debug, Args)]

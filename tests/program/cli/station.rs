@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use lanradio::io::http_client::{FetchError, Job, fetch};
+use lanradio::node::http_client::{FetchError, Job, fetch};
 use lanradio::wire::control::{Heartbeat, Message, State};
 use lanradio::wire::ids::NodeId;
 use lanradio::wire::media::MediaPacket;

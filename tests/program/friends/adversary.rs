@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use lanradio::station::random::Random;
 use lanradio::wire::control::{EndReason, Message, State};
 use lanradio::wire::seal::overhear;
+use lanradio_core::station::random::Random;
 use nix::sys::signal::Signal;
 use socket2::{Domain, Socket, Type};
 

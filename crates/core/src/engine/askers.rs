@@ -1,0 +1,50 @@
+//! Who has just asked the group who is on air? That is `lanradio stop` on a computer that takes no part, and it may end the music. No web
+//! page can ask like that, and nobody outside of this network.
+
+use std::collections::VecDeque;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use lanradio_wire::time::Instant;
+
+/// How long after its question somebody may end the music.
+const LATELY: Duration = Duration::from_secs(10);
+/// Addresses that are remembered: more than there are people who stop the music at a time.
+const MAX_ASKERS: usize = 16;
+
+/// Who has asked lately, the last one first.
+#[derive(Debug, Default)]
+pub(super) struct Askers(VecDeque<(IpAddr, Instant)>);
+
+impl Askers {
+    pub(super) fn note(&mut self, from: IpAddr, now: Instant) {
+        self.0.retain(|(known, _)| *known != from);
+        self.0.truncate(MAX_ASKERS - 1);
+        self.0.push_front((from, now));
+    }
+
+    /// Whether somebody at this address has asked lately.
+    pub(super) fn has(&self, from: IpAddr, now: Instant) -> bool {
+        let mut askers = self.0.iter();
+        askers.any(|(known, at)| *known == from && now.since(*at) < LATELY)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use super::*;
+
+    #[test]
+    fn who_asked_may_stop_the_music_for_a_moment() {
+        let addr = |host| IpAddr::from(Ipv4Addr::new(10, 0, 0, host));
+        let at = |ms: u64| Instant::from_micros(ms * 1_000);
+        let mut askers = Askers::default();
+        (1..=20).for_each(|host| askers.note(addr(host), at(u64::from(host))));
+        assert!(askers.has(addr(20), at(10_019)) && !askers.has(addr(20), at(10_020)));
+        assert!(!askers.has(addr(4), at(21)) && askers.has(addr(5), at(21)));
+        askers.note(addr(5), at(9_000));
+        assert!(askers.has(addr(5), at(18_000)) && askers.0.len() == MAX_ASKERS);
+    }
+}

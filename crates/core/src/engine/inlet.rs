@@ -1,0 +1,56 @@
+//! What of a network crosses a bridge? What the leader says that this node follows there, unless it has come by a bridge itself.
+
+use super::{Datagram, Engine};
+use crate::station::node::StreamPacket;
+use crate::station::outlet::Crossing;
+use lanradio_wire::Channel;
+use lanradio_wire::control::Message;
+use lanradio_wire::frames::Replica;
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::time::Instant;
+
+impl Engine {
+    /// As [`Engine::handle_datagram`], at one side of a bridge; `message` is what it says, if it is one. Answers what is to cross.
+    pub fn handle_at_bridge(
+        &mut self,
+        datagram: &Datagram<'_>,
+        message: Option<Message>,
+        replica: &mut dyn Replica,
+        now: Instant,
+    ) -> Option<Crossing> {
+        let packet = match (&message, datagram.channel) {
+            (Some(Message::Heartbeat(beat)), _) if beat.succession.is_bridged() => return None,
+            (Some(Message::Repair(repair)), _) => MediaPacket::parse(&repair.packet).ok(),
+            (_, Channel::Media) => MediaPacket::parse(datagram.bytes).ok(),
+            _ => None,
+        };
+        if packet.is_some_and(|packet| packet.element.flags.has(Flags::BRIDGED)) {
+            return None;
+        }
+        let before = self.node.followed_term();
+        self.handle_datagram(datagram, replica, now);
+        // After the last heartbeat nobody is followed.
+        let (station, term) = (
+            self.node.config().station,
+            self.node.followed_term().or(before),
+        );
+        let leader = term.and_then(|term| self.node.roster().get(term.leader));
+        let is_leaders = leader.is_some_and(|leader| leader.addr == datagram.from);
+        let packet = packet
+            .filter(|packet| packet.station == station)
+            .map(|packet| StreamPacket::of(&packet));
+        match message {
+            Some(Message::Repair(_)) => packet.map(Crossing::Repair),
+            Some(Message::Heartbeat(beat))
+                if beat.station == station && term.is_none_or(|term| term == beat.term) =>
+            {
+                Some(Crossing::Heartbeat(beat, self.node.station_clock()))
+            }
+            Some(Message::Hush(hush)) if is_leaders => Some(Crossing::Hush(hush)),
+            None if datagram.channel == Channel::Rtcp && is_leaders => {
+                Some(Crossing::Rtcp(datagram.bytes.to_vec()))
+            }
+            _ => packet.map(Crossing::Media),
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! What comes in: who is a datagram for?
+
+use std::net::SocketAddr;
+
+use super::{Engine, Output};
+use crate::playout::store::Via;
+use crate::station::multicast_health::Heard;
+use crate::station::node::{Repaired, Verdict};
+use lanradio_wire::control::{ControlError, Message, State};
+use lanradio_wire::foreign::ForeignPacket;
+use lanradio_wire::frames::Replica;
+use lanradio_wire::media::{MediaError, MediaPacket};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Channel, rtcp, seal};
+
+/// What another computer has sent.
+#[derive(Clone, Copy, Debug)]
+pub struct Datagram<'a> {
+    /// By which port it came.
+    pub channel: Channel,
+    /// Who sent it.
+    pub from: SocketAddr,
+    /// When it came, which may be long before it is read.
+    pub arrived: Instant,
+    /// All of it.
+    pub bytes: &'a [u8],
+}
+
+impl Engine {
+    /// A datagram of another computer was read at `now`.
+    pub fn handle_datagram(
+        &mut self,
+        datagram: &Datagram<'_>,
+        replica: &mut dyn Replica,
+        now: Instant,
+    ) {
+        self.now = self.now.max(now);
+        match datagram.channel {
+            Channel::Media => self.hear_media(datagram, replica),
+            Channel::Rtcp => self.hear_rtcp(datagram),
+            Channel::Control | Channel::Unicast => match Message::parse(datagram.bytes) {
+                Ok(Message::Repair(repair)) => self.hear_repair(datagram, &repair.packet, replica),
+                Ok(Message::Ping(ping)) => {
+                    self.outputs.push_back(Output::Ping(datagram.from, ping))
+                }
+                Ok(Message::Relaying(said)) => {
+                    if self
+                        .node
+                        .roster()
+                        .get(said.node)
+                        .is_some_and(|peer| peer.addr == datagram.from)
+                    {
+                        self.relays.handle_relaying(said, self.now);
+                    }
+                }
+                Ok(Message::Goodbye(goodbye)) => self.hear_goodbye(goodbye),
+                Ok(Message::Missing(told)) => self.hear_missing(datagram.from, &told),
+                Ok(message) => self.hear_control(datagram, &message),
+                Err(error) => match seal::overhear(datagram.bytes) {
+                    // Without the passphrase one can listen, and not take part: the node hears nothing of it.
+                    Some(Message::Heartbeat(beat)) => self.play_heartbeat(&beat, datagram.arrived),
+                    Some(_) => {}
+                    None => self.refuse_control(error),
+                },
+            },
+            Channel::Directory => {}
+        }
+    }
+
+    fn hear_media(&mut self, datagram: &Datagram<'_>, replica: &mut dyn Replica) {
+        let arrived = datagram.arrived;
+        match MediaPacket::parse(datagram.bytes) {
+            Ok(packet) => {
+                let verdict = self.node.handle_media(&packet, arrived, self.now);
+                if verdict == Verdict::Followed {
+                    self.multicast.handle(Heard::Media, arrived);
+                }
+                self.keep(&packet, replica);
+                match verdict {
+                    Verdict::Followed | Verdict::Unknown => self.play(&packet, arrived),
+                    Verdict::Rival => self.hold(&packet, arrived),
+                    Verdict::Refused(reason) if self.plays => self.refuse(reason),
+                    Verdict::Refused(_) => {}
+                }
+            }
+            // Who sends plays its own station, and no other program's.
+            Err(MediaError::Foreign(_)) if self.plays && !self.node.config().sends => {
+                self.hear_foreign(datagram);
+            }
+            Err(error) => self.refuse(error.reason()),
+        }
+    }
+
+    fn hear_foreign(&mut self, datagram: &Datagram<'_>) {
+        let (from, arrived) = (datagram.from.ip(), datagram.arrived);
+        match ForeignPacket::parse(datagram.bytes) {
+            Ok(packet) => {
+                let taken = self
+                    .selector
+                    .handle_foreign(&packet, from, arrived, self.now);
+                self.prepares |= taken.is_ok() && self.selector.foreign().is_on_air();
+            }
+            Err(error) => self.refuse(error.reason()),
+        }
+    }
+
+    fn hear_rtcp(&mut self, datagram: &Datagram<'_>) {
+        match rtcp::goodbyes(datagram.bytes) {
+            Ok(sources) => {
+                if let Some(sent) = rtcp::sent(datagram.bytes) {
+                    self.node.handle_sent(datagram.from, sent);
+                }
+                let foreign = self.selector.foreign_mut();
+                foreign.handle_goodbyes(&sources, datagram.from.ip());
+            }
+            Err(error) => self.refuse(error.reason()),
+        }
+    }
+
+    fn hear_control(&mut self, datagram: &Datagram<'_>, message: &Message) {
+        let (from, arrived) = (datagram.from, datagram.arrived);
+        let is_unicast = datagram.channel == Channel::Unicast;
+        let mut is_played = false;
+        match message {
+            // Who asks everybody would be answered by everybody.
+            Message::Nack(_) if !is_unicast => return self.node.count_rejected("nack_to_group"),
+            Message::Hello(hello) if !is_unicast && hello.station.is_none() => {
+                self.askers.note(from.ip(), self.now);
+            }
+            // It was overtaken by the last one, and would revive the station.
+            Message::Heartbeat(beat)
+                if self.ended.is_some_and(|(station, term, last)| {
+                    (beat.station, beat.term) == (station, term) && beat.number < last
+                }) =>
+            {
+                return;
+            }
+            Message::Heartbeat(beat) => {
+                // Who is not tuned in yet follows nobody who could say that it is wrong.
+                is_played = self.is_tuned_in(beat.station);
+                if !is_played {
+                    self.play_heartbeat(beat, arrived);
+                }
+            }
+            _ => {}
+        }
+        let leader = self.node.followed_term();
+        let station = self.node.expected().station;
+        let is_believed = (self.node).handle_control(from, message, arrived, self.now);
+        if let Message::Heartbeat(beat) = message
+            && is_played
+        {
+            let leaders = [leader, self.node.followed_term()];
+            if leader.is_none() || is_believed && leaders.contains(&Some(beat.term)) {
+                self.play_heartbeat(beat, arrived);
+            }
+        }
+        if let Message::Heartbeat(beat) = message
+            && matches!(beat.state, State::Over(_))
+            && is_believed
+            && leader == Some(beat.term)
+        {
+            self.ended = Some((beat.station, beat.term, beat.number));
+        }
+        if let Message::Hush(hush) = message
+            && is_believed
+        {
+            self.hush(hush);
+        }
+        if let Some(heard) = Heard::of(message, is_unicast, station, is_believed) {
+            self.multicast.handle(heard, arrived);
+        }
+    }
+
+    /// A frame that was lost on the way. What nobody asked for is not believed.
+    fn hear_repair(&mut self, datagram: &Datagram<'_>, bytes: &[u8], replica: &mut dyn Replica) {
+        let packet = match MediaPacket::parse(bytes) {
+            Ok(packet) => packet,
+            Err(error) => return self.refuse(error.reason()),
+        };
+        let is_multicast = datagram.channel == Channel::Control;
+        let repaired = (self.node).handle_repair(datagram.from, &packet, is_multicast, self.now);
+        if repaired == Repaired::Refused {
+            return self.refuse("unasked");
+        }
+        if !(self.node).is_of_leader(packet.element.term, packet.element.plan) {
+            return self.refuse("stale_term");
+        }
+        self.keep(&packet, replica);
+        let via = match is_multicast {
+            true => Via::Multicast,
+            false => Via::Unicast,
+        };
+        self.play_repair(&packet, (via, repaired.after()), datagram.arrived);
+    }
+
+    fn refuse_control(&mut self, error: ControlError) {
+        self.refuse(error.reason());
+        let is_other_release = matches!(error, ControlError::Version(_) | ControlError::Unknown(_));
+        if is_other_release && !std::mem::replace(&mut self.other_release_told, true) {
+            self.outputs.push_back(Output::OtherRelease(error));
+        }
+    }
+
+    fn keep(&mut self, packet: &MediaPacket<'_>, replica: &mut dyn Replica) {
+        self.node.keep_mixed(packet);
+        if let Some((track, k)) = self.node.place(packet) {
+            replica.store(track, k, packet.payload);
+        }
+    }
+}

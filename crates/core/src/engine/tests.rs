@@ -1,0 +1,386 @@
+//! Do the node, the player and the watch over multicast of one computer hear of each other?
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::*;
+use crate::playout::store::Via;
+use crate::station::multicast_health::{OutageKind, Told};
+use crate::station::node::Fetch;
+use lanradio_wire::control::{Heartbeat, Message};
+use lanradio_wire::frames::Replica;
+use lanradio_wire::ids::Numbering;
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::repair::Nack;
+use lanradio_wire::{Channel, FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
+
+const SONG: TrackId = TrackId([1; 16]);
+const FRAMES: u64 = 1_000;
+
+/// Frames by track and number.
+#[derive(Default)]
+struct Shelf(BTreeMap<(TrackId, u64), Vec<u8>>);
+
+impl Frames for Shelf {
+    fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]> {
+        self.0.get(&(track, k)).map(Vec::as_slice)
+    }
+
+    fn held_from(&self, track: TrackId, k: u64) -> u64 {
+        let held = (k..).take_while(|k| self.0.contains_key(&(track, *k)));
+        held.count() as u64
+    }
+
+    fn end(&self, track: TrackId) -> u64 {
+        let all = self.0.range((track, 0)..=(track, u64::MAX));
+        all.last().map_or(0, |((_, k), _)| k + 1)
+    }
+}
+
+impl Replica for Shelf {
+    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]) {
+        self.0.insert((track, k), packet.to_vec());
+    }
+}
+
+struct Computer {
+    engine: Engine,
+    shelf: Shelf,
+    played: Vec<FrameIndex>,
+    concealed: usize,
+    told: Vec<Told>,
+    other_releases: usize,
+    /// Nothing that is sent to all gets in.
+    is_deaf: bool,
+    is_dead: bool,
+}
+
+/// Computers on a network that takes no time. The first one sends a song.
+struct Room {
+    now: Instant,
+    computers: Vec<Computer>,
+    /// Frames that get lost on their way to the others.
+    lost: Vec<FrameIndex>,
+    /// A frame was sent once more.
+    repaired: bool,
+    /// The last heartbeat, and when it was sent.
+    beat: Option<(Heartbeat, Instant)>,
+}
+
+fn addr(number: usize) -> SocketAddr {
+    SocketAddr::from(([192, 0, 2, number as u8 + 1], 5_010))
+}
+
+impl Room {
+    /// What the listener does that is beside the sender: it keeps a copy, or does not.
+    fn new(keeps_copy: bool) -> Room {
+        let mut room = Room::idle(keeps_copy);
+        room.add_song();
+        room
+    }
+
+    /// The same, before there is anything to send.
+    fn idle(keeps_copy: bool) -> Room {
+        let now = Instant::from_micros(77_000_123);
+        let computer = |number: usize| {
+            let sends = number == 0;
+            let id = number as u64 + 1;
+            let node = node::Config {
+                node: NodeId(id << 32),
+                name: format!("computer {id}"),
+                station: StationId(id as u32),
+                sends,
+                standby: sends || keeps_copy,
+                priority: 0,
+                quorum: 1,
+                http_port: 8_080,
+                seed: id,
+                buffer: Duration::from_millis(500),
+                looped: false,
+                first_frame: FrameIndex(0),
+            };
+            let config = Config {
+                node,
+                player: Some(player::Config::default()),
+                seed: !id,
+                is_down: false,
+            };
+            Computer {
+                engine: Engine::new(config, now),
+                shelf: Shelf::default(),
+                played: Vec::new(),
+                concealed: 0,
+                told: Vec::new(),
+                other_releases: 0,
+                is_deaf: false,
+                is_dead: false,
+            }
+        };
+        let computers = vec![computer(0), computer(1)];
+        Room {
+            now,
+            computers,
+            lost: Vec::new(),
+            repaired: false,
+            beat: None,
+        }
+    }
+
+    /// The song comes.
+    fn add_song(&mut self) {
+        let sender = &mut self.computers[0];
+        (0..FRAMES).for_each(|k| sender.shelf.store(SONG, k, &[0xfc, k as u8]));
+        sender.engine.node.add_track(SONG, "song", "band");
+        sender.engine.node.track_finished(SONG, FRAMES, None);
+        sender.engine.node.source_finished();
+    }
+
+    fn run_for(&mut self, ms: u64) {
+        for _ in 0..ms / 5 {
+            self.now += Duration::from_millis(5);
+            for number in 0..self.computers.len() {
+                let computer = &mut self.computers[number];
+                if !computer.is_dead {
+                    (computer.engine).handle_timeout(self.now, &computer.shelf);
+                    self.act(number);
+                }
+            }
+        }
+    }
+
+    fn act(&mut self, number: usize) {
+        while let Some(output) = self.computers[number].engine.poll_output() {
+            let computer = &mut self.computers[number];
+            match output {
+                Output::Node(output) => self.carry_out(number, output),
+                Output::Player(player::Output::Play { index }) => computer.played.push(index),
+                Output::Player(player::Output::Conceal { .. }) => computer.concealed += 1,
+                Output::Multicast(multicast_health::Output::Tell(told)) => computer.told.push(told),
+                Output::OtherRelease(_) => computer.other_releases += 1,
+                _ => {}
+            }
+        }
+    }
+
+    fn carry_out(&mut self, number: usize, output: node::Output) {
+        let other = 1 - number;
+        match output {
+            node::Output::Media(frame) => {
+                let packet = frame.packet();
+                let numbering = lanradio_wire::ids::Numbering::of(packet.station);
+                let index = numbering.index(packet.element.index_high, packet.seq);
+                if !self.lost.contains(&index) {
+                    self.send(number, Channel::Media, &frame.to_bytes());
+                }
+            }
+            node::Output::Control { to, message } => {
+                let channel = to.map_or(Channel::Control, |_| Channel::Unicast);
+                let bytes = message.to_bytes();
+                self.repaired |= matches!(message, Message::Repair(_));
+                if let Message::Heartbeat(beat) = message {
+                    self.beat = Some((*beat, self.now));
+                }
+                self.send(number, channel, &bytes);
+            }
+            node::Output::Fetch(Fetch::Plan { digest, .. }) => {
+                let plan = self.computers[other].engine.node.plan_bytes(digest);
+                let node = &mut self.computers[number].engine.node;
+                node.handle_plan(digest, &plan.unwrap(), self.now).unwrap();
+            }
+            node::Output::Fetch(Fetch::Frames { track, first, .. }) => {
+                let copied = self.computers[other].shelf.0.range((track, first)..);
+                let copied: Vec<_> = copied.map(|(at, packet)| (*at, packet.clone())).collect();
+                let computer = &mut self.computers[number];
+                computer.shelf.0.extend(copied);
+                computer.engine.node.handle_frames(true, self.now);
+            }
+            _ => {}
+        }
+    }
+
+    fn send(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
+        let computer = &mut self.computers[1 - from];
+        if computer.is_dead || computer.is_deaf && channel != Channel::Unicast {
+            return;
+        }
+        let datagram = Datagram {
+            channel,
+            from: addr(from),
+            arrived: self.now,
+            bytes,
+        };
+        (computer.engine).handle_datagram(&datagram, &mut computer.shelf, self.now);
+    }
+
+    /// The term of another leader, as far above the sender's.
+    fn rival(&self, above: u32) -> Term {
+        let term = self.computers[0].engine.node.followed_term().unwrap();
+        Term {
+            counter: term.counter + above,
+            leader: NodeId(9 << 32),
+        }
+    }
+
+    /// The listener hears frame `index` from somebody who is not the sender.
+    fn hears_frame(&mut self, index: FrameIndex, term: Term, plan: PlanDigest, flags: Flags) {
+        let node = &self.computers[0].engine.node;
+        let numbering = Numbering::of(node.config().station);
+        let slot = node.programme().slot(index).unwrap();
+        let header = (term.short(), plan, flags);
+        let packet = MediaPacket::place(&numbering, index, slot, false, header, &[0xfc, 77]);
+        self.send(0, Channel::Media, &packet.to_bytes());
+    }
+}
+
+#[test]
+fn a_sender_hears_its_own_station_as_the_others_do() {
+    let mut room = Room::new(true);
+    room.run_for(5_000);
+    let [sender, listener] = &room.computers[..] else {
+        panic!("two computers");
+    };
+    let heard = listener.played.len();
+    assert!(heard > 150, "{heard} frames");
+    assert!(sender.played.ends_with(&listener.played[10..]));
+    assert_eq!((sender.concealed, listener.concealed), (0, 0));
+}
+
+#[test]
+fn what_is_lost_on_the_way_comes_from_the_own_copy_or_from_the_sender() {
+    for (keeps_copy, via) in [(true, Via::Replica), (false, Via::Unicast)] {
+        let mut room = Room::new(keeps_copy);
+        room.lost = (100..110).map(FrameIndex).collect();
+        room.run_for(5_000);
+        let listener = &room.computers[1];
+        assert_eq!(listener.concealed, 0, "{via:?}");
+        let player = listener.engine.selector.player().unwrap();
+        let info = player.frames().info(FrameIndex(105)).unwrap();
+        assert_eq!(info.via, via);
+    }
+}
+
+#[test]
+fn who_is_deaf_to_multicast_says_so_and_plays_on() {
+    let mut room = Room::new(false);
+    room.run_for(3_000);
+    room.computers[1].is_deaf = true;
+    room.run_for(8_000);
+    let listener = &room.computers[1];
+    assert_eq!(listener.told, [Told::Deaf(OutageKind::Group)]);
+    let last = listener.played.last().unwrap();
+    assert!(last.0 > 450, "{last}");
+    // At first it does not know that it is deaf, and asks for each frame: the sender has a budget.
+    assert!(listener.concealed < 50, "{}", listener.concealed);
+}
+
+/// An idle station says ten times a second that it is there. A heartbeat of another part of the network comes between two of these.
+#[test]
+fn one_stray_heartbeat_does_not_make_an_idle_station_unheard() {
+    let mut room = Room::idle(false);
+    room.run_for(2_000);
+    while room.now.since(room.beat.as_ref().unwrap().1) != Duration::from_millis(60) {
+        room.run_for(5);
+    }
+    let stray = Heartbeat {
+        term: room.rival(1),
+        number: 1,
+        ..room.beat.clone().unwrap().0
+    };
+    let stray = Message::Heartbeat(Box::new(stray)).to_bytes();
+    room.send(0, Channel::Control, &stray);
+    room.add_song();
+    room.run_for(3_000);
+    let listener = &room.computers[1];
+    assert_eq!(listener.played.first(), Some(&FrameIndex(0)));
+    assert!(listener.played.len() > 100 && listener.concealed == 0);
+}
+
+#[test]
+fn of_a_leader_that_takes_over_while_another_is_heard_nothing_is_missing() {
+    let mut room = Room::new(false);
+    room.run_for(3_000);
+    let (rival, plan) = (room.rival(1), PlanDigest(77));
+    let first = room.computers[0].engine.node.next();
+    for n in 0..60 {
+        room.run_for(20);
+        // So long both are heard, which is too short to change over; then one is dead.
+        room.computers[0].is_dead = n >= 5;
+        room.hears_frame(first.plus(n), rival, plan, Flags::default());
+    }
+    room.run_for(400);
+    let listener = &room.computers[1];
+    assert_eq!(
+        listener.engine.node.followed_term().unwrap().short(),
+        rival.short()
+    );
+    assert_eq!(listener.concealed, 0);
+    assert!(
+        listener.played.last() > Some(&first.plus(50)),
+        "{:?}",
+        listener.played.last()
+    );
+    let player = listener.engine.selector.player().unwrap();
+    for n in [0, 4, 5, 6, 7, 8, 50] {
+        assert_eq!(
+            player.frames().info(first.plus(n)).unwrap().plan,
+            plan,
+            "{n}"
+        );
+    }
+}
+
+#[test]
+fn who_is_not_to_be_followed_is_not_played() {
+    let mut room = Room::new(false);
+    room.run_for(3_000);
+    let next = room.computers[0].engine.node.next();
+    let (plan, plain) = (PlanDigest(77), Flags::default());
+    room.hears_frame(next, room.rival(0), plan, Flags::SOLO);
+    room.hears_frame(next, room.rival(5_000), plan, plain);
+    let old = Term {
+        counter: 0,
+        ..room.rival(0)
+    };
+    room.hears_frame(next, old, plan, plain);
+    room.run_for(1_000);
+    let listener = &room.computers[1];
+    let rejected = listener.engine.statistics().rejected;
+    for reason in ["solo", "term_leap", "stale_term"] {
+        assert_eq!(rejected.get(reason), Some(&1), "{reason}");
+    }
+    let player = listener.engine.selector.player().unwrap();
+    assert_ne!(player.frames().info(next).unwrap().plan, plan);
+    assert_eq!(listener.concealed, 0);
+}
+
+#[test]
+fn who_asks_everybody_is_answered_by_nobody() {
+    let mut room = Room::new(true);
+    room.run_for(2_000);
+    let station = room.computers[0].engine.node.config().station;
+    let nack = Message::Nack(Nack {
+        station,
+        node: NodeId(2 << 32),
+        first: FrameIndex(40),
+        bitmap: 0,
+    });
+    room.send(1, Channel::Control, &nack.to_bytes());
+    let node = &room.computers[0].engine.node;
+    assert_eq!(node.rejected()["nack_to_group"], 1);
+    room.act(0);
+    assert!(!room.repaired, "nothing is sent again");
+}
+
+#[test]
+fn another_release_is_told_of_once_and_counted_each_time() {
+    let mut room = Room::new(true);
+    for version in [99, 99, 98] {
+        room.send(0, Channel::Control, &[version, 0, 0]);
+        room.act(1);
+    }
+    let listener = &room.computers[1];
+    assert_eq!(listener.other_releases, 1);
+    let refused = listener.engine.statistics().rejected;
+    assert_eq!(refused.values().sum::<u64>(), 3, "{refused:?}");
+}

@@ -1,0 +1,11 @@
+//! The lanradio protocol and jitter buffer, as state machines without I/O.
+//!
+//! * [`station`]: a node, with its election, queue, timeline, repair and clock
+//! * [`playout`]: a listener's jitter buffer
+//! * [`engine`]: one computer, which joins the two
+//!
+//! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
+
+pub mod engine;
+pub mod playout;
+pub mod station;

@@ -1,0 +1,418 @@
+//! Which listeners have come and gone, and which should be heard and are not?
+//!
+//! Every node calls the roll, so the next leader misses the last one. Only the leader keeps the list of those that are missing, and tells it
+//! to the others. A name stays on it until a listener of that name comes, or somebody dismisses it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use lanradio_wire::presence::{Absence, MAX_ABSENCES, Missing};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, StationId};
+
+/// Roll calls in a row that a listener has to be out of the roster, or without sound. They are counted, not timed: a computer that has
+/// slept misses nobody for that.
+const PATIENCE: u32 = 3;
+/// The list is told with every so many calls, and with so many in a row after a change.
+const REPEATS: u32 = 5;
+/// A copy of it that was not renewed in so many calls is out of date.
+const COPY_LASTS: u32 = 30;
+/// Names on the list; more are told of, and not kept.
+const MAX_MISSING: usize = 256;
+
+/// A listener that answers a roll call.
+#[derive(Clone, Copy, Debug)]
+pub struct Listener<'a> {
+    /// Which.
+    pub node: NodeId,
+    /// Its name.
+    pub name: &'a str,
+    /// When it was heard last.
+    pub heard_at: Instant,
+    /// Whether it has no sound; none if it has not reported to this node.
+    pub is_silent: Option<bool>,
+}
+
+/// What a roll call has shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// A listener has come.
+    Joined(NodeId, String),
+    /// It has said goodbye.
+    Quit(NodeId, String),
+    /// It is gone without a word.
+    Lost(NodeId, String),
+    /// It is on the list now.
+    Missing(Absence),
+    /// It has returned, and is off the list.
+    Back(Absence),
+}
+
+/// Who listens to one station. See the module.
+#[derive(Debug, Default)]
+pub struct Attendance {
+    present: BTreeMap<NodeId, Present>,
+    /// With when `for_s` was true: an absence may be older than this computer's clock.
+    missing: BTreeMap<NodeId, (Absence, Instant)>,
+    /// Calls since the list was changed here, or told by the leader; none if neither ever happened.
+    unchanged: Option<u32>,
+    /// The list is of a programme that is over, and the leader of the next one may not know it.
+    is_inherited: bool,
+    /// Those that this leader has been told of by followers: each once, or a dismissal would be undone.
+    inherited: BTreeSet<NodeId>,
+}
+
+#[derive(Debug, Default)]
+struct Present {
+    name: String,
+    joined_at: Instant,
+    heard_at: Instant,
+    unanswered: u32,
+    silent: u32,
+    has_quit: bool,
+}
+
+impl Attendance {
+    /// Calls the roll; once a second, and not while this node hears nobody. If it `leads`, it keeps the list.
+    pub fn call<'a>(
+        &mut self,
+        listeners: impl Iterator<Item = Listener<'a>>,
+        leads: bool,
+        now: Instant,
+    ) -> Vec<Change> {
+        let mut changes = Vec::new();
+        self.unchanged = self.unchanged.map(|calls| calls.saturating_add(1));
+        if !leads && self.unchanged > Some(COPY_LASTS) {
+            self.missing.clear();
+        }
+        self.present
+            .values_mut()
+            .for_each(|present| present.unanswered += 1);
+        for listener in listeners {
+            self.answer(listener, now, &mut changes);
+        }
+        let (gone, present) = std::mem::take(&mut self.present)
+            .into_iter()
+            .partition(|(_, one)| one.unanswered >= PATIENCE);
+        self.present = present;
+        for (node, gone) in gone.into_iter().filter(|(_, gone)| !gone.has_quit) {
+            changes.push(Change::Lost(node, gone.name.clone()));
+            let is_restarted = (self.present.values())
+                .any(|new| new.name == gone.name && new.joined_at > gone.heard_at);
+            if !is_restarted {
+                let for_s = seconds(now.since(gone.heard_at));
+                changes.push(Change::Missing(Absence {
+                    node,
+                    name: gone.name,
+                    is_silent: false,
+                    for_s,
+                }));
+            } else if let Some(entry) = self.missing.get(&node) {
+                changes.push(Change::Back(aged(entry, now)));
+            }
+        }
+        changes.retain(|change| match change {
+            Change::Missing(absence) => leads && self.enter(absence, now),
+            Change::Back(absence) => leads && self.strike(absence.node),
+            _ => true,
+        });
+        changes
+    }
+
+    /// A node has said goodbye. It is not missed, nor does it join again while the roster still has it.
+    pub fn handle_goodbye(&mut self, node: NodeId) -> Option<Change> {
+        let present = self.present.get_mut(&node)?;
+        let is_news = !std::mem::replace(&mut present.has_quit, true);
+        let quit = is_news.then(|| Change::Quit(node, present.name.clone()));
+        self.strike(node);
+        quit
+    }
+
+    /// The station has ended. Who was missing still is.
+    pub fn handle_off_air(&mut self) {
+        self.present.clear();
+        self.inherited.clear();
+        self.is_inherited = !self.missing.is_empty();
+        self.unchanged = self.is_inherited.then_some(0);
+    }
+
+    /// A follower tells this leader who was missing during the programme before.
+    pub fn handle_inherited(&mut self, told: &Missing, now: Instant) {
+        for absence in &told.absences {
+            if self
+                .present
+                .values()
+                .all(|present| present.name != absence.name)
+                && self.inherited.len() < MAX_MISSING
+                && self.inherited.insert(absence.node)
+            {
+                self.enter(absence, now);
+            }
+        }
+    }
+
+    /// The leader has told a part of its list.
+    pub fn handle_missing(&mut self, told: &Missing, now: Instant) {
+        self.missing.retain(|node, _| *node < told.from);
+        self.is_inherited = false;
+        self.unchanged = Some(0);
+        for absence in &told.absences {
+            self.enter(absence, now);
+        }
+    }
+
+    /// Takes those off the list that are called so, or all. Returns their names.
+    pub fn dismiss(&mut self, name: Option<&str>) -> Vec<String> {
+        let is_meant = |absence: &Absence| {
+            name.is_none_or(|name| name.to_lowercase() == absence.name.to_lowercase())
+        };
+        let meant: Vec<Absence> = self
+            .missing
+            .values()
+            .map(|(absence, _)| absence.clone())
+            .filter(is_meant)
+            .collect();
+        meant
+            .into_iter()
+            .filter(|absence| self.strike(absence.node))
+            .map(|absence| absence.name)
+            .collect()
+    }
+
+    /// The list, by node.
+    pub fn missing(&self, now: Instant) -> impl Iterator<Item = Absence> {
+        self.missing.values().map(move |entry| aged(entry, now))
+    }
+
+    /// What is told to the others after a call; mostly nothing.
+    pub fn to_tell(&self, station: StationId, leads: bool, now: Instant) -> Vec<Missing> {
+        let is_due = |calls: u32| {
+            calls < REPEATS || calls.is_multiple_of(REPEATS) && !self.missing.is_empty()
+        };
+        if !(self.unchanged.is_some_and(is_due) && (leads || self.is_inherited)) {
+            return Vec::new();
+        }
+        let mut parts = vec![Missing {
+            station,
+            from: NodeId(0),
+            absences: Vec::new(),
+        }];
+        for absence in self.missing(now) {
+            match parts
+                .last_mut()
+                .filter(|part| part.absences.len() < MAX_ABSENCES)
+            {
+                Some(part) => part.absences.push(absence),
+                None => parts.push(Missing {
+                    station,
+                    from: absence.node,
+                    absences: vec![absence],
+                }),
+            }
+        }
+        parts
+    }
+
+    fn answer(&mut self, listener: Listener<'_>, now: Instant, changes: &mut Vec<Change>) {
+        let Listener {
+            node,
+            name,
+            heard_at,
+            is_silent,
+        } = listener;
+        if !self.present.contains_key(&node) {
+            changes.push(Change::Joined(node, name.to_owned()));
+            // One that is silent and still here is another computer of that name; or this one, which has yet to show that it has sound.
+            let is_here = |other| other == node || self.present.contains_key(&other);
+            let namesakes = self.missing.values().filter(|(absence, _)| {
+                absence.name == name && !(absence.is_silent && is_here(absence.node))
+            });
+            changes.extend(namesakes.map(|entry| Change::Back(aged(entry, now))));
+        }
+        let present = self.present.entry(node).or_insert_with(|| Present {
+            name: name.to_owned(),
+            joined_at: now,
+            ..Present::default()
+        });
+        (present.heard_at, present.unanswered) = (heard_at, 0);
+        match is_silent.filter(|_| !present.has_quit) {
+            Some(true) => {
+                present.silent = present.silent.saturating_add(1);
+                if present.silent == PATIENCE && !self.missing.contains_key(&node) {
+                    changes.push(Change::Missing(Absence {
+                        node,
+                        name: name.to_owned(),
+                        is_silent: true,
+                        for_s: PATIENCE,
+                    }));
+                }
+            }
+            Some(false) => {
+                present.silent = 0;
+                changes.extend(
+                    self.missing
+                        .get(&node)
+                        .map(|entry| Change::Back(aged(entry, now))),
+                );
+            }
+            None => {}
+        }
+    }
+
+    /// Puts somebody on the list; `false` if it says that already.
+    fn enter(&mut self, absence: &Absence, now: Instant) -> bool {
+        let known = self.missing.get(&absence.node);
+        let is_news = known.is_none_or(|(known, _)| known.is_silent != absence.is_silent);
+        if is_news && self.missing.len() < MAX_MISSING {
+            self.missing.insert(absence.node, (absence.clone(), now));
+            self.unchanged = Some(0);
+        }
+        is_news
+    }
+
+    /// Takes somebody off the list; `false` if it was not there.
+    fn strike(&mut self, node: NodeId) -> bool {
+        let was_there = self.missing.remove(&node).is_some();
+        if was_there {
+            self.unchanged = Some(0);
+        }
+        was_there
+    }
+}
+
+fn aged((absence, at): &(Absence, Instant), now: Instant) -> Absence {
+    let for_s = absence.for_s.saturating_add(seconds(now.since(*at)));
+    Absence {
+        for_s,
+        ..absence.clone()
+    }
+}
+
+fn seconds(time: Duration) -> u32 {
+    u32::try_from(time.as_secs()).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lanradio_wire::control::Message;
+
+    #[derive(Default)]
+    struct Leader {
+        attendance: Attendance,
+        now: Instant,
+    }
+
+    impl Leader {
+        /// So many calls that these answer: node, name, and whether it is silent.
+        fn calls(&mut self, count: u32, there: &[(u64, &str, bool)]) -> String {
+            let mut changes = Vec::new();
+            for _ in 0..count {
+                self.now += Duration::from_secs(1);
+                let there = there.iter().map(|&(node, name, is_silent)| Listener {
+                    node: NodeId(node),
+                    name,
+                    heard_at: self.now,
+                    is_silent: Some(is_silent),
+                });
+                changes.extend(self.attendance.call(there, true, self.now));
+            }
+            let words = changes.into_iter().map(|change| match change {
+                Change::Joined(_, name) => format!("{name} joined"),
+                Change::Quit(_, name) | Change::Lost(_, name) => format!("{name} left"),
+                Change::Missing(one) => format!("{} missing for {}", one.name, one.for_s),
+                Change::Back(one) => format!("{} back after {}", one.name, one.for_s),
+            });
+            words.collect::<Vec<_>>().join(", ")
+        }
+    }
+
+    #[test]
+    fn a_listener_that_dies_is_missing_until_its_name_returns() {
+        let mut leader = Leader::default();
+        assert_eq!(leader.calls(5, &[(1, "bar", false)]), "bar joined");
+        assert_eq!(leader.calls(PATIENCE - 1, &[]), "");
+        assert_eq!(leader.calls(997, &[]), "bar left, bar missing for 3");
+        assert_eq!(
+            leader.calls(9, &[(2, "bar", false)]),
+            "bar joined, bar back after 1000"
+        );
+    }
+
+    #[test]
+    fn a_goodbye_and_a_quick_restart_are_no_alarm_but_a_namesake_hides_no_death() {
+        let mut leader = Leader::default();
+        leader.calls(
+            5,
+            &[
+                (1, "a", false),
+                (2, "b", false),
+                (3, "c", false),
+                (4, "c", false),
+            ],
+        );
+        assert!(leader.attendance.handle_goodbye(NodeId(1)).is_some());
+        assert!(leader.attendance.handle_goodbye(NodeId(1)).is_none());
+        let told = leader.calls(9, &[(5, "b", false), (3, "c", false)]);
+        assert_eq!(told, "b joined, b left, c left, c missing for 3");
+    }
+
+    #[test]
+    fn silence_is_told_once_and_stays_dismissed_until_there_was_sound() {
+        let mut leader = Leader::default();
+        assert_eq!(
+            leader.calls(9, &[(1, "bar", true)]),
+            "bar joined, bar missing for 3"
+        );
+        assert!(leader.attendance.dismiss(Some("hall")).is_empty());
+        assert_eq!(leader.attendance.dismiss(Some("Bar")), ["bar"]);
+        assert_eq!(
+            leader.calls(9, &[(1, "bar", true)]) + &leader.calls(1, &[(1, "bar", false)]),
+            ""
+        );
+        assert_eq!(leader.calls(3, &[(1, "bar", true)]), "bar missing for 3");
+        assert_eq!(leader.calls(1, &[(1, "bar", false)]), "bar back after 4");
+    }
+
+    #[test]
+    fn who_was_silent_in_the_last_programme_is_back_after_a_restart() {
+        let mut leader = Leader::default();
+        leader.calls(9, &[(1, "bar", true)]);
+        leader.attendance.handle_off_air();
+        assert_eq!(
+            leader.calls(9, &[(2, "bar", false)]),
+            "bar joined, bar back after 10"
+        );
+    }
+
+    #[test]
+    fn the_longest_list_reaches_a_follower_that_has_just_booted_and_so_does_its_end() {
+        let (mut leader, mut follower, name) =
+            (Leader::default(), Attendance::default(), "n".repeat(64));
+        let all: Vec<_> = (0..300)
+            .map(|n| (u64::MAX - n, name.as_str(), false))
+            .collect();
+        leader.calls(1, &all);
+        leader.calls(PATIENCE + 100 * REPEATS, &[]);
+        for count in [MAX_MISSING, 0] {
+            for part in leader.attendance.to_tell(StationId(1), true, leader.now) {
+                follower.handle_missing(&part, Instant::default());
+                assert!(Message::parse(&Message::Missing(part).to_bytes()).is_ok());
+            }
+            assert_eq!(follower.missing.len(), count);
+            assert!(
+                follower
+                    .missing(Instant::default())
+                    .eq(leader.attendance.missing(leader.now))
+            );
+            leader.attendance.dismiss(None);
+        }
+        leader.calls(REPEATS, &[]);
+        assert!(
+            leader
+                .attendance
+                .to_tell(StationId(1), true, leader.now)
+                .is_empty()
+        );
+    }
+}

@@ -1,0 +1,167 @@
+//! Which stations are on air, and on which group is the one with this name?
+//!
+//! A name has several groups. It is where it is listed; if it is not, it will be on the first one that no other station has. Senders and
+//! listeners apply the same rule, so they meet without anybody handing out addresses.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lanradio_wire::StationId;
+use lanradio_wire::directory::{Listing, groups_of, is_same_name};
+use lanradio_wire::time::Instant;
+
+/// How often a leader lists its station unasked.
+pub const LIST_EVERY: Duration = Duration::from_secs(5);
+/// A station is gone when three of its listings have not come.
+const FORGOTTEN: Duration = Duration::from_secs(16);
+/// Stations that are known; beyond that, the one goes that was not heard for longest.
+const MAX_STATIONS: usize = 256;
+
+/// The stations that were listed lately.
+#[derive(Debug)]
+pub struct Directory {
+    /// The group of the station without a name.
+    home: SocketAddr,
+    listed: BTreeMap<(SocketAddr, StationId), (Listing, Instant)>,
+}
+
+impl Directory {
+    /// An empty one, for somebody whose group without a name is `home`.
+    pub fn new(home: SocketAddr) -> Directory {
+        Directory {
+            home,
+            listed: BTreeMap::new(),
+        }
+    }
+
+    /// A leader has listed its station, or taken it off.
+    pub fn handle_listing(&mut self, mut listing: Listing, now: Instant) {
+        let key = (listing.group, listing.station);
+        // An heir that came by `--group` may not know the name.
+        if let Some((before, _)) = self.listed.remove(&key).filter(|_| listing.name.is_empty()) {
+            listing.name = before.name;
+        }
+        if self.listed.len() >= MAX_STATIONS {
+            let oldest = self.listed.values().map(|(_, at)| *at).min();
+            self.listed.retain(|_, (_, at)| Some(*at) != oldest);
+        }
+        if !listing.is_over {
+            self.listed.insert(key, (listing, now));
+        }
+    }
+
+    /// Forgets stations that have vanished without a word.
+    pub fn handle_timeout(&mut self, now: Instant) {
+        self.listed.retain(|_, (_, at)| now.since(*at) < FORGOTTEN);
+    }
+
+    /// All of them, by group.
+    pub fn on_air(&self) -> impl Iterator<Item = &Listing> {
+        self.listed.values().map(|(listing, _)| listing)
+    }
+
+    /// What this station is listed as.
+    pub fn name_of(&self, group: SocketAddr, station: StationId) -> Option<&str> {
+        self.listed
+            .get(&(group, station))
+            .map(|(listing, _)| listing.name.as_str())
+    }
+
+    /// Where the station called `name` is on air.
+    pub fn find(&self, name: &str) -> Option<SocketAddr> {
+        groups_of(name, self.home).find(|group| {
+            self.on(*group)
+                .any(|listing| is_same_name(&listing.name, name))
+        })
+    }
+
+    /// Where it is, or will be.
+    pub fn group_for(&self, name: &str) -> SocketAddr {
+        let least_used = || groups_of(name, self.home).min_by_key(|group| self.on(*group).count());
+        self.find(name).or_else(least_used).unwrap_or(self.home)
+    }
+
+    /// The names from which somebody who has chosen none could choose; none if the station without a name is on air.
+    pub fn choices(&self) -> Vec<&str> {
+        if self.on(self.home).next().is_some() {
+            return Vec::new();
+        }
+        let is_found = |listing: &&Listing| {
+            groups_of(&listing.name, self.home).any(|group| group == listing.group)
+        };
+        let mut names: Vec<&str> = self
+            .on_air()
+            .filter(is_found)
+            .map(|listing| listing.name.as_str())
+            .collect();
+        names.dedup_by(|one, other| is_same_name(one, other));
+        names.sort_unstable();
+        names
+    }
+
+    fn on(&self, group: SocketAddr) -> impl Iterator<Item = &Listing> {
+        let there = self
+            .listed
+            .range((group, StationId(0))..=(group, StationId(u32::MAX)));
+        there.map(|(_, (listing, _))| listing)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn home() -> SocketAddr {
+        ([239, 255, 77, 77], 5_004).into()
+    }
+
+    fn list(directory: &mut Directory, name: &str, group: SocketAddr, station: u32, second: u64) {
+        let listing = Listing {
+            name: name.into(),
+            group,
+            station: StationId(station),
+            leader: String::new(),
+            title: String::new(),
+            artist: String::new(),
+            listeners: 0,
+            has_key: false,
+            is_over: false,
+        };
+        let now = Instant::from_micros(second * 1_000_000);
+        directory.handle_listing(listing, now);
+        directory.handle_timeout(now);
+    }
+
+    #[test]
+    fn a_name_avoids_a_group_that_is_taken_and_stays_where_it_went() {
+        let groups: Vec<_> = groups_of("bar", home()).collect();
+        let mut directory = Directory::new(home());
+        assert_eq!(directory.group_for("Bar"), groups[0]);
+        list(&mut directory, "other", groups[0], 1, 0);
+        assert_eq!(directory.group_for("bar"), groups[1]);
+        list(&mut directory, "BAR", groups[1], 2, 10);
+        list(&mut directory, "", groups[1], 2, 20);
+        assert_eq!(directory.on_air().count(), 1);
+        assert_eq!(directory.group_for("bar"), groups[1]);
+    }
+
+    #[test]
+    fn there_is_a_choice_only_of_names_at_their_groups_and_while_home_is_silent() {
+        let mut directory = Directory::new(home());
+        for (name, station) in [("hall", 1), ("bar", 2), ("bar", 3)] {
+            let group = directory.group_for(name);
+            list(&mut directory, name, group, station, 0);
+        }
+        list(
+            &mut directory,
+            "elsewhere",
+            ([239, 1, 1, 1], 5_004).into(),
+            4,
+            0,
+        );
+        assert_eq!(directory.choices(), ["bar", "hall"]);
+        (5..2_000).for_each(|station| list(&mut directory, "", home(), station, 1));
+        assert!(directory.choices().is_empty() && directory.listed.len() <= MAX_STATIONS);
+    }
+}

@@ -1,0 +1,194 @@
+//! What is a frame made of where it is not simply a frame of a song?
+//!
+//! The plan lays *voices* and *fades* over its entries, which go on below them. Whoever sends such a frame mixes it by its [`Recipe`]: the
+//! leader, or an heir in its place. So a skip, a pause or a takeover in mid-sentence needs nothing to be rendered again.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+pub use lanradio_wire::frames::{LIVE, Recipe, SILENCE, is_interlude};
+use lanradio_wire::{FrameIndex, NodeId, TrackId};
+
+/// Voices that wait or speak at a time.
+pub const MAX_VOICES: usize = 16;
+/// The longest voice in frames: ten minutes.
+pub const MAX_VOICE_FRAMES: u64 = 30_000;
+/// Frames in which the music goes down before a voice: 0.5 s.
+pub const ATTACK: u64 = 25;
+/// Frames for which it stays down after it: 0.5 s. No less than the cover horizon, so that a voice can be ended where it is.
+pub const HOLD: u64 = 25;
+/// Frames in which it comes up again: 1.5 s.
+pub const RELEASE: u64 = 75;
+/// Frames in which what is interrupted fades out, and in again: 0.2 s.
+pub const FADE: u64 = 10;
+/// The level of the music under a voice.
+const DUCKED_DB: f32 = -15.0;
+/// Fades that are remembered, and voices with those that are over.
+const MAX_KEPT: usize = 4 * MAX_VOICES;
+
+/// An announcement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Voice {
+    /// Its track, which is copied like a song's.
+    pub id: TrackId,
+    /// The node that encodes it.
+    pub owner: NodeId,
+    /// Its length; none while somebody speaks into a microphone.
+    pub frames: Option<u64>,
+    /// Where it begins; none while it waits.
+    pub first: Option<FrameIndex>,
+}
+
+impl Voice {
+    /// One past its last frame, once that is known.
+    pub fn end(&self) -> Option<FrameIndex> {
+        Some(self.first?.plus(self.frames?))
+    }
+
+    /// Whether all of it comes before `index`.
+    pub fn is_over(&self, index: FrameIndex) -> bool {
+        self.end().is_some_and(|end| end <= index)
+    }
+
+    /// Which of its frames is spoken at `index`.
+    pub fn frame_at(&self, index: FrameIndex) -> Option<u64> {
+        index
+            .0
+            .checked_sub(self.first?.0)
+            .filter(|_| !self.is_over(index))
+    }
+
+    /// How far down the music is when frame `index` begins, 0 to 1.
+    fn depth(&self, index: FrameIndex) -> f32 {
+        let Some(first) = self.first else { return 0.0 };
+        let before = first.since(index) as f32 / ATTACK as f32;
+        let after = self.end().map_or(0, |end| index.since(end.plus(HOLD))) as f32 / RELEASE as f32;
+        (1.0 - before - after).max(0.0)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Fade {
+    frames: Range<FrameIndex>,
+    rises: bool,
+}
+
+/// All that lies over the entries of a plan.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Overlay {
+    /// In the order in which they speak.
+    pub voices: Vec<Voice>,
+    fades: Vec<Fade>,
+}
+
+impl Overlay {
+    /// The voice with this track.
+    pub fn voice(&self, id: TrackId) -> Option<&Voice> {
+        self.voices.iter().find(|voice| voice.id == id)
+    }
+
+    /// The voices that speak at `index` or later.
+    pub fn voices_from(&self, index: FrameIndex) -> impl Iterator<Item = &Voice> {
+        self.voices
+            .iter()
+            .filter(move |voice| !voice.is_over(index))
+    }
+
+    /// The track and frame that are spoken at `index`.
+    pub fn spoken_at(&self, index: FrameIndex) -> Option<(TrackId, u64)> {
+        self.voices
+            .iter()
+            .find_map(|voice| Some((voice.id, voice.frame_at(index)?)))
+    }
+
+    /// The factor for the music at the beginning of a frame, and at its end.
+    pub fn gain(&self, index: FrameIndex) -> [f32; 2] {
+        if self.voices.is_empty() && self.fades.is_empty() {
+            return [1.0; 2];
+        }
+        [index, index.plus(1)].map(|at| {
+            let depth = self
+                .voices
+                .iter()
+                .map(|voice| voice.depth(at))
+                .fold(0.0, f32::max);
+            let fades = self
+                .fades
+                .iter()
+                .filter(|fade| fade.frames.contains(&index));
+            let faded = fades.map(|Fade { frames, rises }| {
+                let done = at.since(frames.start) as f32 / frames.end.since(frames.start) as f32;
+                if *rises { done } else { 1.0 - done }
+            });
+            10f32.powf(depth * DUCKED_DB / 20.0) * faded.product::<f32>()
+        })
+    }
+
+    pub(super) fn fade(&mut self, frames: Range<FrameIndex>, rises: bool) {
+        self.fades.push(Fade { frames, rises });
+        self.bound();
+    }
+
+    /// The entries from `index` on are gone, and their fades with them.
+    pub(super) fn cut(&mut self, index: FrameIndex) {
+        self.fades.retain(|fade| fade.frames.start < index);
+    }
+
+    /// Forgets what is not heard from `index` on. `true` if there was something.
+    pub(super) fn prune(&mut self, index: FrameIndex) -> bool {
+        let before = self.voices.len() + self.fades.len();
+        self.voices
+            .retain(|voice| !voice.is_over(index.minus(HOLD + RELEASE)));
+        self.fades.retain(|fade| fade.frames.end > index);
+        self.voices.len() + self.fades.len() < before
+    }
+
+    /// Cuts what was received to what can be.
+    pub(super) fn bound(&mut self) {
+        self.fades
+            .drain(..self.fades.len().saturating_sub(MAX_KEPT));
+        self.voices.truncate(MAX_KEPT);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn voices(firsts: &[u64]) -> Overlay {
+        let voice = |first: &u64| Voice {
+            id: TrackId([*first as u8; 16]),
+            owner: NodeId(1),
+            frames: Some(100),
+            first: Some(FrameIndex(*first)),
+        };
+        Overlay {
+            voices: firsts.iter().map(voice).collect(),
+            ..Overlay::default()
+        }
+    }
+
+    fn db(overlay: &Overlay, index: u64) -> i32 {
+        (200.0 * overlay.gain(FrameIndex(index))[0].log10()).round() as i32
+    }
+
+    #[test]
+    fn music_is_down_when_the_voice_begins_and_up_two_seconds_after_it() {
+        let one = voices(&[100]);
+        assert_eq!(
+            [75, 80, 100, 225, 250, 300].map(|index| db(&one, index)),
+            [0, -30, -150, -150, -100, 0]
+        );
+        assert_eq!(
+            [99, 100, 199, 200].map(|index| Some(one.spoken_at(FrameIndex(index))?.1)),
+            [None, Some(0), Some(99), None]
+        );
+    }
+
+    #[test]
+    fn two_voices_do_not_add_up_and_the_music_stays_down_between_them() {
+        let two = voices(&[100, 225]);
+        assert!((100..=350).all(|index| db(&two, index) == -150));
+    }
+}

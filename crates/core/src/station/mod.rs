@@ -1,0 +1,43 @@
+//! The node as a pure state machine: what is on air, when, and who says so.
+//!
+//! * [`clock`]: the station clock as an affine map of the local one
+//! * [`programme`]: which track's frame plays at which index, in which run
+//! * [`playlist`]: the tracks in play order, who encodes each, and the loop
+//! * [`hints`]: what a plan says beyond what the first release knew; [`wishes`]: what of it people have asked for
+//! * [`frames`]: which of a track's frames a node holds
+//! * [`mix`]: voices and fades over the music, and live sound
+//! * [`pacing`]: which frames fall due now
+//! * [`arrival_clock`]: when the leader's next frame should arrive
+//! * [`frame_history`]: which frames were on air lately
+//! * [`roster`]: who is here, and who takes over; [`attendance`]: which listeners are missing
+//! * [`directory`]: which stations are on air, and where
+//! * [`multicast_health`]: does what is sent to all still reach this node?
+//! * [`random`]: a seeded generator, for random waits
+//! * [`repair`]: what was lost on the way, asked for and answered
+//! * [`relays`]: who sends the station to a server; [`outlet`]: what a bridge is to the other network
+//! * [`node`]: one node: founding, following, covering, claiming, leading, the end
+//!
+//! Nothing here knows a socket, thread, clock, file or random source: `now` is an argument, actions are return values.
+
+pub mod arrival_clock;
+pub mod attendance;
+pub mod clock;
+pub mod directory;
+pub mod frame_history;
+pub mod frames;
+pub mod hints;
+pub mod mix;
+pub mod multicast_health;
+pub mod node;
+pub mod outlet;
+pub mod pacing;
+pub mod playlist;
+pub mod programme;
+pub mod random;
+pub mod relays;
+pub mod repair;
+pub mod roster;
+pub mod wishes;
+
+pub use lanradio_wire::frames::Frames;
+pub use node::{Config, Event, Node, Output};

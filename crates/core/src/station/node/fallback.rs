@@ -1,0 +1,56 @@
+//! When does the fallback play? When the queue is over, or has stalled; and only until the queue can go on.
+
+use super::{Frames, Node};
+use lanradio_wire::Slot;
+
+/// A queue that has kept the station silent for so many slots has stalled: 2 s.
+const STALLED: u64 = 100;
+
+impl Node {
+    /// Lets the fallback give way, or step in.
+    pub(super) fn plan_fallback(&mut self, frames: &dyn Frames) {
+        let Some((song, frame)) = self
+            .programme
+            .list()
+            .next_fallback()
+            .map(|(song, frame)| (song.id, frame))
+        else {
+            return;
+        };
+        let (from, is_there) = (self.changes_from(), frames.end(song) > frame);
+        if self.programme.ends_in_fallback() && self.programme.can_queue_play(frames) {
+            let first = self
+                .programme
+                .tracks_from(from)
+                .find(|entry| self.programme.is_fallback(entry));
+            if let Some(from) = first.map(|entry| entry.first.max(from)) {
+                self.programme.interrupt(from, self.fade_from(from));
+                self.mend_run(from);
+            }
+        } else if !is_there && !self.may_grow(song) {
+            self.programme
+                .change_list(|list| list.retire_fallback(|track| track == song));
+        } else if is_there && self.has_stalled(frames) {
+            self.programme.interrupt(from, 0);
+            self.programme.append_fallback(frames);
+        }
+    }
+
+    fn has_stalled(&self, frames: &dyn Frames) -> bool {
+        let (Some(leader), next) = (self.role.leader(), self.next()) else {
+            return false;
+        };
+        let silent_since = self.programme.slot(next.minus(1)).unwrap_or(Slot(next.0));
+        let can_play = match self.programme.track_at(next) {
+            Some(entry) => {
+                self.programme.is_fallback(entry)
+                    || self.ready_end(next, super::PLANNED_FRAMES, frames)
+                        >= next.plus(super::PLANNED_FRAMES)
+            }
+            None => self.programme.can_queue_play(frames),
+        };
+        leader.is_idle()
+            && !can_play
+            && leader.clock.slot(self.latest).0 >= silent_since.0 + STALLED
+    }
+}

@@ -1,0 +1,109 @@
+//! How does a leader say that it is there? By heartbeats to nodes, and by sender reports to standard players.
+
+use std::net::SocketAddr;
+
+use super::roles::Role;
+use super::{HEARTBEAT, HURRIED_HEARTBEAT, Node, Output};
+use lanradio_wire::control::{BUFFER_MS, Heartbeat, Message};
+use lanradio_wire::election::Succession;
+use lanradio_wire::rtcp::Sent;
+use lanradio_wire::{FRAME, Slot, rtcp};
+
+/// Slots from one heartbeat to the next.
+const HEARTBEAT_SLOTS: u64 = (HEARTBEAT.as_micros() / FRAME.as_micros()) as u64;
+/// The same when others wait for it: in a contest, in a hand-over, with a quorum.
+const HURRIED_SLOTS: u64 = (HURRIED_HEARTBEAT.as_micros() / FRAME.as_micros()) as u64;
+
+impl Node {
+    /// Sends a heartbeat to the group, or to one node that asked.
+    pub(super) fn send_heartbeat(&mut self, to: Option<SocketAddr>) {
+        let (Some(state), Some(next)) = (self.state(), self.role.next()) else {
+            return;
+        };
+        let is_known = to.is_some_and(|to| self.roster.peers().any(|(_, peer)| peer.addr == to));
+        let hurried = self.is_hurried();
+        let heirs = self.roster.heirs().to_vec();
+        let (offer, over) = (self.offer(), self.contested());
+        let supporters = self.supporters();
+        let (Role::Leading(leader) | Role::Over { leader, .. }) = &mut self.role else {
+            return;
+        };
+        // Many that are known may ask at a time. Each is content with a number that has risen since it asked last.
+        if !(is_known && leader.lease.is_busy(self.latest)) {
+            leader.number += 1;
+            leader.lease.note_sent(leader.number, self.latest);
+        }
+        if to.is_none() {
+            let every = if hurried {
+                HURRIED_SLOTS
+            } else {
+                HEARTBEAT_SLOTS
+            };
+            let beats = leader.clock.slot(self.latest).0 / every;
+            leader.beat_due = Slot((beats + 1) * every);
+        }
+        let mut songs = self.programme.songs_from(next);
+        let beat = Heartbeat {
+            station: self.config.station,
+            term: leader.term,
+            number: leader.number,
+            sent_at_us: leader.clock.station_us(self.latest),
+            young: leader.is_young(self.latest),
+            state,
+            next,
+            buffer_ms: u32::try_from(self.config.buffer.as_millis())
+                .unwrap_or(u32::MAX)
+                .clamp(*BUFFER_MS.start(), *BUFFER_MS.end()),
+            plan: self.programme.digest(),
+            run: self.programme.last_run(),
+            tracks: [songs.next(), songs.next()].map(|song| song.map(|song| song.info())),
+            name: self.config.name.clone(),
+            succession: Succession {
+                first: leader.first,
+                version: self.programme.version(),
+                heirs,
+                offer,
+                quorum: self.config.quorum,
+                supporters,
+                over,
+                http_port: self.config.http_port,
+                held_to: self.held_to,
+            },
+        };
+        self.outputs.push_back(Output::Control {
+            to,
+            message: Message::Heartbeat(Box::new(beat)),
+        });
+    }
+
+    /// The canonical name in RTCP: the station's, so that a takeover does not change it.
+    pub(super) fn cname(&self) -> String {
+        format!("{}@lanradio", self.config.station)
+    }
+
+    /// Ties the timestamp of a slot to the station clock, for standard players.
+    pub(super) fn report_as_sender(&mut self, slot: Slot) {
+        let (packets, octets) = self.history.sent();
+        let timestamp = self.numbering.timestamp(slot);
+        let station = self.config.station;
+        let bytes = rtcp::sender_report(
+            station,
+            slot.due_us(),
+            timestamp,
+            packets,
+            octets,
+            &self.cname(),
+        );
+        self.outputs.push_back(Output::Rtcp(bytes));
+    }
+
+    /// Its leader says how much was sent since the founding: should this node lead, it counts on from there.
+    pub fn handle_sent(&mut self, from: SocketAddr, sent: Sent) {
+        if let Role::Following(following) = &self.role
+            && following.addr == Some(from)
+            && sent.source == self.config.station
+        {
+            self.history.learn(sent.packets, sent.octets);
+        }
+    }
+}

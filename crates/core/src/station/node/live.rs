@@ -1,0 +1,211 @@
+//! How does sound go on air that is only being made? Its node leads: then the buffer covers the whole way, and repair works as ever.
+//!
+//! A follower with live sound asks for the lead, and is handed it; of two, the newer one has it. Nobody can cover live sound. So heirs wait
+//! a little longer than usual, and then send what was interrupted, as they would plan it if they led.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::leader::Leaving;
+use super::roles::Role;
+use super::{CUSHION_FRAMES, Event, Frames, Node, PLANNED_FRAMES};
+use crate::station::mix::FADE;
+use crate::station::programme::Programme;
+use lanradio_wire::control::{MAX_TEXT_BYTES, Message};
+use lanradio_wire::election::LeadRequest;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, clip};
+
+/// For so long a frame waits for its last samples.
+const WAITS: Duration = Duration::from_millis(50);
+/// How soon it is looked whether they have come.
+const LOOK_AGAIN: Duration = Duration::from_millis(2);
+/// So long after it was due, a live frame is covered: longer than it [`WAITS`].
+pub(super) const COVERED_AFTER: Duration = Duration::from_millis(60);
+/// How soon the lead is asked for again.
+const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// What has not been copied by then is not waited for: of a radio, nobody holds the next 5 s.
+const COPIES_WITHIN: Duration = Duration::from_millis(500);
+/// A leader that has not handed over by then is told of.
+const UNHEEDED_AFTER: Duration = Duration::from_secs(10);
+
+/// Sound that comes in at this node.
+#[derive(Debug)]
+pub(super) struct Live {
+    title: String,
+    since: Instant,
+    ask_at: Instant,
+    /// When it is told that the leader does not hand over.
+    warn_at: Option<Instant>,
+}
+
+impl Node {
+    /// Whether something may still come from here that is in no list. Until then a station that this node leads does not end by itself, and
+    /// after one that it follows it founds its own.
+    pub fn set_staying(&mut self, stays: bool) {
+        self.timers.is_due |= std::mem::replace(&mut self.stays, stays) != stays;
+    }
+
+    /// Live sound with this title comes in here; or none.
+    pub fn set_live(&mut self, title: Option<&str>, now: Instant) {
+        if self.live.is_some() != title.is_some() {
+            self.live = title.map(|title| Live {
+                title: clip(title, MAX_TEXT_BYTES).to_owned(),
+                since: now,
+                ask_at: now,
+                warn_at: Some(now + UNHEEDED_AFTER),
+            });
+            self.timers.is_due = true;
+        }
+    }
+
+    /// Whether live sound comes in here, on air or not.
+    pub fn has_live(&self) -> bool {
+        self.live.is_some()
+    }
+
+    /// Whether this node has live sound, and has had the time to copy what that interrupts.
+    pub(super) fn is_live_ready(&self) -> bool {
+        self.live
+            .as_ref()
+            .is_some_and(|live| self.latest.since(live.since) >= COPIES_WITHIN)
+    }
+
+    /// Asks the leader to hand over; answers when to ask again.
+    pub(super) fn ask_for_lead(&mut self) -> Option<Instant> {
+        let (now, live) = (self.latest, self.live.as_mut()?);
+        live.warn_at.take_if(|_| self.programme.is_live());
+        let Role::Following(following) = &self.role else {
+            return None;
+        };
+        if now < live.ask_at {
+            return Some(live.ask_at);
+        }
+        live.ask_at = now + ASK_AGAIN;
+        let warns = live.warn_at.take_if(|at| now >= *at).is_some();
+        let request = LeadRequest {
+            station: self.config.station,
+            node: self.config.node,
+            plan: self.programme.digest(),
+            live_for_ms: now.since(live.since).as_millis() as u64,
+        };
+        if self.standing.eligible && following.addr.is_some() {
+            self.send_control(following.addr, Message::Lead(request));
+        }
+        if warns {
+            let leader = self.leader_name();
+            self.tell(Event::Warning(format!("the live input is waiting because {leader} does not hand over the station: update lanradio on that \
+             computer, or run lanradio doctor")));
+        }
+        Some(now + ASK_AGAIN)
+    }
+
+    /// Another node has live sound.
+    pub(super) fn hear_lead_request(&mut self, from: SocketAddr, request: &LeadRequest) {
+        let is_known = self
+            .roster
+            .get(request.node)
+            .is_some_and(|peer| peer.addr == from);
+        // By more than a request may have been on its way, or two would hand over to each other for ever.
+        let theirs = Duration::from_millis(request.live_for_ms).saturating_add(COPIES_WITHIN);
+        let is_newer = self
+            .live
+            .as_ref()
+            .is_none_or(|live| theirs < self.latest.since(live.since));
+        let can_go_on =
+            (request.station, request.plan) == (self.config.station, self.programme.digest());
+        if let Role::Leading(leader) = &mut self.role
+            && leader.leaving.is_none()
+            && is_known
+            && is_newer
+            && can_go_on
+        {
+            leader.leaving = Some(Leaving {
+                makes_way_for: Some(request.node),
+                ..Leaving::default()
+            });
+            self.timers.is_due = true;
+        }
+    }
+
+    /// Begins or ends live sound in the plan, as it does here.
+    pub(super) fn plan_live(&mut self) {
+        let from = self.changes_from();
+        match (&self.live, self.programme.is_live()) {
+            (Some(live), false) => {
+                self.programme.interrupt(from, self.fade_from(from));
+                self.programme.append_live(&live.title, &self.config.name);
+                self.mend_run(from);
+            }
+            (None, true) => self.programme.end_live(from),
+            _ => {}
+        }
+    }
+
+    /// How many frames from `from` on are in the run, to fade out in.
+    pub(super) fn fade_from(&self, from: FrameIndex) -> u64 {
+        (0..FADE)
+            .take_while(|k| self.programme.run_at(from.plus(*k)).is_some())
+            .count() as u64
+    }
+
+    /// Somebody has skipped it.
+    pub(super) fn skip_live(&mut self) {
+        if self.live.take().is_some() {
+            self.plan_live();
+            self.tell(Event::LiveSkipped);
+        }
+    }
+
+    /// The leader before this one has sent live sound up to `end`, and the term begins with `first`. What lies between was covered.
+    pub(super) fn inherit_live(&mut self, end: FrameIndex, first: FrameIndex) {
+        if !self.programme.is_live() {
+            return;
+        }
+        self.programme
+            .end_live(if self.live.is_some() { first } else { end });
+        match &self.live {
+            Some(live) => self.programme.append_live(&live.title, &self.config.name),
+            None if self.programme.is_exhausted() => self.lose(),
+            None => {}
+        }
+    }
+
+    /// The plan by which this follower covers live sound; none if there is no such sound.
+    pub(super) fn plan_after_live(&self, frames: &dyn Frames) -> Option<Programme> {
+        let Role::Following(following) = &self.role else {
+            return None;
+        };
+        let end = following
+            .highest
+            .filter(|_| self.programme.is_live())?
+            .plus(1);
+        let mut plan = self.programme.clone();
+        plan.end_live(end);
+        let is_short = |plan: &Programme| {
+            plan.planned_end()
+                .is_some_and(|planned| planned <= end.plus(CUSHION_FRAMES))
+        };
+        while is_short(&plan) && !plan.wishes().paused && plan.append_next(frames) {}
+        if plan.overlay().voices_from(end).next().is_some() {
+            plan.append_silence(end.plus(PLANNED_FRAMES));
+        }
+        Some(plan)
+    }
+
+    /// Whether frame `index` waits a moment for its samples. Listeners have a buffer: late is better than silent.
+    pub(super) fn awaits_live(&mut self, index: FrameIndex, frames: &dyn Frames) -> bool {
+        let Role::Leading(leader) = &mut self.role else {
+            return false;
+        };
+        let since = leader
+            .live_awaited
+            .take()
+            .map_or(self.latest, |(since, _)| since);
+        let waits = self.programme.is_live_at(index)
+            && frames.is_live_late()
+            && self.latest.since(since) < WAITS;
+        leader.live_awaited = waits.then_some((since, self.latest + LOOK_AGAIN));
+        waits
+    }
+}

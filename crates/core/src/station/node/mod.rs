@@ -1,0 +1,437 @@
+//! What does a node do, and when?
+//!
+//! A node that has something to send listens whether the group is free (*founding*), then paces the programme on the group
+//! (*leading*), and when that has ended stays until the last frame had time to play (*over*). Every other node *follows* the
+//! station that it hears: it keeps the plan, and when the leader falls silent it covers, then claims. Run loop: give
+//! it inputs with `handle_*`, call [`Node::handle_timeout`] at [`Node::poll_timeout`] or at any other time (early or repeated
+//! calls do nothing), then take every [`Node::poll_output`]. Drain all sockets into it before `handle_timeout`: a node that
+//! stood still must hear what happened meanwhile before it speaks.
+//!
+//! * this file: the node, and what goes in
+//! * `queries`: what can be read from it
+//! * `interface`: what it is told, what it wants done, what it has to tell
+//! * `roles`: what a node can be; `leader`, `follower`, `own_track`: what it remembers then; `transitions`: how roles follow each other
+//! * `timers`: when it wakes; `rate_limits`: how much it answers
+//! * `founding`: is a station there already?
+//! * `transmit`: what a leader does at each wake: plan, send, starve; `heartbeat`: how it says that it is there
+//! * `flaws`: rules that can be left out, to see that the simulator notices
+//! * `following`: what a follower learns from its leader; `succession`: when it changes to another one
+//! * `plausibility`: what it does not believe, and who learns of it
+//! * `covering`: sending what the leader should have sent
+//! * `election`: becoming the leader, by the votes of the others
+//! * `voting`: whom this node votes for, and whom it confirms
+//! * `leader_lease`: with a quorum: how long a leader may speak
+//! * `membership`: hellos, heirs, confirmations; `reporting`: how each node fares
+//! * `handover`: leaving without being missed
+//! * `split_brain`: two leaders of one station
+//! * `multicast_outage`: what it should hear, and what it does not do while it does not hear it
+//! * `copying`: the plan and the frames that are not here yet; `lost_tracks`: those that nobody has
+//! * `sources`: what this node itself came to send; `returning`: what of it goes on from before it was restarted
+//! * `repairing`: frames that were lost on the way, here and elsewhere
+//! * `queue_control`: what people want to hear next; `queue_changes`: what that does to the plan; `rooms`: how loud
+//! * `voices`, `live`, `fallback`: what comes before the queue, and after it; `payloads`: frames that have to be mixed
+//! * `track_submission`: one's own tracks in the programme of another; `replication_status`: which of them would outlive this node
+
+mod clock_sync;
+mod copying;
+mod covering;
+mod election;
+mod encoding_order;
+mod fallback;
+mod flaws;
+mod follower;
+mod following;
+mod founding;
+mod handover;
+mod heartbeat;
+mod interface;
+mod leader;
+mod leader_lease;
+mod live;
+mod lost_tracks;
+mod membership;
+mod multicast_outage;
+mod own_track;
+mod payloads;
+mod plausibility;
+mod queries;
+mod queue_changes;
+mod queue_control;
+mod rate_limits;
+mod repairing;
+mod replication_status;
+mod reporting;
+mod returning;
+mod roles;
+mod rooms;
+mod sources;
+mod split_brain;
+mod succession;
+#[cfg(test)]
+mod tests;
+mod timers;
+mod track_submission;
+mod transitions;
+mod transmit;
+mod voices;
+mod voting;
+
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::ops::Range;
+use std::time::Duration;
+
+use super::frame_history::FrameHistory;
+use super::playlist::ListedTrack;
+use super::programme::Programme;
+use super::random::Random;
+use super::roster::Roster;
+use copying::Copying;
+#[cfg(debug_assertions)]
+#[doc(hidden)]
+pub use flaws::Flaw;
+pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
+use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, MAX_TEXT_BYTES, Message};
+use lanradio_wire::election::TakeoverReadiness;
+pub use lanradio_wire::frames::Frames;
+use lanradio_wire::ids::Numbering;
+use lanradio_wire::media::MediaPacket;
+use lanradio_wire::report::Report;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, StationId, TrackId, clip};
+use own_track::OwnTracks;
+use plausibility::Doubt;
+pub(super) use rate_limits::Budget;
+use rate_limits::RateLimits;
+pub use rate_limits::{
+    MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
+    MAX_REPLIES_PER_SECOND,
+};
+pub use repairing::Repaired;
+pub use reporting::REPORT_EVERY;
+use roles::Role;
+use timers::Timers;
+pub use track_submission::{Submission, SubmissionError};
+use voting::Voter;
+
+/// How many frames must be ready before a run starts: the cover horizon.
+pub const CUSHION_FRAMES: u64 = 25;
+/// How far ahead the programme is planned: twice the cover horizon, so that a change is announced at least one horizon before
+/// it takes effect. As much has to be ready before a run starts, so that a source that is not steady does not end it at once.
+const PLANNED_FRAMES: u64 = 2 * CUSHION_FRAMES;
+/// How often a leader says that it is there.
+pub const HEARTBEAT: Duration = Duration::from_millis(100);
+/// The same when others wait for it: in a contest, in a hand-over, with a quorum.
+pub const HURRIED_HEARTBEAT: Duration = Duration::from_millis(20);
+/// How many other stations on the group are named in warnings.
+const MAX_WARNED_OF: usize = 16;
+
+/// One node of a station.
+#[derive(Debug)]
+pub struct Node {
+    config: Config,
+    numbering: Numbering,
+    role: Role,
+    /// The plan: the leader's own, or a follower's copy of it.
+    programme: Programme,
+    roster: Roster,
+    /// What was on air lately.
+    history: FrameHistory,
+    voter: Voter,
+    copying: Copying,
+    repairing: repairing::Repairing,
+    random: Random,
+    timers: Timers,
+    rate_limits: RateLimits,
+    own: OwnTracks,
+    told: Told,
+    /// When this node started.
+    born: Instant,
+    /// It stepped down a moment ago: for how long it lets others claim first.
+    back_off: split_brain::BackOff,
+    /// How it fares, and when its leader is told.
+    reporting: reporting::Reporting,
+    /// What time it is on the station.
+    clock_sync: clock_sync::ClockSyncState,
+    /// How far it could take over.
+    standing: TakeoverReadiness,
+    /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
+    relieved: Option<handover::Relieved>,
+    /// What it does about lists that go on without their sender.
+    returning: returning::Returning,
+    /// What people have asked of the queue.
+    queue_control: queue_control::QueueControl,
+    /// Sound that comes in here as it is made.
+    live: Option<live::Live>,
+    /// Live sound or an announcement may still come from here.
+    stays: bool,
+    mixed: payloads::Mixed,
+    /// The loudspeaker here.
+    room: rooms::Room,
+    /// Frames that are not to be heard, as something else is wanted.
+    hushed: Range<FrameIndex>,
+    /// The last track of the list up to which this node holds all that is still to be played, as others are told.
+    held_to: Option<TrackId>,
+    /// It leaves as soon as what it came to send is safe, or its programme is over; it may be elected in between.
+    departs: bool,
+    /// The station's frames do not reach it. This is true of the computer, whoever leads.
+    deaf: bool,
+    /// It copies what it plays soon, though it is no standby.
+    fetches: bool,
+    /// Somebody looks at the queue here.
+    watched: bool,
+    #[cfg(debug_assertions)]
+    flaw: Option<flaws::Flaw>,
+    outputs: VecDeque<Output>,
+    /// The latest time that was heard of: time that goes back is ignored.
+    latest: Instant,
+    /// What was not believed.
+    refused: plausibility::Refused,
+    frames_sent: u64,
+    skipped: u64,
+}
+
+/// What the node's owner knows already: each event is told once.
+#[derive(Debug, Default)]
+struct Told {
+    /// The first frame of the track that began last.
+    track: Option<FrameIndex>,
+    /// The track of which a frame was missing.
+    missing: Option<TrackId>,
+    /// Other stations on the group, `MAX_WARNED_OF` at most.
+    stations: Vec<StationId>,
+}
+
+impl Node {
+    /// A node that starts to found its station: it asks at once whether another one is on air.
+    pub fn new(config: Config, now: Instant) -> Node {
+        let config = Config {
+            name: clip(&config.name, MAX_NAME_BYTES).to_owned(),
+            ..config
+        };
+        let mut node = Node {
+            numbering: Numbering::of(config.station),
+            role: if config.sends {
+                Role::founding(now)
+            } else {
+                Role::waiting(None, now)
+            },
+            programme: Programme::new(config.first_frame),
+            roster: Roster::default(),
+            history: FrameHistory::default(),
+            voter: Voter::default(),
+            copying: Copying::default(),
+            repairing: repairing::Repairing::default(),
+            random: Random::new(config.seed),
+            timers: Timers::new(now, !config.sends),
+            rate_limits: RateLimits::default(),
+            own: OwnTracks {
+                is_open: config.sends,
+                ..OwnTracks::default()
+            },
+            told: Told::default(),
+            born: now,
+            back_off: split_brain::BackOff::default(),
+            reporting: reporting::Reporting::default(),
+            clock_sync: clock_sync::ClockSyncState::default(),
+            standing: TakeoverReadiness::default(),
+            relieved: None,
+            returning: returning::Returning::default(),
+            queue_control: queue_control::QueueControl::default(),
+            live: None,
+            stays: false,
+            mixed: payloads::Mixed::default(),
+            room: rooms::Room::default(),
+            hushed: FrameIndex(0)..FrameIndex(0),
+            held_to: None,
+            departs: false,
+            deaf: false,
+            fetches: false,
+            watched: false,
+            #[cfg(debug_assertions)]
+            flaw: None,
+            outputs: VecDeque::new(),
+            latest: now,
+            refused: plausibility::Refused::default(),
+            frames_sent: 0,
+            skipped: 0,
+            config,
+        };
+        if node.config.sends {
+            node.begin_list();
+            node.say_hello();
+        }
+        node
+    }
+
+    /// A listener has tuned in to a station, or to none: that one is followed.
+    pub fn follow(&mut self, station: Option<StationId>) {
+        let follows = match &self.role {
+            // A silence ends nothing where others may have to agree that it does.
+            Role::Following(following) if following.quorum > 1 && station.is_none() => return,
+            Role::Waiting { station, .. } => *station,
+            Role::Following(_) => Some(self.config.station),
+            _ => return,
+        };
+        if follows != station {
+            self.become_waiting(station);
+        }
+    }
+
+    /// A message came in on the control port or on this node's own socket. Answers whether it was believed: of a heartbeat, that it
+    /// is the newest of the leader that is followed, or another leader's of a station that this node leads; of a confirmation, that
+    /// it is an heir's of this leader. What only this node's owner would conclude from it is to be concluded only then.
+    pub fn handle_control(
+        &mut self,
+        from: SocketAddr,
+        message: &Message,
+        arrived: Instant,
+        now: Instant,
+    ) -> bool {
+        self.latest = self.latest.max(now);
+        self.notice_absence();
+        self.repairing.hear(self.latest);
+        if self.doubts(from, message) {
+            return false;
+        }
+        let me = self.config.node;
+        match message {
+            Message::Hello(hello) if hello.node != me => self.hear_hello(from, hello),
+            Message::Heartbeat(beat) if beat.term.leader != me => {
+                return self.hear_leader(from, beat, arrived.min(self.latest));
+            }
+            Message::Confirm(confirm) if confirm.node != me => {
+                return self.hear_confirm(from, confirm);
+            }
+            Message::Ask(ask) if ask.node != me => self.hear_candidate(from, ask),
+            Message::Reply(reply) if reply.candidate == me => self.hear_voter(from, reply),
+            Message::Stale(stale) if stale.node != me => self.hear_stale(stale),
+            Message::Nack(nack) => self.hear_nack(from, *nack),
+            Message::Report(told) if told.node != me => self.hear_report(from, told),
+            Message::Probe(probe) if probe.node != me => {
+                self.hear_probe(from, probe, arrived.min(self.latest));
+            }
+            Message::Time(time) => self.hear_time(from, time, arrived.min(self.latest)),
+            Message::Command(command) if command.node != me => self.hear_command(from, command),
+            Message::Lead(request) => self.hear_lead_request(from, request),
+            Message::Done(done) => self.hear_done(done),
+            Message::Hush(hush) => return self.hear_hush(from, hush),
+            Message::SetVolume(asked) if asked.node != me => self.hear_volume(from, asked),
+            Message::Loudness(told) if told.node != me => self.hear_loudness(from, told),
+            Message::Held(held) if held.station == self.config.station => {
+                self.roster.handle_held(held, from, self.latest)
+            }
+            // Our own, looped back by the kernel, or for others.
+            _ => return false,
+        }
+        true
+    }
+
+    /// A packet came in on the media port (not this node's own; other programs' RTP is not for it).
+    pub fn handle_media(
+        &mut self,
+        packet: &MediaPacket<'_>,
+        arrived: Instant,
+        now: Instant,
+    ) -> Verdict {
+        self.latest = self.latest.max(now);
+        self.notice_absence();
+        self.repairing.hear(self.latest);
+        match &mut self.role {
+            Role::Founding { media_heard, .. } => {
+                *media_heard = Some((packet.station, self.latest));
+            }
+            Role::Following(_) | Role::Leading(_) if packet.station == self.config.station => {
+                if self.is_leap(packet.element.term.counter) {
+                    self.refuse(Doubt::TermLeap, None);
+                    return Verdict::Refused(Doubt::TermLeap.reason());
+                }
+                return self.hear_media(packet, arrived.min(self.latest));
+            }
+            _ => {}
+        }
+        Verdict::Unknown
+    }
+
+    /// How this node fares, for its leader and for those that ask; what is out of range is cut.
+    pub fn set_report(&mut self, report: Report) {
+        let before = self.reporting.report.replace(report.bounded());
+        self.timers.is_due |= before.is_none(); // it may have been waited for
+    }
+
+    /// Does what is due.
+    pub fn handle_timeout(&mut self, now: Instant, frames: &dyn Frames) {
+        self.latest = self.latest.max(now);
+        self.notice_absence();
+        if self.is_listening() {
+            return;
+        }
+        self.timers.is_due = false;
+        self.say_what_is_due();
+        self.go_on_founding();
+        let attended = self.attend(frames);
+        let relieved = self.keep_relieved();
+        self.lead(frames);
+        self.wind_up();
+        let member = self.keep_membership(frames);
+        let reports = self.keep_reporting();
+        let probes = self.keep_time();
+        let copying = self.copy(frames);
+        let submits = self.submit();
+        let commands = self.keep_commands();
+        let asks = self.ask_for_lead();
+        let repairs = self.repair(frames);
+        self.keep_safe(frames);
+        self.timers.wake_at = [
+            attended, relieved, member, reports, probes, copying, submits, commands, asks, repairs,
+        ]
+        .into_iter()
+        .flatten()
+        .min();
+    }
+
+    /// The user wants to leave: an heir goes on, or the programme ends after the frame last sent if there is none. Who has added
+    /// to the programme of another leaves when that is safe. Asked again, it does not wait for anything.
+    pub fn handle_leave(&mut self, now: Instant) {
+        self.latest = self.latest.max(now);
+        match &mut self.role {
+            Role::Founding { .. } | Role::Waiting { .. } => self.become_gone(),
+            Role::Following(_) => self.depart(),
+            Role::Leading(_) => self.leave(),
+            Role::Over {
+                until,
+                beats_left,
+                beat_at,
+                ..
+            } => {
+                (*until, *beats_left, *beat_at) = (self.latest, 1, self.latest);
+                self.departs = true;
+            }
+            Role::Gone => {}
+        }
+    }
+
+    /// Ends the programme for everybody; `false` if this node does not lead.
+    pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
+        self.latest = self.latest.max(now);
+        let leads = matches!(self.role, Role::Leading(_));
+        if leads {
+            self.become_over(reason);
+        }
+        leads
+    }
+
+    /// The next thing to do, in order.
+    pub fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// When to call [`Node::handle_timeout`] next; `None` when the node is done, or only waits to be told of a station.
+    pub fn poll_timeout(&self) -> Option<Instant> {
+        self.timers.next(&self.role, self.latest)
+    }
+
+    fn tell(&mut self, event: Event) {
+        self.outputs.push_back(Output::Event(event));
+    }
+}

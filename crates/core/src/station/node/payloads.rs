@@ -1,0 +1,115 @@
+//! Where does the payload of a frame come from? From a track as it is held, or from the mixer (see `station::mix`).
+//!
+//! What was mixed, here or by whoever sent it, is kept for as long as frames are repaired: live sound cannot be made again.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use super::{CUSHION_FRAMES, Frames, Node};
+use crate::station::mix::{LIVE, Recipe, SILENCE};
+use crate::station::programme::{KEPT_FRAMES, Programme};
+use lanradio_wire::FrameIndex;
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::time::Instant;
+
+/// The frames that were mixed lately.
+#[derive(Debug, Default)]
+pub(super) struct Mixed(RefCell<BTreeMap<FrameIndex, Kept>>);
+
+#[derive(Debug)]
+struct Kept {
+    /// None if the leader has sent it: then it is right, whatever the plan says here.
+    recipe: Option<Recipe>,
+    payload: Vec<u8>,
+}
+
+impl Mixed {
+    fn keep(&self, index: FrameIndex, recipe: Option<Recipe>, payload: Vec<u8>) {
+        let mut kept = self.0.borrow_mut();
+        kept.insert(index, Kept { recipe, payload });
+        if kept.len() as u64 > KEPT_FRAMES + CUSHION_FRAMES {
+            kept.pop_first();
+        }
+    }
+
+    fn get(&self, index: FrameIndex, recipe: Recipe) -> Option<Vec<u8>> {
+        let kept = self.0.borrow();
+        let kept = kept
+            .get(&index)
+            .filter(|kept| kept.recipe.is_none_or(|known| known == recipe))?;
+        Some(kept.payload.clone())
+    }
+}
+
+/// What a payload is wanted for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Use {
+    /// It is due at this time, and this node leads.
+    Lead(Instant),
+    /// It is sent in the leader's place: better without the voice than not at all.
+    Cover,
+    /// It has to be what is on air.
+    Copy,
+}
+
+impl Node {
+    /// A packet of the leader's was heard, or repaired.
+    pub fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
+        let flags = packet.element.flags;
+        let index = self.numbering.index(packet.element.index_high, packet.seq);
+        let is_leaders = packet.station == self.config.station
+            && !flags.stands_in()
+            && index < self.play_position();
+        if flags.has(Flags::MIXED)
+            && is_leaders
+            && self.is_of_leader(packet.element.term, packet.element.plan)
+        {
+            self.mixed.keep(index, None, packet.payload.to_vec());
+        }
+    }
+
+    /// The payload of a frame that was on air, or is planned. What has to be mixed is there a cover horizon ahead at most.
+    pub fn payload<'a>(&self, index: FrameIndex, frames: &'a dyn Frames) -> Option<Cow<'a, [u8]>> {
+        let is_near = index < self.play_position().plus(CUSHION_FRAMES);
+        (is_near || self.programme.recipe(index).is_plain())
+            .then(|| self.payload_by(&self.programme, index, Use::Copy, frames))?
+    }
+
+    /// The payload of frame `index` of a plan, if it can be had here.
+    pub(super) fn payload_by<'a>(
+        &self,
+        plan: &Programme,
+        index: FrameIndex,
+        purpose: Use,
+        frames: &'a dyn Frames,
+    ) -> Option<Cow<'a, [u8]>> {
+        let (track, k) = plan.place(index)?;
+        let recipe = plan.recipe(index);
+        if recipe.is_plain() {
+            return frames.packet(track, k).map(Cow::Borrowed);
+        }
+        if let Some(kept) = self.mixed.get(index, recipe) {
+            return Some(kept.into());
+        }
+        let is_held = |(track, k)| track == SILENCE || frames.packet(track, k).is_some();
+        let live_due = match purpose {
+            Use::Lead(due) => (track == LIVE).then_some(due),
+            Use::Cover if is_held(recipe.music) => None,
+            Use::Copy if is_held(recipe.music) && recipe.voice.is_none_or(is_held) => None,
+            Use::Cover | Use::Copy => return None,
+        };
+        let payload = frames.mix(index, &|index| plan.recipe(index), live_due)?;
+        self.mixed.keep(index, Some(recipe), payload.clone());
+        Some(payload.into())
+    }
+}
+
+/// What a packet of frame `index` says of its sound.
+pub(super) fn flags_of(plan: &Programme, index: FrameIndex) -> Flags {
+    match plan.recipe(index).is_plain() {
+        true if plan.is_last_of_sound(index) => Flags::LAST_OF_TRACK,
+        true => Flags::default(),
+        false => Flags::MIXED,
+    }
+}

@@ -1,0 +1,212 @@
+//! What can be read from a node?
+
+use std::time::Duration;
+
+use super::roles::Role;
+use super::{Config, Node, Playing};
+use crate::station::programme::Programme;
+use crate::station::roster::Roster;
+use lanradio_wire::control::State;
+use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::report::Report;
+use lanradio_wire::{FrameIndex, Term, TrackId};
+
+impl Node {
+    /// What this node was told when it started, with what the station has taught it since.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The others.
+    pub fn roster(&self) -> &Roster {
+        &self.roster
+    }
+
+    /// How this node fares, as its owner said last.
+    pub fn report(&self) -> Report {
+        self.reporting.report.unwrap_or_default()
+    }
+
+    /// The term that is followed, or in which this node leads.
+    pub fn followed_term(&self) -> Option<Term> {
+        match &self.role {
+            Role::Following(following) => Some(following.term),
+            role => role.leader().map(|leader| leader.term),
+        }
+    }
+
+    /// Whether this leader took over from one that was still heard: two parts of a network have met.
+    pub fn has_deposed(&self) -> bool {
+        match &self.role {
+            Role::Following(following) => following.has_deposed,
+            role => role
+                .leader()
+                .is_some_and(|leader| leader.raised_at.is_some()),
+        }
+    }
+
+    /// Whether this node is about to found a station.
+    pub fn is_founding(&self) -> bool {
+        matches!(self.role, Role::Founding { .. })
+    }
+
+    /// How many have to agree in the station that this node follows or leads; none if it knows of none, or has not heard its leader
+    /// say so.
+    pub fn station_quorum(&self) -> Option<u16> {
+        match &self.role {
+            Role::Following(following) => following.addr.map(|_| following.quorum),
+            role => role.leader().map(|_| self.config.quorum),
+        }
+    }
+
+    /// The buffer of that station; none as above.
+    pub fn station_buffer(&self) -> Option<Duration> {
+        match &self.role {
+            Role::Following(following) => following.addr.map(|_| following.buffer),
+            role => role.leader().map(|_| self.config.buffer),
+        }
+    }
+
+    /// What the leader is called.
+    pub fn leader_name(&self) -> &str {
+        let leader = self.followed_term().map(|term| term.leader);
+        match leader.and_then(|leader| self.roster.get(leader)) {
+            Some(peer) => &peer.name,
+            None if self.term().is_some() => &self.config.name,
+            None => "",
+        }
+    }
+
+    /// Whether the leader is beyond a bridge, and cannot be asked for anything.
+    pub fn is_behind_bridge(&self) -> bool {
+        matches!(&self.role, Role::Following(following) if following.is_bridged)
+    }
+
+    /// The frame that goes on air next.
+    pub fn play_position(&self) -> FrameIndex {
+        match &self.role {
+            Role::Following(_) => self.first_to_lead(),
+            _ => self.next(),
+        }
+    }
+
+    /// The song that goes on air now or as soon as it can, or with which a pause ends, and how many of its frames are over.
+    pub fn current_song(&self) -> Option<(TrackId, u64)> {
+        self.wanted()
+            .or_else(|| self.programme.shown_at(self.play_position()))
+    }
+
+    /// What plays as soon as it can, or when a pause ends; none if something else plays in its place.
+    pub(super) fn wanted(&self) -> Option<(TrackId, u64)> {
+        let (plan, wishes) = (&self.programme, self.programme.wishes());
+        let fallback = || {
+            plan.list()
+                .next_fallback()
+                .map(|(song, frame)| (song.id, frame))
+        };
+        match wishes.paused {
+            _ if plan.is_live() => None,
+            true => wishes
+                .next
+                .or_else(|| fallback().filter(|_| plan.list().waiting().next().is_none())),
+            false => wishes.next.filter(|_| {
+                !plan.ends_in_fallback()
+                    || plan
+                        .track_at(self.play_position().plus(super::CUSHION_FRAMES))
+                        .is_none()
+            }),
+        }
+    }
+
+    /// What this node came to send and is not over yet.
+    pub fn own_songs(&self) -> impl Iterator<Item = TrackId> {
+        self.own.tracks.iter().map(|own| own.listed().id)
+    }
+
+    /// The tracks that it is made into here, though another one may be played in their place.
+    pub fn own_tracks(&self) -> impl Iterator<Item = TrackId> {
+        self.own.tracks.iter().map(|own| own.track.id)
+    }
+
+    /// What the station is doing; `None` before it is founded and after it is gone.
+    pub fn state(&self) -> Option<State> {
+        match &self.role {
+            Role::Leading(leader) if leader.is_idle() => Some(State::Idle),
+            Role::Leading(_) => Some(State::Playing),
+            Role::Over { reason, .. } => Some(State::Over(*reason)),
+            Role::Founding { .. } | Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
+        }
+    }
+
+    /// The term in which this node leads.
+    pub fn term(&self) -> Option<Term> {
+        self.role.leader().map(|leader| leader.term)
+    }
+
+    /// The next frame to send.
+    pub fn next(&self) -> FrameIndex {
+        self.role.next().unwrap_or(self.config.first_frame)
+    }
+
+    /// The plan.
+    pub fn programme(&self) -> &Programme {
+        &self.programme
+    }
+
+    /// The track that the frame last on air belongs to.
+    pub fn playing(&self) -> Option<Playing> {
+        let next = match &self.role {
+            Role::Following(_) => self.first_to_lead(),
+            role => role.next().filter(|_| self.frames_sent > 0)?,
+        };
+        let last = next.minus(1);
+        let song = self.programme.songs_from(last).next()?;
+        let played = (self.programme.song_at(last)).map(|(_, frames)| frames + 1);
+        let played = played.unwrap_or(next.since(song.first));
+        let expected = || {
+            let frames = self.programme.listed(song.track)?.expected_frames()?;
+            Some(Duration::from_micros(frames * FRAME_MICROS))
+        };
+        Some(Playing {
+            position: Duration::from_micros(played * FRAME_MICROS),
+            duration: song.duration().or_else(expected),
+            title: song.title,
+            artist: song.artist,
+        })
+    }
+
+    /// The title of what plays after that track; none if nothing is known to.
+    pub fn next_title(&self) -> Option<&str> {
+        let planned = self.programme.tracks_from(self.play_position().minus(1));
+        let planned = planned.skip(1).find(|entry| entry.is_beginning());
+        let planned = planned.map(|entry| entry.title.as_str());
+        let to_come = || self.programme.list().to_come().next();
+        planned.or_else(|| to_come().map(|track| track.title.as_str()))
+    }
+
+    /// Whether a frame is not to be heard, as somebody wants something else.
+    pub fn is_hushed(&self, index: FrameIndex) -> bool {
+        self.hushed.contains(&index)
+    }
+
+    /// Its place among those that take something over: 0 is the leader's. None if it is no standby, or knows no station.
+    pub fn standby_rank(&self) -> Option<usize> {
+        self.followed_term()
+            .filter(|_| self.config.standby && !self.deaf)?;
+        Some(if self.term().is_some() {
+            0
+        } else {
+            1 + self.rank()
+        })
+    }
+
+    /// Frames sent since the founding.
+    pub fn frames_sent(&self) -> u64 {
+        self.frames_sent
+    }
+
+    /// Frames that were due and not sent: this machine stood still for longer than the buffer, or a frame was missing.
+    pub fn skipped(&self) -> u64 {
+        self.skipped
+    }
+}

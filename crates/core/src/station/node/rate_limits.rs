@@ -1,0 +1,64 @@
+//! How much can others make a node send? Each kind of answer has a limit in a sliding second.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use lanradio_wire::time::Instant;
+
+/// Answers to hellos in any one second: the bound on what others can make this node send.
+pub const MAX_ANSWERS_PER_SECOND: usize = 20;
+/// The same to nodes that are known: those that are deaf ask again and again, all together so often.
+pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
+/// Answers to candidates in any one second: each asks three times by two ways, eight of them at most every 60 ms.
+pub const MAX_REPLIES_PER_SECOND: usize = 800;
+/// Confirmations in any one second: twice as many as there can be heartbeats.
+pub const MAX_CONFIRMS_PER_SECOND: usize = 140;
+
+/// One budget for each of these limits.
+#[derive(Debug)]
+pub(super) struct RateLimits {
+    pub(super) answers: Budget,
+    pub(super) answers_to_known: Budget,
+    pub(super) replies: Budget,
+    pub(super) confirms: Budget,
+}
+
+impl Default for RateLimits {
+    fn default() -> RateLimits {
+        RateLimits {
+            answers: Budget::of(MAX_ANSWERS_PER_SECOND),
+            answers_to_known: Budget::of(MAX_ANSWERS_TO_KNOWN_PER_SECOND),
+            replies: Budget::of(MAX_REPLIES_PER_SECOND),
+            confirms: Budget::of(MAX_CONFIRMS_PER_SECOND),
+        }
+    }
+}
+
+/// So many answers in any one second.
+#[derive(Debug)]
+pub(in crate::station) struct Budget {
+    per_second: usize,
+    spent_at: VecDeque<Instant>,
+}
+
+impl Budget {
+    pub(in crate::station) const fn of(per_second: usize) -> Budget {
+        Budget {
+            per_second,
+            spent_at: VecDeque::new(),
+        }
+    }
+
+    /// Whether one more answer may be given now; it is, then.
+    pub(in crate::station) fn spend(&mut self, now: Instant) -> bool {
+        let second_ago = now - Duration::from_secs(1);
+        while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
+            self.spent_at.pop_front();
+        }
+        let may = self.spent_at.len() < self.per_second;
+        if may {
+            self.spent_at.push_back(now);
+        }
+        may
+    }
+}

@@ -1,0 +1,78 @@
+//! When does a node wake? [`Timers::next`] is the one answer: the earliest of its role's deadline and of those that outlast a role.
+
+use std::collections::VecDeque;
+
+use super::interface::Output;
+use super::roles::Role;
+use lanradio_wire::time::Instant;
+
+/// The deadlines of a node, on its local clock.
+#[derive(Debug)]
+pub(super) struct Timers {
+    /// An input needs a turn at once.
+    pub(super) is_due: bool,
+    /// The earliest deadline that the steps of the last turn returned: cover, claim, hello, report, probe, copy, command, repair.
+    pub(super) wake_at: Option<Instant>,
+    /// When the node last had a turn, or heard something. A turn long after this and after its deadline means that it stood still.
+    pub(super) active_at: Instant,
+    /// Until then it only listens, and every other deadline waits.
+    pub(super) listen_until: Instant,
+    /// The next hello.
+    pub(super) hello_at: Instant,
+    /// The next submission of its own tracks.
+    pub(super) submit_at: Option<Instant>,
+    /// The first turn after this counts who holds its tracks; heartbeats bring ten turns a second.
+    pub(super) replication_at: Option<Instant>,
+    /// The same for telling owners which of their tracks are held here.
+    pub(super) held_at: Instant,
+    /// When it last judged whether it could take over.
+    pub(super) assessed_at: Option<Instant>,
+    /// Repetitions of messages that may get lost, the earliest first.
+    delayed: VecDeque<(Instant, Output)>,
+}
+
+impl Timers {
+    pub(super) fn new(now: Instant, is_due: bool) -> Timers {
+        Timers {
+            is_due,
+            wake_at: None,
+            active_at: now,
+            listen_until: now,
+            hello_at: now,
+            held_at: now,
+            submit_at: None,
+            replication_at: None,
+            assessed_at: None,
+            delayed: VecDeque::new(),
+        }
+    }
+
+    /// When a node of this role needs its next turn; none if it only waits for input.
+    pub(super) fn next(&self, role: &Role, now: Instant) -> Option<Instant> {
+        let deadlines = [
+            self.is_due.then_some(now),
+            self.delayed.front().map(|(at, _)| *at),
+            self.wake_at,
+            role.poll_timeout(),
+        ];
+        let next = deadlines.into_iter().flatten().min()?;
+        Some(match now < self.listen_until {
+            true => next.max(self.listen_until),
+            false => next,
+        })
+    }
+
+    /// Holds a message back until `at`.
+    pub(super) fn delay(&mut self, at: Instant, output: Output) {
+        let place = self.delayed.partition_point(|(other, _)| *other <= at);
+        self.delayed.insert(place, (at, output));
+    }
+
+    /// The messages that are due by `until`; without that, all.
+    pub(super) fn take_delayed(&mut self, until: Option<Instant>) -> impl Iterator<Item = Output> {
+        let due = self
+            .delayed
+            .partition_point(|(at, _)| until.is_none_or(|until| *at <= until));
+        self.delayed.drain(..due).map(|(_, output)| output)
+    }
+}

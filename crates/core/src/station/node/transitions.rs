@@ -1,0 +1,309 @@
+//! How do the roles of a node follow each other? Only `become_*` changes the role.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::copying::Copying;
+use super::flaws::Flaw;
+use super::follower::Follower;
+use super::leader::{Leader, Lease, Phase};
+use super::repairing::Repairing;
+use super::roles::Role;
+use super::{Event, HEARTBEAT, Node, Output};
+use crate::station::clock::StationClock;
+use crate::station::frame_history::FrameHistory;
+use crate::station::pacing::Pacer;
+use crate::station::programme::Programme;
+use crate::station::roster::Roster;
+use lanradio_wire::control::{EndReason, Heartbeat};
+use lanradio_wire::ids::Numbering;
+use lanradio_wire::rtcp;
+use lanradio_wire::time::{Instant, is_plausible};
+use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
+
+/// What a packet takes at least from one machine to the next, in microseconds: without this every takeover would move the
+/// timeline back by as much. A wired network takes 30 to 120; what is left over adds up to less than 5 ms in 100 takeovers.
+const TRAVEL_US: i64 = 70;
+/// Why a successor leads, if its predecessor has named it.
+pub(super) const HANDED_OVER: &str = "handed over";
+/// How long a station stays after the last frame has played: the delay of the network and of sound devices.
+const PLAY_OUT_MARGIN: Duration = Duration::from_millis(200);
+/// How often a station says at least that it is over: each of these may be lost.
+const LAST_BEATS: u32 = 3;
+/// The time between these when the node is in a hurry.
+const LAST_BEATS_EVERY: Duration = Duration::from_millis(20);
+
+impl Node {
+    /// Whoever tuned in to the station that this node founded must hear that it is over, even if a packet is lost.
+    pub(super) fn say_goodbye(&mut self) {
+        self.become_over(EndReason::Left);
+        for n in 1..LAST_BEATS {
+            self.send_heartbeat(None);
+            // Later: a full queue somewhere would drop all of a burst.
+            if let Some(goodbye) = self.outputs.pop_back() {
+                self.say_later(LAST_BEATS_EVERY * n, goodbye);
+            }
+        }
+        if self.frames_sent > 0 {
+            let bye = rtcp::bye(self.config.station, &self.cname());
+            self.outputs.push_back(Output::Rtcp(bye));
+        }
+        self.tell(Event::OffAir {
+            reason: EndReason::Left,
+        });
+    }
+
+    /// Sends this after a while.
+    pub(super) fn say_later(&mut self, after: Duration, output: Output) {
+        self.timers.delay(self.latest + after, output);
+    }
+
+    /// Sends what is due by now.
+    pub(super) fn say_what_is_due(&mut self) {
+        let until = (!matches!(self.role, Role::Gone)).then_some(self.latest);
+        self.outputs.extend(self.timers.take_delayed(until));
+    }
+
+    /// Says that the programme is over, until the last frame has had time to play.
+    pub(super) fn wind_up(&mut self) {
+        if self.is_listening() {
+            return;
+        }
+        let now = self.latest;
+        let Role::Over {
+            beat_at,
+            beats_left,
+            reason,
+            ..
+        } = &mut self.role
+        else {
+            return;
+        };
+        if now >= *beat_at {
+            let every = if *reason == EndReason::Left {
+                LAST_BEATS_EVERY
+            } else {
+                super::HEARTBEAT
+            };
+            while *beat_at <= now {
+                *beat_at += every;
+            }
+            *beats_left = beats_left.saturating_sub(1);
+            self.send_heartbeat(None);
+        }
+        if let Role::Over {
+            beats_left: 0,
+            until,
+            reason,
+            ..
+        } = self.role
+            && now >= until
+        {
+            if self.config.sends || self.departs || reason == EndReason::Left {
+                return self.become_gone();
+            }
+            // A listener that led is one again: it takes over the next programme as well.
+            self.say_over(reason);
+            self.become_waiting(Some(self.config.station));
+        }
+    }
+
+    fn say_over(&mut self, reason: EndReason) {
+        if self.frames_sent > 0 {
+            self.outputs
+                .push_back(Output::Rtcp(rtcp::bye(self.config.station, &self.cname())));
+        }
+        self.tell(Event::OffAir { reason });
+    }
+
+    /// Nobody is on air: this node is. Its clock starts now.
+    pub(super) fn become_leading(&mut self) {
+        debug_assert!(matches!(self.role, Role::Founding { .. }));
+        let first = self.config.first_frame;
+        let term = Term {
+            counter: 1,
+            leader: self.config.node,
+        };
+        let starts_at = Slot(first.0);
+        let clock = StationClock::new(self.latest, starts_at.due_us());
+        let lease = Lease::voted(self.latest);
+        let mut leader = Leader::new(term, first, clock, lease, self.latest);
+        (leader.beat_due, leader.report_due, leader.is_founder) = (starts_at, starts_at, true);
+        self.role = Role::Leading(Box::new(leader));
+        tracing::debug!(station = %self.config.station, %term, "leading: founded");
+        self.tell(Event::OnAir {
+            station: self.config.station,
+            term,
+        });
+        self.tell(Event::Leader {
+            term,
+            reason: "founded",
+        });
+    }
+
+    /// Nobody leads the station that this node follows, and the others agree (or there are none): it goes on from the frame
+    /// after the last one that was on air, on the grid of the leader before it.
+    pub(super) fn become_successor(
+        &mut self,
+        counter: u32,
+        first: FrameIndex,
+        reason: &'static str,
+        lease: Lease,
+    ) {
+        self.stop_covering();
+        let now = self.latest;
+        let founds = self.is_candidate_founder();
+        let plans = self.follows_itself();
+        let is_doubted = self.is_leader_doubted();
+        let synced = self.take_over_clock();
+        let Role::Following(following) = &self.role else {
+            debug_assert!(false, "only a follower succeeds");
+            return;
+        };
+        let silence = now.since(following.heard_at);
+        let first_slot = self.programme.slot(first).unwrap_or(Slot(first.0));
+        // The station clock goes on as this node knows it; before it knows, as its leader's packets have shown it.
+        let shown = following.clock();
+        let fits = |synced: &StationClock| {
+            is_doubted
+                || shown.is_none_or(|shown| {
+                    let arrives = synced.station_us(now) as i64 - shown.station_us(now) as i64;
+                    is_plausible(arrives)
+                })
+        };
+        let clock = synced
+            .filter(fits)
+            .or_else(|| Some(shown?.earlier_by(TRAVEL_US)))
+            .filter(|_| !self.has(Flaw::OwnGrid))
+            .unwrap_or(StationClock::new(now, first_slot.due_us()));
+        if self.programme.size() == (0, 0) && !plans {
+            // Its leader was gone before its plan came: what plays now begins where that one was.
+            self.programme = Programme::new(first);
+        }
+        let term = Term {
+            counter,
+            leader: self.config.node,
+        };
+        let mut leader = Leader::new(term, first, clock, lease, now);
+        leader.is_founder = founds;
+        leader.predecessor = (reason == HANDED_OVER).then_some(following.term.leader);
+        let live_end = following
+            .highest
+            .filter(|_| reason != HANDED_OVER)
+            .map_or(first, |last| last.plus(1));
+        // The buffer and the quorum are the station's, not this node's.
+        (self.config.buffer, self.config.quorum) = (following.buffer, following.quorum);
+        leader.report_due = self.programme.slot(first).unwrap_or(leader.report_due);
+        if let Some(run) = self.programme.run_at(first) {
+            leader.phase = Phase::Playing(Pacer::resume(clock, run, self.config.buffer, first));
+        }
+        if reason != HANDED_OVER {
+            self.roster.fall_silent(following.term.leader.short());
+        }
+        self.roster.begin_term();
+        self.roster.forget_reports();
+        self.role = Role::Leading(Box::new(leader));
+        tracing::debug!(station = %self.config.station, %term, %first, reason, "leading");
+        let reason = if founds {
+            let station = self.config.station;
+            self.tell(Event::OnAir { station, term });
+            "founded"
+        } else {
+            self.tell(Event::TookOver {
+                term,
+                frame: first,
+                silence,
+            });
+            reason
+        };
+        self.tell(Event::Leader { term, reason });
+        self.timers.is_due = true;
+        self.submit_to_self();
+        self.inherit_live(live_end, first);
+        self.order_heirs();
+    }
+
+    /// Another node leads this station.
+    pub(super) fn become_following(
+        &mut self,
+        from: SocketAddr,
+        beat: &Heartbeat,
+        arrived: Instant,
+    ) {
+        if self.config.station != beat.station {
+            self.become_waiting(Some(beat.station));
+            self.submit_anew();
+            self.config.station = beat.station;
+            self.numbering = Numbering::of(beat.station);
+        }
+        let mut following = Follower::new(beat.term, arrived);
+        following.joined_at = Some(arrived);
+        self.role = Role::Following(Box::new(following));
+        self.tell(Event::Leader {
+            term: beat.term,
+            reason: "joined",
+        });
+        self.timers.hello_at = self.latest;
+        self.hear_beat(from, beat, arrived);
+    }
+
+    /// This node follows no station any more.
+    pub(super) fn become_waiting(&mut self, station: Option<StationId>) {
+        debug_assert!(!matches!(self.role, Role::Gone));
+        self.stop_covering();
+        self.role = Role::waiting(station, self.latest);
+        // Its leader says more within 100 ms, if it has one; until then there is nobody to ask for what is lost.
+        self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
+        (self.timers.wake_at, self.told.track) = (None, None);
+        self.programme = Programme::new(FrameIndex(0));
+        #[cfg(debug_assertions)]
+        self.name_plan();
+        self.history = FrameHistory::default();
+        self.mixed = Default::default();
+        self.roster = Roster::default();
+        self.copying = Copying::default();
+        self.repairing = Repairing::default();
+    }
+
+    /// The programme ends before `next`.
+    pub(super) fn become_over(&mut self, reason: EndReason) {
+        let now = self.latest;
+        let Role::Leading(leader) = &self.role else {
+            debug_assert!(false, "only what is on air can be over");
+            return;
+        };
+        let (leader, next) = (leader.clone(), leader.next());
+        if !leader.is_idle() {
+            self.programme.end_run(next);
+        }
+        let until = match self.programme.last_run() {
+            Some(run) if reason == EndReason::Ended => {
+                let end = Slot(run.starts_at.0 + run.end.unwrap_or(next).since(run.first));
+                leader.clock.local(end) + self.config.buffer + PLAY_OUT_MARGIN
+            }
+            _ => now,
+        };
+        tracing::debug!(term = %leader.term, ?reason, "over");
+        self.role = Role::Over {
+            leader,
+            next,
+            reason,
+            beat_at: now,
+            beats_left: LAST_BEATS,
+            until,
+        };
+        self.wind_up();
+    }
+
+    /// The end of this node; standard players are told, if they heard anything.
+    pub(super) fn become_gone(&mut self) {
+        let role = std::mem::replace(&mut self.role, Role::Gone);
+        self.say_what_is_due();
+        debug_assert!(!matches!(role, Role::Leading(_) | Role::Gone));
+        (self.timers.wake_at, self.timers.is_due, self.relieved) = (None, false, None);
+        if let Role::Over { reason, .. } = role {
+            self.say_over(reason);
+        }
+        self.tell(Event::Done);
+    }
+}

@@ -1,0 +1,56 @@
+//! Where does a track stand that is played once in a loop, a *guest*? A loop has no end at which it could wait, so it is put before the
+//! next track to plan. From then on it plays where it stands, as any other: the order that people see is the one that they hear.
+
+use super::{ListedTrack, PlayList};
+use crate::station::hints::Turns;
+use lanradio_wire::TrackId;
+
+impl ListedTrack {
+    /// Whether a loop plays it again and again.
+    pub(super) fn is_of_lap(&self) -> bool {
+        !self.is_empty() && self.hints.turns.is_repeated()
+    }
+}
+
+impl PlayList {
+    /// Whether a track is played once beside the laps of a loop, or was.
+    pub(in crate::station) fn is_guest(&self, track: &ListedTrack) -> bool {
+        self.looped && matches!(track.hints.turns, Turns::Once | Turns::Over)
+    }
+
+    /// Whether the next track is a guest that would lose its place if it were planned now.
+    pub(in crate::station) fn awaits_guest(&self, is_there: impl Fn(TrackId) -> bool) -> bool {
+        let next = self.waiting().next();
+        next.is_some_and(|next| self.is_guest(next) && !is_there(next.id))
+    }
+
+    /// Where a new track is put: a guest behind those that wait already, any other at the end.
+    pub(super) fn place_for(&self, track: &ListedTrack) -> usize {
+        let before = self
+            .is_guest(track)
+            .then(|| self.lap_from(self.cursor))
+            .flatten();
+        before.unwrap_or(self.tracks.len())
+    }
+
+    /// A guest of which nothing has come yet holds up nobody: it goes behind the next track of the lap, with the guests after it, and the
+    /// cursor to that track. None if that is not there either.
+    pub(super) fn defer_guests(&mut self, is_there: impl Fn(TrackId) -> bool) -> Option<()> {
+        let later = self.lap_from(self.cursor);
+        let next = later.or_else(|| self.lap_from(0).filter(|_| !self.is_lap_open()));
+        let next = next.filter(|at| self.looped && is_there(self.tracks[*at].id))?;
+        if later.is_some() {
+            self.tracks[self.cursor..=next].rotate_right(1);
+        } else {
+            let guests = self.tracks.len() - self.cursor;
+            self.tracks[next + 1..].rotate_right(guests);
+            self.cursor = next;
+        }
+        Some(())
+    }
+
+    /// The first track of the lap from this place on.
+    fn lap_from(&self, first: usize) -> Option<usize> {
+        (first..self.tracks.len()).find(|at| self.tracks[*at].is_of_lap())
+    }
+}

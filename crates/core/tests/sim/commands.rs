@@ -1,0 +1,457 @@
+//! What becomes of what people ask for, whoever dies meanwhile?
+
+use std::collections::BTreeSet;
+
+use lanradio_wire::TrackId;
+use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
+use lanradio_wire::room::{Volume, VolumeChange};
+
+use crate::directed::runs;
+use crate::simulator::faults::Fault;
+use crate::simulator::host::{Heard, Sound};
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+
+impl World {
+    /// Somebody at a host wants something; answers by which number that is known.
+    pub(crate) fn command(&mut self, host: usize, change: Change) -> u64 {
+        let number = self.random.bits();
+        let now = self.hosts[host].clock.local(self.now_us);
+        self.say(&format!("{host} is asked for {}", words(change)));
+        let node = &mut self.hosts[host].engine.node;
+        node.handle_command(number, change, now);
+        self.commands += 1;
+        self.wake_if_awake(host);
+        number
+    }
+
+    /// The same, and waits for the answer.
+    fn ask(&mut self, host: usize, change: Change) -> Outcome {
+        let number = self.command(host, change);
+        let until = self.now_us + 6 * SECOND;
+        while self.now_us < until {
+            if let Some(outcome) = self.outcomes.get(&number) {
+                return *outcome;
+            }
+            self.run_for(10_000);
+        }
+        panic!("no answer: {}", self.told());
+    }
+
+    /// The songs that come, as the leader knows them, by the numbers that they had in the feed.
+    fn order(&self) -> Vec<u8> {
+        let leader = self.leaders()[0];
+        let programme = self.hosts[leader].engine.node.programme();
+        let tracks = programme.list().tracks().iter();
+        let tracks = tracks.filter(|track| !track.is_removed());
+        tracks.map(|track| track.id.0[15]).collect()
+    }
+
+    fn track(&self, song: u8) -> TrackId {
+        let leader = self.leaders()[0];
+        let tracks = self.hosts[leader].engine.node.programme().list().tracks();
+        let track = tracks.iter().find(|track| track.id.0[15] == song);
+        track.expect("it is listed").id
+    }
+}
+
+/// In words that do not depend on random ids.
+fn words(change: Change) -> String {
+    let text = format!("{change:?}");
+    let end = text.find("TrackId").unwrap_or(text.len());
+    text[..end].to_owned()
+}
+
+/// What a host has played, without what was concealed.
+pub(crate) fn sounds(world: &World, host: usize) -> Vec<Sound> {
+    let heard = world.hosts[host].heard.iter();
+    let played = heard.filter_map(|heard| match heard {
+        Heard::Played(_, sound) => Some(*sound),
+        _ => None,
+    });
+    played.collect()
+}
+
+/// The beginning of a track's id, as a sound has it.
+pub(crate) fn name(track: TrackId) -> u32 {
+    u32::from_be_bytes(track.0[..4].try_into().expect("four bytes"))
+}
+
+pub(crate) fn station(tracks: &[u64], seed: u64) -> World {
+    let mut world = World::new(seed);
+    world.add_sender(&Feed::of(tracks));
+    (0..3).for_each(|_| _ = world.add_listener(true));
+    world.add_listener(false);
+    world.run_for(4 * SECOND);
+    world
+}
+
+fn is_sound(world: &mut World) {
+    for number in 0..world.hosts.len() {
+        world.concealed(number);
+    }
+    assert!(
+        world.violations.is_empty(),
+        "{:?}\n{}",
+        world.violations,
+        world.told()
+    );
+}
+
+#[test]
+fn the_next_song_is_heard_soon_whoever_is_asked() {
+    for host in 0..5 {
+        let mut world = station(&[3_000, 3_000, 3_000], host as u64);
+        let next = name(world.track(1));
+        let heard_at = world.now_us + 1_100_000;
+        assert_eq!(world.ask(host, Change::Next(None)), Ok(()));
+        world.run_until(heard_at);
+        for listener in 1..5 {
+            let last = sounds(&world, listener).last().copied();
+            assert_eq!(
+                last.map(|(track, _)| track),
+                Some(next),
+                "{host} {listener}"
+            );
+        }
+        is_sound(&mut world);
+    }
+}
+
+#[test]
+fn a_room_is_turned_down_from_another_one_once() {
+    for seed in 0..20 {
+        let mut world = station(&[3_000], seed);
+        world.network.loss_permille = 300;
+        let volume = |percent, is_muted| Volume { percent, is_muted };
+        let node = world.hosts[3].engine.node.config().node;
+        world.hosts[3].engine.node.set_volume(volume(80, false), 90);
+        for (asks, change, expected) in [
+            (1, VolumeChange::By(-30), volume(50, false)),
+            (0, VolumeChange::By(100), volume(90, false)),
+            (3, VolumeChange::To(20), volume(20, false)),
+            (4, VolumeChange::Mute(true), volume(20, true)),
+            (2, VolumeChange::Mute(false), volume(20, false)),
+        ] {
+            let (number, now) = (
+                world.random.bits(),
+                world.hosts[asks].clock.local(world.now_us),
+            );
+            let asked = &mut world.hosts[asks].engine.node;
+            asked.handle_volume(number, node, change, now);
+            world.wake_if_awake(asks);
+            world.run_for(3 * SECOND);
+            assert_eq!(world.outcomes.get(&number), Some(&Ok(())), "{seed} {asks}");
+            assert_eq!(
+                world.hosts[3].engine.node.volume(),
+                Some(expected),
+                "{seed} {asks}"
+            );
+        }
+        world.run_for(12 * SECOND);
+        let known = world.hosts[0].engine.node.roster().get(node);
+        assert_eq!(known.unwrap().volume, Some(volume(20, false)), "{seed}");
+    }
+}
+
+#[test]
+fn two_who_skip_the_same_song_skip_one() {
+    let mut world = station(&[3_000; 4], 1);
+    let song = world.track(0);
+    world.command(1, Change::Next(Some(song)));
+    world.command(4, Change::Next(Some(song)));
+    world.run_for(3 * SECOND);
+    let last = sounds(&world, 2).last().copied();
+    assert_eq!(last.map(|(track, _)| track), Some(name(world.track(1))));
+    assert_eq!(world.outcomes.len(), 2);
+}
+
+#[test]
+fn a_pause_outlasts_its_leader_and_nothing_is_missing_after_it() {
+    for seed in 0..3 {
+        let mut world = station(&[3_000, 3_000], seed);
+        assert_eq!(world.ask(4, Change::Pause), Ok(()));
+        world.run_for(SECOND);
+        let before = sounds(&world, 2);
+        world.strike(&Fault::Crash(0));
+        world.run_for(3_600 * SECOND);
+        assert_eq!(sounds(&world, 2), before, "an hour of silence");
+        let [leader] = world.leaders()[..] else {
+            panic!("{}", world.told());
+        };
+        assert_eq!(world.ask(3, Change::Resume), Ok(()), "{leader}");
+        world.run_for(3 * SECOND);
+        let after = sounds(&world, 2);
+        let (track, k) = *before.last().expect("it has played");
+        assert_eq!(after[before.len()], (track, k + 1));
+        is_sound(&mut world);
+    }
+}
+
+#[test]
+fn a_song_is_heard_from_where_somebody_wants_it() {
+    let mut world = station(&[3_000, 1_000, 3_000], 3);
+    let heard = |world: &mut World, change| {
+        assert_eq!(world.ask(4, change), Ok(()));
+        world.run_for(1_500_000);
+        let (track, k) = *sounds(world, 1).last().expect("it plays");
+        let songs = (0..3).find(|song| name(world.track(*song)) == track);
+        (songs.expect("a song"), k)
+    };
+    let near = |(song, k): (u8, u64), expected: (u8, u64)| {
+        assert!(
+            song == expected.0 && k.abs_diff(expected.1) < 60,
+            "{song} {k} {expected:?}"
+        );
+    };
+    near(heard(&mut world, Change::Seek(2_000)), (0, 2_030));
+    near(heard(&mut world, Change::SeekBy(-1_500)), (0, 580));
+    near(heard(&mut world, Change::SeekBy(-10_000)), (0, 30));
+    near(heard(&mut world, Change::SeekBy(10_000)), (1, 30));
+    let last = world.track(2);
+    near(heard(&mut world, Change::Play(last)), (2, 30));
+    near(heard(&mut world, Change::Previous), (1, 30));
+    near(heard(&mut world, Change::Previous), (0, 30));
+    near(heard(&mut world, Change::Previous), (0, 30));
+    is_sound(&mut world);
+}
+
+#[test]
+fn a_command_soon_after_another_is_about_what_that_one_chose() {
+    let mut world = station(&[3_000; 3], 5);
+    let (_, before) = *sounds(&world, 1).last().expect("it plays");
+    assert_eq!(world.ask(4, Change::SeekBy(500)), Ok(()));
+    assert_eq!(world.ask(3, Change::SeekBy(500)), Ok(()));
+    world.run_for(SECOND);
+    let (_, after) = *sounds(&world, 1).last().expect("it plays");
+    assert!((950..1_150).contains(&(after - before)), "{before} {after}");
+    let next = name(world.track(1));
+    // However far the change has come by then.
+    for wait in (0..1_500_000).step_by(40_000) {
+        let mut world = station(&[3_000; 3], 5);
+        assert_eq!(world.ask(4, Change::Next(None)), Ok(()));
+        world.run_for(wait);
+        for change in [Change::Pause, Change::Resume] {
+            assert_eq!(world.ask(4, change), Ok(()));
+        }
+        world.run_for(2 * SECOND);
+        let (track, _) = *sounds(&world, 1).last().expect("it plays");
+        assert_eq!(track, next, "after {wait} us");
+        is_sound(&mut world);
+    }
+}
+
+#[test]
+fn a_song_that_is_repeated_no_more_ends_once() {
+    let mut world = station(&[1_000, 1_000], 6);
+    for repeat in [Repeat::One, Repeat::Off] {
+        assert_eq!(world.ask(1, Change::Repeat(repeat)), Ok(()));
+        world.run_for(SECOND);
+    }
+    world.run_for(60 * SECOND);
+    assert_eq!(world.hosts[1].off_air.as_deref(), Some("ended"));
+    assert_eq!(sounds(&world, 1).len(), 2_000);
+    is_sound(&mut world);
+}
+
+#[test]
+fn the_order_is_everybodys() {
+    let mut world = station(&[2_000; 6], 4);
+    let [one, two, four, five] = [1, 2, 4, 5].map(|song| world.track(song));
+    assert_eq!(world.ask(1, Change::Remove(two)), Ok(()));
+    assert_eq!(world.ask(2, Change::Remove(two)), Err(Refusal::NoSuchSong));
+    let before = Some(one);
+    assert_eq!(world.ask(4, Change::Move { song: five, before }), Ok(()));
+    assert_eq!(world.order(), [0, 5, 1, 3, 4]);
+    // What plays is taken out, and its sender does not send it again.
+    let playing = world.track(0);
+    assert_eq!(world.ask(3, Change::Remove(playing)), Ok(()));
+    world.run_for(2 * SECOND);
+    let last = sounds(&world, 1).last().copied();
+    assert_eq!(last.map(|(track, _)| track), Some(name(five)));
+    assert_eq!(world.ask(3, Change::Repeat(Repeat::One)), Ok(()));
+    world.run_for(90 * SECOND);
+    let heard: BTreeSet<u32> = sounds(&world, 1).iter().map(|(track, _)| *track).collect();
+    assert_eq!(heard, BTreeSet::from([name(playing), name(five)]));
+    assert_eq!(world.ask(1, Change::Next(None)), Ok(()));
+    assert_eq!(world.ask(1, Change::Repeat(Repeat::Off)), Ok(()));
+    assert_eq!(world.ask(1, Change::Clear), Ok(()));
+    world.run_for(60 * SECOND);
+    assert_eq!(world.hosts[1].off_air.as_deref(), Some("ended"));
+    assert!(
+        sounds(&world, 1)
+            .iter()
+            .all(|(track, _)| *track != name(four))
+    );
+    is_sound(&mut world);
+}
+
+/// Pause and resume at random hosts, while leaders die: each is done once, or the last one would not be right.
+fn toggles(world: &mut World) {
+    world.network.loss_permille = world.pick(&[0, 50, 200]);
+    world.add_sender(&Feed::of(&[9_000]));
+    (0..5).for_each(|_| _ = world.add_listener(true));
+    world.run_for(4 * SECOND);
+    let mut paused = false;
+    for round in 0..12 {
+        let up: Vec<usize> = (0..6).filter(|host| world.hosts[*host].up).collect();
+        let host = world.pick(&up);
+        let number = world.command(host, Change::Toggle);
+        if round % 4 == 1 {
+            let after = world.random(400_000);
+            world.run_for(after);
+            // Not the one who was asked: it has to tell.
+            let leader = world
+                .leaders()
+                .first()
+                .copied()
+                .filter(|leader| *leader != host);
+            leader
+                .into_iter()
+                .for_each(|leader| world.strike(&Fault::Crash(leader)));
+        }
+        let pause = 2 * SECOND + world.random(2 * SECOND);
+        world.run_for(pause);
+        if world.outcomes.get(&number) != Some(&Ok(())) {
+            return world.violate("commands", format!("{number:x} was not done"));
+        }
+        paused = !paused;
+        for host in world.leaders() {
+            let wishes = world.hosts[host].engine.node.programme().wishes();
+            if wishes.paused != paused {
+                return world.violate(
+                    "commands",
+                    format!("round {round}: {host} is paused: {}", !paused),
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn no_command_is_lost_or_done_twice() {
+    runs(toggles, 0..30);
+}
+
+/// The plans that standbys and their leader hold.
+fn plans(world: &World) -> BTreeSet<u32> {
+    let hosts = world.hosts.iter().take(4).filter(|host| host.up);
+    let nodes = hosts.map(|host| &host.engine.node);
+    let nodes = nodes.filter(|node| node.followed_term().is_some());
+    nodes.map(|node| node.programme().digest().0).collect()
+}
+
+/// Whatever is asked for while computers come and go: the invariants hold, and in the end all have the same queue.
+fn edits(world: &mut World) {
+    let tracks = [400, 900, 150, 1_200, 60, 700, 2_000, 300];
+    let mut feed = Feed::of(&tracks);
+    feed.second_us = world.pick(&[10_000, 200_000, 700_000]);
+    feed.looped = world.random(3) == 0;
+    feed.ready = world.pick(&[None, Some(800)]);
+    world.network.loss_permille = world.pick(&[0, 0, 50]);
+    world.add_sender(&feed);
+    (0..4).for_each(|number| _ = world.add_listener(number < 3));
+    world.run_for(2 * SECOND);
+    for _ in 0..25 {
+        let listed: Vec<TrackId> = match world.leaders().first() {
+            Some(leader) => {
+                let list = world.hosts[*leader].engine.node.programme().list();
+                list.tracks().iter().map(|track| track.id).collect()
+            }
+            None => Vec::new(),
+        };
+        let is_here = |host: &usize| world.hosts[*host].up && !world.hosts[*host].watch.is_done;
+        let up: Vec<usize> = (0..5).filter(is_here).collect();
+        if listed.is_empty() || up.is_empty() {
+            break;
+        }
+        let (host, song, other) = (world.pick(&up), world.pick(&listed), world.pick(&listed));
+        let change = match world.random(17) {
+            0..=2 => Change::Next(None),
+            3 => Change::Previous,
+            4 => Change::Play(song),
+            5 => Change::Seek(world.random(2_000)),
+            6 => Change::SeekBy(world.random(1_000) as i64 - 500),
+            7 => Change::Pause,
+            8 | 9 => Change::Resume,
+            10 => Change::Remove(song),
+            11 | 12 => Change::Move {
+                song,
+                before: Some(other),
+            },
+            13 => Change::Shuffle,
+            15 if world.random(4) == 0 => Change::Clear,
+            15 => {
+                world.strike(&Fault::Join(Feed::of(&[150, 100])));
+                continue;
+            }
+            14 => Change::Repeat(world.pick(&[Repeat::Off, Repeat::All, Repeat::One])),
+            _ => Change::Next(Some(song)),
+        };
+        world.command(host, change);
+        if world.random(8) == 0 {
+            let fault = match world.random(4) {
+                0 => Fault::Crash(world.leaders().first().copied().unwrap_or(host)),
+                1 => Fault::Pause(host, 50_000 + world.random(SECOND)),
+                2 => Fault::Leave(host),
+                _ => Fault::Partition((0..5).map(|_| world.random(2) as u8).collect()),
+            };
+            let after = world.random(300_000);
+            world.fault_in(after, fault);
+            world.fault_in(after + 2 * SECOND, Fault::Heal);
+        }
+        let pause = world.pick(&[0, 30_000, 300_000, 2 * SECOND]);
+        world.run_for(pause);
+    }
+    let last = world.pick(&[1, 2, 3]);
+    if world.hosts[last].up {
+        world.command(last, Change::Resume);
+    }
+    world.run_for(8 * SECOND);
+    // A plan that has just changed is copied within a moment.
+    let differ = |world: &mut World| {
+        world.run_for(13_000);
+        plans(world).len() > 1
+    };
+    if (0..40).all(|_| differ(world)) {
+        let plans = plans(world);
+        world.violate("commands", format!("queues differ: {plans:06x?}"));
+    }
+}
+
+#[test]
+fn the_rules_hold_whatever_people_ask_for() {
+    runs(edits, 0..60);
+}
+
+#[test]
+fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
+    for (after_us, outcome) in [(0, Ok(())), (SECOND, Err(Refusal::NotHeld))] {
+        let mut world = World::new(5);
+        (0..2).for_each(|_| _ = world.add_listener(true));
+        // The first one leads; another sender is not missed before its hellos are.
+        let first = (after_us == 0).then(|| world.add_sender(&Feed::of(&[3_000])));
+        world.run_for(SECOND);
+        let ready = Some(800);
+        let sender = world.add_sender(&Feed {
+            ready,
+            ..Feed::of(&[3_000; 5])
+        });
+        world.run_for(5 * SECOND);
+        let (playing, last) = (name(world.track(0)), world.track(4));
+        world.strike(&Fault::Crash(sender));
+        world.run_for(after_us);
+        assert_eq!(world.ask(first.unwrap_or(0), Change::Play(last)), outcome);
+        world.run_for(8 * SECOND);
+        assert_eq!(world.leaders().len(), 1, "{}", world.told());
+        let leader = &world.hosts[world.leaders()[0]].engine.node;
+        assert_eq!(
+            leader.current_song().map(|(song, _)| name(song)),
+            Some(playing)
+        );
+        let heard = sounds(&world, 1).len();
+        world.run_for(SECOND);
+        assert!(sounds(&world, 1).len() > heard + 40, "{}", world.told());
+    }
+}

@@ -1,0 +1,170 @@
+//! Announcement before live sound before the queue before the fallback, whoever dies meanwhile.
+
+use lanradio_core::station::mix::{FADE, LIVE};
+use lanradio_wire::TrackId;
+use lanradio_wire::command::Change;
+
+use crate::commands::{name, sounds, station};
+use crate::simulator::faults::Fault;
+use crate::simulator::host::{Heard, payload};
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+/// The host that only listens.
+const ROOM: usize = 4;
+
+impl World {
+    fn set_live(&mut self, host: usize, sounds: bool) {
+        self.say(&format!("{host} has live sound: {sounds}"));
+        let now = self.hosts[host].clock.local(self.now_us);
+        self.hosts[host]
+            .engine
+            .node
+            .set_live(sounds.then_some("Live"), now);
+        self.wake_if_awake(host);
+    }
+
+    fn record(&mut self, host: usize, frames: u64) -> TrackId {
+        let track = TrackId(u128::from(self.random.bits()).to_le_bytes());
+        (0..frames).for_each(|k| self.hosts[host].shelf.insert(track, k, &payload(track, k)));
+        track
+    }
+
+    fn speak(&mut self, host: usize, frames: u64) -> u32 {
+        let (voice, owner) = (
+            self.record(host, frames),
+            self.hosts[host].engine.node.config().node,
+        );
+        self.command(
+            host,
+            Change::Announce {
+                voice,
+                owner,
+                frames: Some(frames),
+            },
+        );
+        name(voice)
+    }
+
+    fn run_about(&mut self, us: u64) {
+        let us = us + self.random(SECOND / 2);
+        self.run_for(us);
+    }
+
+    /// What the room has heard in one piece: track, first frame, last frame.
+    fn pieces(&self) -> Vec<(u32, u64, u64)> {
+        sounds(self, ROOM)
+            .chunk_by(|one, next| (one.0, one.1 + 1) == *next)
+            .map(|piece| (piece[0].0, piece[0].1, piece[piece.len() - 1].1))
+            .collect()
+    }
+
+    #[track_caller]
+    fn expect(&self, holds: bool) {
+        assert!(
+            holds && self.violations.is_empty(),
+            "seed {}: {:?} {:?}\n{}",
+            self.seed,
+            self.pieces(),
+            self.violations,
+            self.told()
+        );
+    }
+
+    fn has_no_gap(&self) -> bool {
+        !self.hosts[ROOM]
+            .heard
+            .iter()
+            .any(|heard| matches!(heard, Heard::Concealed(_)))
+    }
+}
+
+#[test]
+fn after_live_sound_the_song_goes_on_where_it_was_without_a_gap() {
+    for seed in 0..60 {
+        let mut world = World::new(seed);
+        world.quorum = world.pick(&[1, 1, 3]);
+        world.add_sender(&Feed::of(&[3_000]));
+        (1..=ROOM).for_each(|host| _ = world.add_listener(host < ROOM));
+        world.run_about(3 * SECOND);
+        let host = world.pick(&[0, 1, 2, 3]);
+        world.set_live(host, true);
+        world.run_about(4 * SECOND);
+        match seed % 3 {
+            0 => world.set_live(host, false),
+            _ => world.strike(&Fault::Crash(host)),
+        }
+        world.run_for(3 * SECOND);
+        world.expect(world.has_no_gap() && matches!(world.pieces()[..], [(song, 0, left), (live, 0, 100..), (same, resumed, _)] if (live, same) == (name(LIVE), song) && resumed + FADE == left + 1));
+    }
+}
+
+#[test]
+fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
+    for seed in 0..40 {
+        let mut world = station(&[3_000], seed);
+        world.network.loss_permille = world.pick(&[0, 50]);
+        let first = world.speak(1, 150);
+        world.run_about(SECOND / 2);
+        let second = world.speak(1, 100);
+        world.run_about(SECOND);
+        world.strike(&Fault::Crash(1));
+        world.run_about(seed % 5 * SECOND);
+        world.strike(&Fault::Crash(0));
+        world.run_for(9 * SECOND);
+        world.expect(world.has_no_gap() && matches!(world.pieces()[..], [_, (one, 0, 149), _, (other, 0, 99), _] if (one, other) == (first, second)));
+    }
+}
+
+/// Nothing is left stuck: in the end the queue plays, or the fallback.
+#[test]
+fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
+    for seed in 0..if std::env::var_os("LANRADIO_PROOF").is_some() {
+        1_000
+    } else {
+        60
+    } {
+        let mut world = station(&[400, 300], seed);
+        let spare = world.record(0, 500);
+        let node = &mut world.hosts[0].engine.node;
+        node.list_fallback(None, spare, "spare", "");
+        node.track_begun(spare);
+        node.track_finished(spare, 500, Some([1; 32]));
+        world.run_for(3 * SECOND);
+        world.network.loss_permille = world.pick(&[0, 0, 50]);
+        for _ in 0..12 {
+            let up: Vec<_> = (0..ROOM).filter(|host| world.hosts[*host].up).collect();
+            let (host, length) = (world.pick(&up), 1 + world.random(150));
+            match world.random(10) {
+                0 | 1 => world.set_live(host, true),
+                2 => up.iter().for_each(|host| world.set_live(*host, false)),
+                3 | 4 => _ = world.speak(host, length),
+                5 if up.len() > 2 => world.strike(&Fault::Crash(
+                    world.leaders().first().copied().unwrap_or(host),
+                )),
+                6 => world.strike(&Fault::Pause(host, length * 4_000)),
+                7 => _ = world.command(host, Change::Toggle),
+                _ => _ = world.command(host, Change::Next(None)),
+            }
+            let pause = world.pick(&[0, 0, 2 * SECOND]);
+            world.run_about(pause);
+        }
+        (0..ROOM).for_each(|host| world.set_live(host, false));
+        world.run_for(3 * SECOND);
+        world.command(ROOM, Change::Resume);
+        world.run_for(25 * SECOND);
+        let before = sounds(&world, ROOM).len();
+        world.run_for(SECOND);
+        // Covers of live sound that was only late differ from it, by design.
+        world
+            .violations
+            .retain(|violation| violation.invariant != "S3");
+        world.expect(
+            sounds(&world, ROOM)[before..]
+                .iter()
+                .filter(|sound| sound.0 == name(spare))
+                .count()
+                > 40,
+        );
+    }
+}

@@ -1,0 +1,166 @@
+//! Stations with a passphrase, and an adversary who records, replays, alters, delays and invents.
+
+use lanradio_wire::keys::Key;
+
+use crate::directed::{a_crash, crash_after_crash, runs};
+use crate::seeds::{no_invariant_breaks, prepare, prepare_with_quorum};
+use crate::simulator::adversary::Adversary;
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Heard;
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+
+fn besiege(world: &mut World) {
+    world.key = Some(Key::new([1; 32]));
+    world.adversary = Some(Adversary::new(world.seed));
+}
+
+fn besieged(seed: u64) -> World {
+    let mut world = World::new(seed);
+    besiege(&mut world);
+    world
+}
+
+/// A sender and three listeners, for twelve seconds of music.
+fn station(mut world: World) -> World {
+    world.add_sender(&Feed::of(&[600]));
+    (0..3).for_each(|n| _ = world.add_listener(n < 2));
+    world
+}
+
+fn played(world: &World, host: usize) -> usize {
+    world.hosts[host]
+        .heard
+        .iter()
+        .filter(|heard| matches!(heard, Heard::Played(..)))
+        .count()
+}
+
+/// Plays all that was sent on another evening, with its times and addresses.
+fn replay_yesterday(world: &mut World) {
+    let mut yesterday = station(besieged(world.seed + 1_000));
+    yesterday.run_for(14 * SECOND);
+    for (to, packet) in yesterday.adversary.unwrap().tape {
+        let at_us = packet.arrived_us;
+        world.inject(to, packet, at_us);
+    }
+}
+
+#[test]
+fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
+    let run = |seed: u64| {
+        let mut world = besieged(seed);
+        if seed % 4 == 3 {
+            prepare_with_quorum(&mut world)
+        } else {
+            prepare(&mut world)
+        }
+        world.run_to_the_end(25 * SECOND);
+        world
+    };
+    let in_full = std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1");
+    let coverage = [
+        "covers",
+        "claims",
+        "merges",
+        "hand-overs",
+        "repairs",
+        "no_tag",
+        "wrong_tag",
+        "replayed",
+        "unproven",
+    ];
+    no_invariant_breaks(if in_full { 2_000 } else { 200 }, run, &coverage);
+}
+
+#[test]
+fn crashes_are_not_heard_with_an_adversary_either() {
+    runs(
+        |world| {
+            besiege(world);
+            a_crash(world)
+        },
+        0..80,
+    );
+    runs(
+        |world| {
+            besiege(world);
+            crash_after_crash(world)
+        },
+        0..30,
+    );
+}
+
+#[test]
+fn the_recording_of_an_old_evening_is_nobodys_station() {
+    let mut world = station(besieged(1));
+    world.strike(&Fault::Crash(0));
+    replay_yesterday(&mut world);
+    for _ in 0..140 {
+        world.run_for(SECOND / 10);
+        assert!(
+            world
+                .hosts
+                .iter()
+                .all(|host| host.engine.selector.player().is_none())
+        );
+    }
+    assert!(world.counts["unproven"] > 300, "{:?}", world.counts);
+}
+
+#[test]
+fn an_adversary_costs_no_frame_no_time_and_no_message_but_some_greetings() {
+    for seed in 0..10 {
+        let (mut alone, mut beset) = (station(besieged(seed)), station(besieged(seed)));
+        alone.adversary = None;
+        replay_yesterday(&mut beset);
+        for world in [&mut alone, &mut beset] {
+            world.run_for(5 * SECOND + seed * 7_000);
+            let late = world.add_listener(false);
+            world.run_for(60_000);
+            assert!(played(world, late) > 0, "seed {seed}: a newcomer waits");
+            world.run_to_the_end(9 * SECOND);
+            assert!(
+                world.violations.is_empty() && world.counts["concealed"] == 0,
+                "{}",
+                world.told()
+            );
+            assert!((1..4).all(|host| played(world, host) == 600));
+        }
+        let messages = |world: &World| world.sent.values().map(|(count, _)| count).sum::<u64>();
+        assert!(
+            messages(&beset) <= messages(&alone) * 103 / 100,
+            "{:?}\n{:?}",
+            beset.sent,
+            alone.sent
+        );
+        // Each of four nodes greets three recorded ones: 16 times, then four times a second.
+        assert!(beset.counts["greetings"] <= 2 * alone.counts["greetings"] + 4 * 3 * (16 + 4 * 14));
+        assert!(beset.counts["injected"] > 5_000);
+    }
+}
+
+#[test]
+fn with_the_key_the_same_adversary_gets_in() {
+    let mut world = station(besieged(1));
+    world.adversary.as_mut().unwrap().key = world.key.clone().unwrap();
+    world.run_to_the_end(5 * SECOND);
+    assert!(
+        world
+            .violations
+            .iter()
+            .any(|broken| broken.invariant == "K1")
+    );
+}
+
+/// A late heartbeat lets a lone listener join a leader that is gone, with neither a frame nor a plan.
+#[test]
+fn whoever_has_heard_one_heartbeat_and_no_more_does_not_wait_for_ever() {
+    let run = |world: &mut World| {
+        besiege(world);
+        prepare(world);
+        world.run_to_the_end(25 * SECOND);
+    };
+    runs(run, 514..515);
+}

@@ -1,0 +1,379 @@
+//! What becomes of the list when senders come, go and stand still?
+
+use std::collections::BTreeSet;
+
+use lanradio_core::station::hints::Origin;
+use lanradio_core::station::playlist::ListedTrack;
+use lanradio_wire::{NodeId, TrackId};
+
+use crate::directed::runs;
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Heard;
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+
+/// Whether a sender has left, or its programme is over.
+fn is_done(world: &World, number: usize) -> bool {
+    world.hosts[number].engine.node.followed_term().is_none()
+}
+
+/// A founder dies before its songs were copied. Who came after it is asked to leave.
+fn after_a_lost_founder(world: &mut World) {
+    let mut feed = Feed::of(world.pick(&[&[6_000][..], &[5_000, 900], &[400, 5_000, 900]]));
+    feed.second_us = world.pick(&[2_000, 10_000, 200_000]);
+    world.add_sender(&feed);
+    let listeners = 1 + world.random(3);
+    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    let at = 400_000 + world.random(SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Stingy(0));
+    let second = world.add_sender(&Feed::of(&[300]));
+    let at = SECOND + world.random(SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Crash(0));
+    let at = world.random(6 * SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Leave(second));
+    world.run_for(15 * SECOND);
+    if !is_done(world, second) {
+        world.violate("leaves", format!("{second} waits for what nobody has"));
+    }
+    world.run_for(130 * SECOND);
+    let last = world
+        .transcript
+        .iter()
+        .rfind(|line| line.contains(" plays track "));
+    let own = format!("track {}0", char::from(b'A' + second as u8));
+    if last.is_none_or(|line| !line.contains(&own)) {
+        world.violate("leaves", format!("{own} was not played: {last:?}"));
+    }
+}
+
+#[test]
+fn who_came_after_a_lost_founder_leaves_when_its_own_songs_are_safe() {
+    runs(after_a_lost_founder, 0..10);
+}
+
+/// Ctrl-Z and `fg`: a process stands still, and hears all at once what the others did meanwhile.
+fn a_process_that_was_stopped(world: &mut World) {
+    world.add_sender(&Feed::of(&[3_000]));
+    (0..2 + world.random(3)).for_each(|_| _ = world.add_listener(true));
+    for _ in 0..4 {
+        let at = 2 * SECOND + world.random(4 * SECOND);
+        world.run_for(at);
+        let stopped = world.random(world.hosts.len() as u64) as usize;
+        let for_us = world.pick(&[300_000, SECOND, 4 * SECOND, 9 * SECOND]);
+        world.strike(&Fault::Pause(stopped, for_us));
+        world.run_for(for_us);
+    }
+    world.run_for(4 * SECOND);
+    let accuses = |line: &&String| line.contains("in this station's name");
+    if let Some(line) = world.transcript.iter().find(accuses).cloned() {
+        world.violate("accuses", line);
+    }
+}
+
+#[test]
+fn nobody_is_accused_because_a_process_was_stopped() {
+    runs(a_process_that_was_stopped, 0..20);
+}
+
+/// Tracks that the programme still plays, as its leader knows it.
+fn listed(world: &World) -> Vec<(Option<Origin>, usize)> {
+    let Some(leader) = world.leaders().first().copied() else {
+        return Vec::new();
+    };
+    let programme = world.hosts[leader].engine.node.programme();
+    let comes: BTreeSet<TrackId> = (programme.list().to_come().map(|track| track.id)).collect();
+    let tracks = comes.iter().filter_map(|track| programme.listed(*track));
+    let host = |owner: NodeId| world.names.get(&owner.short()).copied();
+    let tracks = tracks.filter_map(|track| Some((track.hints.origin, host(track.owner)?)));
+    let mut tracks: Vec<_> = tracks.collect();
+    tracks.sort();
+    tracks
+}
+
+fn origins(world: &World) -> Vec<Option<u64>> {
+    let listed = listed(world).into_iter();
+    listed
+        .map(|(origin, _)| origin.map(|Origin(file)| file))
+        .collect()
+}
+
+fn loop_of(tracks: &[u64], first_file: u64) -> Feed {
+    Feed {
+        looped: true,
+        origin: Some(first_file),
+        ..Feed::of(tracks)
+    }
+}
+
+/// Somebody whose `send` is over, one way or another, and is started again after a while.
+fn end(world: &mut World, sender: usize) {
+    let fault = world.pick(&[true, false]);
+    world.strike(&match fault {
+        true => Fault::Crash(sender),
+        false => Fault::Leave(sender),
+    });
+    // Nobody is started again before it is gone.
+    while world.hosts[sender].up && !is_done(world, sender) {
+        world.run_for(10_000);
+    }
+    let pause = world.pick(&[100_000, SECOND, 5 * SECOND, 60 * SECOND]);
+    world.run_for(pause);
+}
+
+fn nobody_noticed(world: &mut World) {
+    for number in 0..world.hosts.len() {
+        let concealed = world.concealed(number);
+        if world.hosts[number].up && concealed > 0 {
+            world.violate("unheard", format!("{number} conceals {concealed} frames"));
+        }
+    }
+}
+
+fn a_loop_that_is_started_again_and_again(world: &mut World) {
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    let feed = loop_of(&[300, 400, 250], 10);
+    let mut sender = world.add_sender(&feed);
+    world.run_for(4 * SECOND);
+    for _ in 0..4 {
+        end(world, sender);
+        sender = world.add_sender(&feed);
+        let at = 5 * SECOND + world.random(5 * SECOND);
+        world.run_for(at);
+        if origins(world) != [Some(10), Some(11), Some(12)] {
+            let text = format!("the loop is {:?}", listed(world));
+            world.violate("returns", text);
+        }
+        if is_done(world, sender) {
+            world.violate("returns", format!("{sender} does not stay with its loop"));
+        }
+    }
+    nobody_noticed(world);
+}
+
+#[test]
+fn a_sender_that_returns_finds_its_loop() {
+    runs(a_loop_that_is_started_again_and_again, 0..12);
+}
+
+/// The last frame that was on air.
+fn last_frame(world: &World) -> Option<u64> {
+    world.checks.first.keys().map(|(_, index)| index.0).max()
+}
+
+fn a_list_that_is_started_again(world: &mut World) {
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    let mut feed = loop_of(&[3_600, 400], 10);
+    feed.looped = false;
+    let first = world.add_sender(&feed);
+    world.run_for(4 * SECOND);
+    end(world, first);
+    let again = world.add_sender(&feed);
+    world.run_for(85 * SECOND);
+    if last_frame(world) != Some(3_999) || !is_done(world, again) {
+        let text = format!("the last frame is {:?}, not 3999", last_frame(world));
+        world.violate("returns", text);
+    }
+    nobody_noticed(world);
+}
+
+#[test]
+fn a_sender_that_returns_to_its_songs_does_not_play_them_twice() {
+    runs(a_list_that_is_started_again, 0..12);
+}
+
+fn the_same_song_again(world: &mut World) {
+    world.add_listener(true);
+    let mut feed = loop_of(&[400], 10);
+    feed.looped = false;
+    let first = world.add_sender(&feed);
+    // While the first sender is still there, and after it was played.
+    let at = SECOND + world.random(6 * SECOND);
+    world.run_for(at);
+    let second = world.add_sender(&feed);
+    world.run_for(15 * SECOND);
+    let third = world.add_sender(&feed);
+    world.run_for(12 * SECOND);
+    let done = [first, second, third].map(|sender| is_done(world, sender));
+    let heard = world.hosts[0].heard.iter();
+    let played = heard
+        .filter(|heard| matches!(heard, Heard::Played(..)))
+        .count();
+    if done != [true; 3] || played < 1_195 {
+        world.violate(
+            "again",
+            format!("{played} frames of 1200 are heard, {done:?}"),
+        );
+    }
+}
+
+#[test]
+fn who_sends_a_song_again_hears_it_again() {
+    runs(the_same_song_again, 0..12);
+}
+
+fn another_list_in_its_place(world: &mut World) {
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    let first = world.add_sender(&loop_of(&[300, 4_000, 250], 10));
+    let other = world.add_sender(&loop_of(&[350], 50));
+    let at = 4 * SECOND + world.random(9 * SECOND);
+    world.run_for(at);
+    end(world, first);
+    let new = world.add_sender(&loop_of(&[500, 200], 30));
+    world.hosts[new].engine.node.replace_lists();
+    // As soon as the old sender counts as gone.
+    world.run_for(8 * SECOND);
+    // What is sent by those that are here stays.
+    if origins(world) != [Some(30), Some(31), Some(50)] || is_done(world, other) {
+        let text = format!("the loop is {:?}", listed(world));
+        world.violate("replaces", text);
+    }
+    let fault = match world.random(2) {
+        0 => Fault::Crash(new),
+        _ => Fault::Leave(new),
+    };
+    world.strike(&fault);
+    world.run_for(20 * SECOND);
+    nobody_noticed(world);
+}
+
+#[test]
+fn a_list_takes_the_place_of_one_without_a_sender() {
+    runs(another_list_in_its_place, 0..25);
+}
+
+/// Tracks that come again and are shorter than they were made.
+fn parts(world: &World) -> usize {
+    let Some(leader) = world.leaders().first().copied() else {
+        return 0;
+    };
+    let programme = world.hosts[leader].engine.node.programme();
+    let is_part = |track: &&ListedTrack| {
+        let tag = u32::from_be_bytes(track.id.0[..4].try_into().unwrap());
+        track.frames != world.tracks.get(&tag).copied()
+    };
+    programme.list().to_come().filter(is_part).count()
+}
+
+fn a_loop_that_was_left_before_it_was_copied(world: &mut World) {
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    let feed = loop_of(&[900, 400, 250], 10);
+    let first = world.add_sender(&feed);
+    let at = world.pick(&[0, 350_000]);
+    world.run_for(at);
+    // From now on others have only what they hear.
+    world.strike(&Fault::Stingy(first));
+    let at = 2 * SECOND + world.random(20 * SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Crash(first));
+    let pause = world.pick(&[100_000, SECOND, 5 * SECOND]);
+    world.run_for(pause);
+    let again = world.add_sender(&feed);
+    world.run_for(80 * SECOND);
+    if origins(world) != [Some(10), Some(11), Some(12)] || parts(world) > 0 {
+        let text = format!("{} parts in the loop {:?}", parts(world), listed(world));
+        world.violate("returns", text);
+    }
+    if is_done(world, again) {
+        world.violate("returns", format!("{again} does not stay with its loop"));
+    }
+}
+
+#[test]
+fn a_sender_that_returns_brings_what_was_lost_of_its_loop() {
+    runs(a_loop_that_was_left_before_it_was_copied, 0..20);
+}
+
+/// Somebody corrects the titles of some songs, and starts the sender again.
+fn a_loop_whose_files_were_changed(world: &mut World) {
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    let unchanged = world.add_sender(&loop_of(&[300], 30));
+    world.run_for(SECOND);
+    let first = world.add_sender(&loop_of(&[350, 400], 10));
+    world.run_for(8 * SECOND);
+    end(world, first);
+    let changed = [(10, 1), (11, 1)].map(|(place, state)| Origin::new(place, state));
+    world.add_sender(&loop_of(&[360, 410], changed[0].0));
+    world.run_for(60 * SECOND);
+    let expected = [Origin(30), changed[0], changed[1]].map(|Origin(file)| Some(file));
+    if origins(world) != expected || is_done(world, unchanged) {
+        world.violate("returns", format!("the loop is {:?}", listed(world)));
+    }
+    nobody_noticed(world);
+}
+
+#[test]
+fn a_file_that_was_changed_takes_the_place_of_its_old_self() {
+    runs(a_loop_whose_files_were_changed, 0..12);
+}
+
+/// The only other node goes while it is not known yet whether the song of the one that came back goes on.
+fn a_sender_that_leads_as_soon_as_it_returns(world: &mut World) {
+    world.add_listener(true);
+    let mut feed = loop_of(&[1_500], 10);
+    (feed.looped, feed.second_us) = (false, 200_000);
+    let first = world.add_sender(&feed);
+    let at = 3 * SECOND + world.random(SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Crash(first));
+    world.run_for(SECOND);
+    let again = world.add_sender(&feed);
+    let at = SECOND + world.random(2 * SECOND);
+    world.run_for(at);
+    let fault = match world.random(2) {
+        0 => Fault::Crash(0),
+        _ => Fault::Leave(0),
+    };
+    world.strike(&fault);
+    world.run_for(70 * SECOND);
+    let own = format!("{again} plays track {}0", char::from(b'A' + again as u8));
+    let is_played = world.transcript.iter().any(|line| line.contains(&own));
+    if !is_played || !is_done(world, again) {
+        let text = format!("played: {is_played}, over: {}", is_done(world, again));
+        world.violate("returns", text);
+    }
+}
+
+#[test]
+fn a_sender_that_leads_as_soon_as_it_returns_plays_its_song() {
+    runs(a_sender_that_leads_as_soon_as_it_returns, 0..12);
+}
+
+/// A sender whose list is longer than what it encodes ahead dies.
+fn a_long_list_without_its_sender(world: &mut World) {
+    let mut feed = Feed::of(&[400, 250, 600, 300, 90, 500, 350, 200, 450, 700]);
+    feed.looped = world.random(2) == 0;
+    feed.ready = Some(world.pick(&[500, 900]));
+    world.add_sender(&feed);
+    let listeners = 1 + world.random(3) as usize;
+    (0..listeners).for_each(|_| _ = world.add_listener(true));
+    let at = 2 * SECOND + world.random(60 * SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Crash(0));
+    let heard = |world: &World, host: usize| {
+        let heard = world.hosts[host].heard.iter();
+        heard
+            .filter(|heard| matches!(heard, Heard::Played(..)))
+            .count()
+    };
+    // What is held of it has been played by then.
+    world.run_for(60 * SECOND);
+    let before: Vec<usize> = (1..=listeners).map(|host| heard(world, host)).collect();
+    world.run_for(10 * SECOND);
+    for (host, before) in (1..).zip(before) {
+        let played = heard(world, host) - before;
+        let is_over = world.hosts[host].off_air.is_some();
+        if played < 480 && (feed.looped || !is_over) {
+            let text = format!("{host} heard {played} frames in 10 s, off air: {is_over}");
+            world.violate("lists", text);
+        }
+    }
+}
+
+#[test]
+fn a_list_that_is_longer_than_what_is_held_outlives_its_sender() {
+    runs(a_long_list_without_its_sender, 0..40);
+}

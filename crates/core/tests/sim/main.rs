@@ -1,0 +1,37 @@
+//! Does the protocol hold, whatever the network and the machines do? The production [`lanradio_core::station::Node`] and the
+//! production player, N of each, on a virtual network under virtual time.
+//!
+//! * `simulator`: the hosts, their network, and the invariants
+//! * `directed`: runs that aim at one invariant: crash after crash, a hundred takeovers
+//! * `adapting`: how long a buffer that adapts becomes
+//! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
+//! * `scenarios`: named runs; `agreement`: those with a quorum
+//! * `repair`: what the network drops, and what of it is heard: a table
+//! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
+//! * `seeds`: random runs by the thousand
+//! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
+//! * `flaws`: deliberately broken nodes, each caught by an invariant
+
+#![allow(
+    clippy::unwrap_used,
+    reason = "tests: a failed unwrap is a failed test"
+)]
+mod adapting;
+mod agreement;
+mod commands;
+mod directed;
+#[cfg(debug_assertions)]
+mod flaws;
+mod forged;
+mod interruptions;
+mod keyed;
+mod lists;
+mod repair;
+#[path = "../../../../benches/figures/report.rs"]
+mod report;
+mod reporting;
+mod scenarios;
+mod seeds;
+mod simulator;
+mod syncing;
+mod traffic;

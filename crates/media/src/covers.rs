@@ -1,0 +1,151 @@
+//! Where are the covers of the songs that a node holds?
+//!
+//! Beside the music, and within the same budget, of which they may take a quarter: that is enough for songs of the usual length, and where
+//! songs are short and pictures large, the music comes first. A whole picture is handed out as it is, so that a hundred people who look at
+//! it cost no copy.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::picture::Picture;
+use lanradio_wire::TrackId;
+use lanradio_wire::cover::{COVER, Cover, MAX_COVER_BYTES, packets};
+use lanradio_wire::media::MAX_PAYLOAD_BYTES;
+
+/// The part of the budget that covers may take.
+const SHARE: u64 = 4;
+
+/// Pictures, whole or as far as they were copied.
+#[derive(Debug)]
+pub(super) struct Covers {
+    held: BTreeMap<TrackId, Arc<Vec<u8>>>,
+    limit_bytes: u64,
+}
+
+impl Covers {
+    /// None yet, beside music within this budget.
+    pub(super) fn new(budget_bytes: u64) -> Covers {
+        Covers {
+            held: BTreeMap::new(),
+            limit_bytes: budget_bytes / SHARE,
+        }
+    }
+
+    /// Whether there is room for all of a picture.
+    pub(super) fn has_room_for(&self, cover: Cover) -> bool {
+        let numbers = cover.numbers();
+        let missing = (numbers.end - numbers.start).saturating_sub(self.held_from(cover.id, COVER));
+        self.bytes_held() + missing * MAX_PAYLOAD_BYTES as u64 <= self.limit_bytes
+    }
+
+    /// Keeps a picture that was found here; none if there is no room.
+    pub(super) fn keep_picture(&mut self, picture: &Picture) -> Option<Cover> {
+        let cover = Cover::of(picture.as_ref()).filter(|cover| self.has_room_for(*cover))?;
+        self.held.insert(cover.id, Arc::clone(picture.bytes()));
+        Some(cover)
+    }
+
+    /// Keeps packet `k` of a picture; `false` if it is not the next one, or there is no room.
+    pub(super) fn keep(&mut self, id: TrackId, k: u64, packet: &[u8]) -> bool {
+        let has_room = self.bytes_held() + packet.len() as u64 <= self.limit_bytes;
+        if !has_room || packet.is_empty() || k != COVER + self.held_from(id, COVER) {
+            return false;
+        }
+        let picture = self.held.entry(id).or_default();
+        // Only the last packet is shorter than others, and whole pictures are shared.
+        let can_grow =
+            picture.len().is_multiple_of(MAX_PAYLOAD_BYTES) && picture.len() < MAX_COVER_BYTES;
+        let picture = Arc::get_mut(picture).filter(|_| can_grow);
+        picture.is_some_and(|picture| {
+            picture.extend_from_slice(packet);
+            true
+        })
+    }
+
+    /// The packet of number `k`.
+    pub(super) fn get(&self, id: TrackId, k: u64) -> Option<&[u8]> {
+        let at = usize::try_from(k.checked_sub(COVER)?).ok()?;
+        packets(self.held.get(&id)?).nth(at)
+    }
+
+    /// How many packets are here from number `k` on.
+    pub(super) fn held_from(&self, id: TrackId, k: u64) -> u64 {
+        let held = self.held.get(&id);
+        let held = held.map_or(0, |held| packets(held).len() as u64);
+        (COVER + held).saturating_sub(k)
+    }
+
+    /// A picture, if all of it is here.
+    pub(super) fn whole(&self, cover: Cover) -> Option<Picture> {
+        let numbers = cover.numbers();
+        let is_whole = self.held_from(cover.id, numbers.start) >= numbers.end - numbers.start;
+        let held = self.held.get(&cover.id).filter(|_| is_whole)?;
+        Picture::shared(Arc::clone(held))
+    }
+
+    pub(super) fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
+        self.held.retain(|id, _| is_needed(*id));
+    }
+
+    /// Bytes of pictures in memory.
+    pub(super) fn bytes_held(&self) -> u64 {
+        let bytes = self.held.values().map(|held| held.capacity() as u64);
+        bytes.sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn picture(bytes: usize) -> Picture {
+        let mut picture = vec![7; bytes];
+        picture[..3].copy_from_slice(b"\xFF\xD8\xFF");
+        Picture::of(&picture).expect("a JPEG")
+    }
+
+    #[test]
+    fn a_copied_cover_is_there_when_its_last_packet_has_come() {
+        for bytes in [
+            3,
+            MAX_PAYLOAD_BYTES,
+            MAX_PAYLOAD_BYTES + 1,
+            4 * MAX_PAYLOAD_BYTES,
+        ] {
+            let (mut owner, mut copier) = (Covers::new(1 << 20), Covers::new(1 << 20));
+            let picture = picture(bytes);
+            let cover = owner.keep_picture(&picture).expect("there is room");
+            for k in cover.numbers() {
+                assert_eq!(copier.whole(cover), None);
+                let packet = owner.get(cover.id, k).expect("it is held");
+                assert!(!copier.keep(cover.id, k + 1, packet), "out of order");
+                assert!(copier.keep(cover.id, k, packet) && !copier.keep(cover.id, k, packet));
+            }
+            assert_eq!(copier.whole(cover), Some(picture));
+            assert!(
+                !copier.keep(cover.id, cover.numbers().end, b"more")
+                    || bytes.is_multiple_of(MAX_PAYLOAD_BYTES)
+            );
+            assert_eq!(owner.get(cover.id, cover.numbers().end), None);
+        }
+    }
+
+    #[test]
+    fn what_has_no_room_is_not_begun() {
+        let mut covers = Covers::new(SHARE * 100_000);
+        let large = Cover::of(&[7; 60_000]).expect("a cover");
+        let first = covers
+            .keep_picture(&picture(60_000))
+            .expect("there is room");
+        assert!(covers.has_room_for(first) && !covers.has_room_for(large));
+        assert_eq!(covers.keep_picture(&picture(50_000)), None);
+        assert!(
+            (0..)
+                .take_while(|k| covers.keep(large.id, COVER + k, &[7; MAX_PAYLOAD_BYTES]))
+                .count()
+                < 40
+        );
+        covers.retain(|id| id == large.id);
+        assert!(covers.has_room_for(large));
+    }
+}

@@ -1,0 +1,48 @@
+//! How do programs of the first release use a library? They encode one track at a time, and play tracks in the order in which these came.
+
+use super::Library;
+use crate::track::Digest;
+use lanradio_wire::TrackId;
+
+impl Library {
+    /// Appends a frame to the track that was begun last; answers which that is and how many frames it has now.
+    pub fn push(&mut self, packet: &[u8]) -> Option<(TrackId, u64)> {
+        let id = self.newest()?;
+        Some((id, self.push_to(id, packet)?))
+    }
+
+    /// Ends the track that was begun last; answers which that is, its frames, and its hash.
+    pub fn finish(&mut self) -> Option<(TrackId, u64, Digest)> {
+        let id = self.newest()?;
+        let (frames, digest) = self.finish_track(id)?;
+        Some((id, frames, digest))
+    }
+
+    /// Whether another packet fits; makes room by dropping what came before this frame of this track.
+    pub fn has_room(&mut self, played_to: Option<(TrackId, u64)>) -> bool {
+        if let Some((playing, frame)) = played_to {
+            // While another node's track plays, what was encoded here is still to come.
+            let is_own = |track: &TrackId| self.own.contains_key(track);
+            let before = self.order.iter().take_while(|track| **track != playing);
+            let played = before.filter(|track| is_own(&playing) || !is_own(track));
+            let played: Vec<TrackId> = played.copied().collect();
+            self.drop_tracks(played, self.budget_bytes.saturating_sub(1));
+            if self.is_full() {
+                self.forget_before(playing, frame);
+            }
+        }
+        !self.is_full()
+    }
+
+    /// Whether frames that were encoded here are gone, so that the list cannot be played again from memory.
+    pub fn dropped_any(&self) -> bool {
+        self.dropped_any
+    }
+
+    fn newest(&self) -> Option<TrackId> {
+        self.order
+            .iter()
+            .copied()
+            .rfind(|track| self.own.contains_key(track))
+    }
+}

@@ -1,0 +1,225 @@
+//! How does a recipe become a packet? Music and voice are decoded, added up, and encoded again (see `station::mix`).
+//!
+//! The music must not move by a sample where mixed frames meet its own. A decoder lags by the look-ahead, and so would the next one: each
+//! frame is therefore made of the end of its own decoded block and the beginning of the next one.
+
+use std::cell::RefCell;
+
+use super::library::Library;
+use super::live::LiveBuffer;
+use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_PACKET_BYTES};
+use lanradio_wire::cover::Cover;
+use lanradio_wire::frames::Frames;
+use lanradio_wire::frames::Recipe;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, TrackId};
+
+/// Frames that new codecs make for nothing. Without prediction that brings them to where others would be.
+const RUN_UP: u64 = 4;
+
+type Block = [f32; FRAME_VALUES];
+
+/// Mixes frames; cheapest one after the other.
+#[derive(Default)]
+pub struct Mixer {
+    /// How it encodes.
+    pub config: EncoderConfig,
+    /// The live sound of this node.
+    pub live: Option<LiveBuffer>,
+    codecs: Option<Box<Codecs>>,
+}
+
+struct Codecs {
+    music: Decoder,
+    voice: Decoder,
+    encoder: Encoder,
+    /// The frame that they are ready for, and its decoded block.
+    next: FrameIndex,
+    block: Block,
+}
+
+impl Mixer {
+    /// As [`Frames::mix`]; none if libopus fails.
+    pub fn mix(
+        &mut self,
+        index: FrameIndex,
+        recipe: &dyn Fn(FrameIndex) -> Recipe,
+        live_due: Option<Instant>,
+        frames: &dyn Frames,
+    ) -> Option<Vec<u8>> {
+        let first = index.minus(RUN_UP);
+        let mut codecs = match self
+            .codecs
+            .take()
+            .filter(|codecs| (first..=index).contains(&codecs.next))
+        {
+            Some(codecs) => codecs,
+            None => Codecs::at(first, recipe(first), self.config, frames)?,
+        };
+        let mut live = [0.0; FRAME_VALUES];
+        while codecs.next < index {
+            codecs.encode(live, recipe(codecs.next.plus(1)), frames)?;
+        }
+        if let (Some(buffer), Some(due)) = (&mut self.live, live_due) {
+            buffer.take(due, &mut live);
+            ramp(&mut live, recipe(index).gain);
+        }
+        self.codecs
+            .insert(codecs)
+            .encode(live, recipe(index.plus(1)), frames)
+    }
+}
+
+impl Codecs {
+    fn at(
+        next: FrameIndex,
+        recipe: Recipe,
+        config: EncoderConfig,
+        frames: &dyn Frames,
+    ) -> Option<Box<Codecs>> {
+        let (music, voice, encoder) = (
+            Decoder::new().ok()?,
+            Decoder::new().ok()?,
+            Encoder::new(config).ok()?,
+        );
+        let mut codecs = Box::new(Codecs {
+            music,
+            voice,
+            encoder,
+            next,
+            block: [0.0; FRAME_VALUES],
+        });
+        codecs.block = codecs.decode(recipe, frames);
+        Some(codecs)
+    }
+
+    fn decode(&mut self, recipe: Recipe, frames: &dyn Frames) -> Block {
+        let decode = |decoder: &mut Decoder, place: Option<(TrackId, u64)>| {
+            let mut block = [0.0; FRAME_VALUES];
+            let packet = place.and_then(|(track, k)| frames.packet(track, k));
+            if packet.is_none_or(|packet| decoder.decode(packet, &mut block).is_err()) {
+                decoder.reset();
+                block.fill(0.0);
+            }
+            block
+        };
+        let mut block = decode(&mut self.music, Some(recipe.music));
+        ramp(&mut block, recipe.gain);
+        block
+            .iter_mut()
+            .zip(decode(&mut self.voice, recipe.voice))
+            .for_each(|(sum, voice)| *sum += voice);
+        block
+    }
+
+    /// The next packet, with `sum` added to it. `after` is the recipe of the one after it.
+    fn encode(&mut self, mut sum: Block, after: Recipe, frames: &dyn Frames) -> Option<Vec<u8>> {
+        let after = self.decode(after, frames);
+        for (sum, decoded) in sum
+            .iter_mut()
+            .zip(self.block[2 * LOOKAHEAD..].iter().chain(&after))
+        {
+            *sum = (*sum + decoded).clamp(-1.0, 1.0);
+        }
+        (self.next, self.block) = (self.next.plus(1), after);
+        let mut packet = [0; MAX_PACKET_BYTES];
+        let length = self.encoder.encode(&sum, &mut packet).ok()?;
+        Some(packet[..length].to_vec())
+    }
+}
+
+/// Multiplies stereo pairs by a factor that goes in a straight line from one value to another.
+pub(super) fn ramp(samples: &mut [f32], [from, to]: [f32; 2]) {
+    let step = (to - from) / (samples.len() / 2).max(1) as f32;
+    for (k, pair) in samples.chunks_exact_mut(2).enumerate() {
+        pair.iter_mut()
+            .for_each(|value| *value *= from + step * k as f32);
+    }
+}
+
+/// A library with a mixer: all frames that a node can send.
+pub struct Desk<'a>(pub &'a Library, pub &'a RefCell<Mixer>);
+
+impl Frames for Desk<'_> {
+    fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]> {
+        self.0.packet(track, k)
+    }
+
+    fn held_from(&self, track: TrackId, k: u64) -> u64 {
+        self.0.held_from(track, k)
+    }
+
+    fn end(&self, track: TrackId) -> u64 {
+        self.0.end(track)
+    }
+
+    fn has_room_for(&self, cover: Cover) -> bool {
+        self.0.has_room_for(cover)
+    }
+
+    fn mix(
+        &self,
+        index: FrameIndex,
+        recipe: &dyn Fn(FrameIndex) -> Recipe,
+        live_due: Option<Instant>,
+    ) -> Option<Vec<u8>> {
+        self.1.borrow_mut().mix(index, recipe, live_due, self.0)
+    }
+
+    fn is_live_late(&self) -> bool {
+        self.1
+            .borrow()
+            .live
+            .as_ref()
+            .is_some_and(LiveBuffer::is_late)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn music_does_not_move_where_mixing_begins_changes_hands_or_ends() {
+        let (track, mut library) = (TrackId([1; 16]), Library::new(1 << 20));
+        let tone: Vec<f32> = (0..60 * FRAME_VALUES)
+            .map(|n| 0.4 * ((n / 2) as f32 * 0.13).sin())
+            .collect();
+        let (mut encoder, mut packet) = (
+            Encoder::new(EncoderConfig::default()).unwrap(),
+            [0; MAX_PACKET_BYTES],
+        );
+        for (frame, k) in tone.chunks(FRAME_VALUES).zip(0..) {
+            let length = encoder.encode(frame, &mut packet).unwrap();
+            library.keep(track, k, &packet[..length]);
+        }
+        let recipe = |index: FrameIndex| Recipe {
+            music: (track, index.0),
+            gain: [1.0; 2],
+            voice: None,
+        };
+        let (mut leader, mut heir, mut decoder) =
+            (Mixer::default(), Mixer::default(), Decoder::new().unwrap());
+        for k in 0..60 {
+            let packet = match k {
+                20..30 => leader.mix(FrameIndex(k), &recipe, None, &library).unwrap(),
+                30..40 => heir.mix(FrameIndex(k), &recipe, None, &library).unwrap(),
+                _ => library.packet(track, k).unwrap().to_vec(),
+            };
+            let mut block = [0.0; FRAME_VALUES];
+            decoder.decode(&packet, &mut block).unwrap();
+            if k >= 10 {
+                let sent = &tone[k as usize * FRAME_VALUES - 2 * LOOKAHEAD..];
+                let worst = block
+                    .iter()
+                    .zip(sent)
+                    .map(|(heard, sent)| (heard - sent).abs())
+                    .fold(0.0, f32::max);
+                assert!(
+                    worst < 0.03,
+                    "frame {k} is off by {worst}; one sample would be 0.05"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Is this a picture that can be shown? What is in a tag may be anything, whatever it says of itself: the first bytes tell.
+//!
+//! Browsers and phones show JPEG, PNG and WebP. SVG never passes: it may contain scripts.
+
+use std::sync::Arc;
+
+use lanradio_wire::cover::MAX_COVER_BYTES;
+
+/// A JPEG, PNG or WebP of at most [`MAX_COVER_BYTES`]. Clones share it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Picture {
+    bytes: Arc<Vec<u8>>,
+    media_type: &'static str,
+}
+
+impl Picture {
+    /// A copy of these bytes, if they are one.
+    pub fn of(bytes: &[u8]) -> Option<Picture> {
+        media_type(bytes)?;
+        Picture::shared(Arc::new(bytes.to_vec()))
+    }
+
+    /// These bytes themselves.
+    pub(super) fn shared(bytes: Arc<Vec<u8>>) -> Option<Picture> {
+        let media_type = media_type(&bytes)?;
+        Some(Picture { bytes, media_type })
+    }
+
+    /// Such as `image/png`.
+    pub fn media_type(&self) -> &'static str {
+        self.media_type
+    }
+
+    pub(super) fn bytes(&self) -> &Arc<Vec<u8>> {
+        &self.bytes
+    }
+}
+
+impl AsRef<[u8]> for Picture {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+fn media_type(bytes: &[u8]) -> Option<&'static str> {
+    match bytes {
+        _ if bytes.len() > MAX_COVER_BYTES => None,
+        [0xFF, 0xD8, 0xFF, ..] => Some("image/jpeg"),
+        [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1A, b'\n', ..] => Some("image/png"),
+        [
+            b'R',
+            b'I',
+            b'F',
+            b'F',
+            _,
+            _,
+            _,
+            _,
+            b'W',
+            b'E',
+            b'B',
+            b'P',
+            ..,
+        ] => Some("image/webp"),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pictures_are_known_by_their_first_bytes_and_nothing_else_passes() {
+        let of = |bytes: &[u8]| Picture::of(bytes).map(|picture| picture.media_type());
+        let table: [(&[u8], _); 8] = [
+            (b"\xFF\xD8\xFF\xE0\0\x10JFIF", Some("image/jpeg")),
+            (b"\x89PNG\r\n\x1A\n\0\0\0\rIHDR", Some("image/png")),
+            (b"RIFF\x24\0\0\0WEBPVP8 ", Some("image/webp")),
+            (b"RIFF\x24\0\0\0WAVEfmt ", None),
+            (b"<svg xmlns='http://www.w3.org/2000/svg'/>", None),
+            (b"GIF89a", None),
+            (b"\xFF\xD8", None),
+            (b"", None),
+        ];
+        for (bytes, expected) in table {
+            assert_eq!(of(bytes), expected, "{bytes:?}");
+        }
+        let mut large = vec![0; MAX_COVER_BYTES];
+        large[..3].copy_from_slice(b"\xFF\xD8\xFF");
+        assert!(of(&large).is_some());
+        large.push(0);
+        assert_eq!(of(&large), None);
+    }
+}

@@ -1,0 +1,373 @@
+//! How long is an MP3? It goes on to its last frame, whatever the first one counts.
+//!
+//! A "Xing" header in the first frame counts the first part of a joined file only. So it is an estimate of the length, and a promise
+//! only where bytes are missing. symphonia stops there, and at a change from mono to stereo.
+//!
+//! An encoder's run-up and padding are cut off where the header of LAME names them: the one at the beginning, the other where the
+//! part ends, which is where no frame follows, or one with the next part's header.
+
+use std::collections::VecDeque;
+
+use symphonia::core::audio::Channels;
+use symphonia::core::codecs::audio::well_known::{CODEC_ID_MP1, CODEC_ID_MP2, CODEC_ID_MP3};
+use symphonia::core::codecs::audio::{AudioCodecId, AudioCodecParameters};
+use symphonia::core::errors::{Result, decode_error};
+use symphonia::core::formats::probe::{ProbeDataMatchSpec, ProbeFormatData};
+use symphonia::core::formats::well_known::{FORMAT_ID_MP1, FORMAT_ID_MP2, FORMAT_ID_MP3};
+use symphonia::core::formats::{FormatInfo, Track};
+use symphonia::core::io::{MediaSourceStream, ScopedStream};
+use symphonia::core::packet::Packet;
+use symphonia::core::units::{Duration, Timestamp};
+
+use super::frames::{Beginning, Frame, Frames};
+use super::{Container, Input, Opened, track};
+
+/// Samples by which any decoder is behind its encoder, besides what the encoder names.
+const DECODER_DELAY: u64 = 529;
+
+const LAYERS: [FormatInfo; 3] = [
+    FormatInfo {
+        format: FORMAT_ID_MP1,
+        short_name: "mp1",
+        long_name: "MPEG Audio Layer 1",
+    },
+    FormatInfo {
+        format: FORMAT_ID_MP2,
+        short_name: "mp2",
+        long_name: "MPEG Audio Layer 2",
+    },
+    FormatInfo {
+        format: FORMAT_ID_MP3,
+        short_name: "mp3",
+        long_name: "MPEG Audio Layer 3",
+    },
+];
+
+/// The beginning of a frame (ISO 11172-3, 2.4.1.3).
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Header {
+    bits: u32,
+    pub(crate) layer: usize,
+    /// In Hz.
+    pub(crate) rate: u32,
+    /// The length of the frame, header included.
+    pub(crate) bytes: usize,
+    pub(crate) samples: u64,
+}
+
+impl Beginning for Header {
+    const BYTES: usize = 4;
+
+    fn read(bytes: &[u8]) -> Option<Header> {
+        let bits = u32::from_be_bytes(*bytes.first_chunk()?);
+        let field = |low: u32, width: u32| (bits >> low & ((1 << width) - 1)) as usize;
+        // Version 2.5, none, 2 and 1; layers none, 3, 2 and 1.
+        let (version, layer) = (field(19, 2), 4 - field(17, 2));
+        if field(21, 11) != 0x7FF || version == 1 || layer == 4 {
+            return None;
+        }
+        let is_version_1 = version == 3;
+        let rate = *[44_100, 48_000, 32_000].get(field(10, 2))?
+            >> match version {
+                3 => 0,
+                2 => 1,
+                _ => 2,
+            };
+        let kbits = match (is_version_1, layer) {
+            (true, 1) => [
+                32, 64, 96, 128, 160, 192, 224, 256, 288, 320, 352, 384, 416, 448,
+            ],
+            (true, 2) => [
+                32, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320, 384,
+            ],
+            (true, _) => [
+                32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320,
+            ],
+            (false, 1) => [
+                32, 48, 56, 64, 80, 96, 112, 128, 144, 160, 176, 192, 224, 256,
+            ],
+            (false, _) => [8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160],
+        };
+        let bits_per_second = 1_000 * kbits.get(field(12, 4).checked_sub(1)?)?;
+        let samples = match layer {
+            1 => 384,
+            3 if !is_version_1 => 576,
+            _ => 1_152,
+        };
+        // Layer 1 counts in slots of four bytes.
+        let slot = if layer == 1 { 4 } else { 1 };
+        let slots = samples / 8 / slot * bits_per_second / rate + field(9, 1) as u32;
+        Some(Header {
+            bits,
+            layer,
+            rate,
+            bytes: (slots * slot) as usize,
+            samples: u64::from(samples),
+        })
+    }
+
+    fn bytes(self) -> usize {
+        self.bytes
+    }
+
+    fn is_like(self, other: Header) -> bool {
+        (self.bits ^ other.bits) & Header::LASTING == 0
+    }
+}
+
+impl Header {
+    /// What does not change within a stream: version, layer and rate.
+    const LASTING: u32 = 0xFFFE_0C00;
+
+    pub(crate) fn channels(self) -> u16 {
+        if self.bits >> 6 & 3 == 3 { 1 } else { 2 }
+    }
+
+    pub(crate) fn codec(self) -> AudioCodecId {
+        [CODEC_ID_MP1, CODEC_ID_MP2, CODEC_ID_MP3][self.layer - 1]
+    }
+}
+
+/// What an encoder puts into the first frame of a file, instead of sound.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+struct Summary {
+    /// Frames after this one, and bytes of all of them.
+    frames: Option<u32>,
+    bytes: Option<u32>,
+    /// Samples of run-up and of padding that LAME and its relatives name.
+    gap: Option<(u64, u64)>,
+}
+
+impl Summary {
+    fn read(header: Header, frame: &[u8]) -> Option<Summary> {
+        let word = |at: usize| Some(u32::from_be_bytes(*frame.get(at..)?.first_chunk()?));
+        // Behind the side information, which has 9, 17 or 32 bytes.
+        let is_version_1 = header.bits >> 19 & 3 == 3;
+        let at = Header::BYTES
+            + match (is_version_1, header.channels()) {
+                (true, 2) => 32,
+                (true, _) | (false, 2) => 17,
+                (false, _) => 9,
+            };
+        if frame.get(36..40) == Some(b"VBRI") {
+            return Some(Summary {
+                frames: word(50),
+                bytes: word(46),
+                gap: None,
+            });
+        }
+        if header.layer != 3 || !matches!(frame.get(at..at + 4)?, b"Xing" | b"Info") {
+            return None;
+        }
+        let flags = word(at + 4)?;
+        let mut next = at + 8;
+        let mut field = |flag: u32, length: usize| {
+            let here = next;
+            let is_there = flags & flag != 0;
+            next += if is_there { length } else { 0 };
+            is_there.then_some(here)
+        };
+        let (frames, bytes) = (field(1, 4), field(2, 4));
+        field(4, 100);
+        field(8, 4);
+        let encoder = frame.get(next..next + 4);
+        let gap = word(next + 21).filter(|_| matches!(encoder, Some(b"LAME" | b"Lavf" | b"Lavc")));
+        Some(Summary {
+            frames: frames.and_then(word),
+            bytes: bytes.and_then(word),
+            // Twelve bits each.
+            gap: gap.map(|gap| (u64::from(gap >> 20), u64::from(gap >> 8 & 0xFFF))),
+        })
+    }
+
+    /// Frames in a file that has so many `bytes` from this frame on, and whether they are a promise. They are none where all bytes are
+    /// there: then the file was joined, cut by a program that left the header, or never counted well.
+    fn frames_in(self, bytes: Option<u64>) -> Option<(u64, bool)> {
+        let frames = u64::from(self.frames?);
+        let counted = self.bytes.map(u64::from).filter(|counted| *counted > 0);
+        Some(match bytes.zip(counted) {
+            // Tags may lie behind the sound.
+            Some((bytes, counted)) if bytes / 21 > counted / 20 => {
+                (frames.saturating_mul(bytes) / counted, false)
+            }
+            Some((bytes, counted)) => (frames, bytes < counted),
+            None => (frames, true),
+        })
+    }
+}
+
+/// MPEG audio without a container.
+pub(super) struct Mpeg {
+    frames: Frames<Header>,
+    /// Frames that may be the last ones of their part, and samples in them.
+    held: VecDeque<Packet>,
+    held_samples: u64,
+    /// Samples that are still to be cut off: from the next frames, and before the part ends.
+    run_up: u64,
+    padding: u64,
+    /// Samples of the first part that the file's header counts and that were not read yet. A file that was cut off has no padding.
+    counted: u64,
+    samples: u64,
+}
+
+impl Container for Mpeg {
+    const KINDS: &'static [ProbeFormatData] = &[ProbeFormatData {
+        spec: ProbeDataMatchSpec {
+            extensions: &["mp3", "mp2", "mp1"],
+            mime_types: &["audio/mpeg"],
+            #[rustfmt::skip]
+            markers: &[
+                &[0xFF, 0xFF], &[0xFF, 0xFE], &[0xFF, 0xFD], &[0xFF, 0xFC], &[0xFF, 0xFB], &[0xFF, 0xFA],
+                &[0xFF, 0xF7], &[0xFF, 0xF6], &[0xFF, 0xF5], &[0xFF, 0xF4], &[0xFF, 0xF3], &[0xFF, 0xF2],
+                &[0xFF, 0xE7], &[0xFF, 0xE6], &[0xFF, 0xE5], &[0xFF, 0xE4], &[0xFF, 0xE3], &[0xFF, 0xE2],
+            ],
+        },
+        info: LAYERS[2],
+    }];
+
+    fn recognise(input: &mut ScopedStream<&mut MediaSourceStream<'_>>) -> bool {
+        Frames::<Header>::recognise(input)
+    }
+
+    fn open(input: &mut Input<'_>) -> Result<Opened<Mpeg>> {
+        let mut mpeg = Mpeg {
+            frames: Frames::new(),
+            held: VecDeque::new(),
+            held_samples: 0,
+            run_up: 0,
+            padding: 0,
+            counted: 0,
+            samples: 0,
+        };
+        let start = input.position();
+        let Some(Frame { header, data, .. }) = mpeg.frames.next(input)? else {
+            return decode_error("there is no sound behind its first bytes");
+        };
+        let mut params = AudioCodecParameters::new();
+        params
+            .for_codec(header.codec())
+            .with_sample_rate(header.rate)
+            .with_channels(Channels::Discrete(header.channels()));
+        let mut track = track(params);
+        let bytes = input.length().map(|length| length.saturating_sub(start));
+        let summary = Summary::read(header, &data);
+        if let Some((run_up, padding)) = summary.and_then(|summary| summary.gap) {
+            mpeg.run_up = run_up + DECODER_DELAY;
+            mpeg.padding = padding.saturating_sub(DECODER_DELAY);
+        }
+        let cut = mpeg.run_up + mpeg.padding;
+        if let Some((frames, is_promise)) = summary.and_then(|summary| summary.frames_in(bytes)) {
+            let samples = frames.saturating_mul(header.samples);
+            track.with_num_frames(samples.saturating_sub(cut));
+            if is_promise {
+                mpeg.counted = samples;
+                // Only who names its run-up counts exactly.
+                if cut > 0 {
+                    track.with_delay(mpeg.run_up as u32);
+                }
+            }
+        } else if let Some(left) = Frames::<Header>::left(input)? {
+            track.with_num_frames((1 + left) * header.samples);
+        }
+        if summary.is_none() {
+            mpeg.hold(header, data);
+        }
+        Ok(Opened {
+            container: mpeg,
+            info: LAYERS[header.layer - 1],
+            track,
+            tags: Vec::new(),
+        })
+    }
+
+    fn next_packet(&mut self, input: &mut Input<'_>, _: &mut Track) -> Result<Option<Packet>> {
+        loop {
+            // What is held beyond the padding is sound whatever follows.
+            if let Some(first) = self.held.front() {
+                let samples = first.block_dur().get();
+                if self.held_samples - samples >= self.padding {
+                    self.held_samples -= samples;
+                    return Ok(self.held.pop_front());
+                }
+            }
+            let Some(Frame {
+                header,
+                data,
+                follows,
+            }) = self.frames.next(input)?
+            else {
+                if self.held.is_empty() {
+                    return Ok(None);
+                }
+                self.cut_padding();
+                continue;
+            };
+            if self.padding > 0 && (!follows || Summary::read(header, &data).is_some()) {
+                self.cut_padding();
+            }
+            self.hold(header, data);
+        }
+    }
+}
+
+impl Mpeg {
+    /// Keeps a frame until it is known whether its part goes on.
+    fn hold(&mut self, header: Header, frame: Vec<u8>) {
+        let cut = self.run_up.min(header.samples);
+        self.run_up -= cut;
+        let start = Timestamp::new(i64::try_from(self.samples).unwrap_or(i64::MAX));
+        let mut packet = Packet::new(0, start, Duration::new(header.samples - cut), frame);
+        packet.trim_start = Duration::new(cut);
+        self.samples += header.samples - cut;
+        self.counted = self.counted.saturating_sub(header.samples);
+        self.held_samples += header.samples;
+        self.held.push_back(packet);
+    }
+
+    /// The part ends with what is held.
+    fn cut_padding(&mut self) {
+        let mut padding = std::mem::take(&mut self.padding);
+        if self.counted > 0 {
+            return;
+        }
+        for packet in self.held.iter_mut().rev() {
+            let cut = padding.min(packet.dur.get());
+            padding -= cut;
+            packet.trim_end = Duration::new(cut);
+            packet.dur = Duration::new(packet.dur.get() - cut);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn frames_are_as_long_as_their_headers_say() {
+        let table: &[([u8; 4], usize, u64, u32, u16)] = &[
+            // Version 1, layer 3, 128 kbit/s, 44.1 kHz: without and with padding, mono.
+            ([0xFF, 0xFB, 0x90, 0x00], 417, 1_152, 44_100, 2),
+            ([0xFF, 0xFB, 0x92, 0xC0], 418, 1_152, 44_100, 1),
+            ([0xFF, 0xF3, 0x48, 0xC4], 144, 576, 16_000, 1),
+            ([0xFF, 0xE3, 0x48, 0xC4], 288, 576, 8_000, 1),
+            ([0xFF, 0xFD, 0xC4, 0x00], 768, 1_152, 48_000, 2),
+            ([0xFF, 0xFF, 0xC4, 0x00], 384, 384, 48_000, 2),
+        ];
+        for (bytes, length, samples, rate, channels) in table {
+            let header = Header::read(bytes).expect("a header");
+            let read = (header.bytes, header.samples, header.rate, header.channels());
+            assert_eq!(read, (*length, *samples, *rate, *channels), "{bytes:02x?}");
+        }
+        for bytes in [
+            [0xFF, 0xF1, 0x90, 0x00],
+            [0xFF, 0xEB, 0x90, 0x00],
+            [0xFF, 0xFB, 0xF0, 0x00],
+            [0xFF, 0xFB, 0x00, 0x00],
+            [0xFF, 0xFB, 0x9C, 0x00],
+            [0xFE, 0xFB, 0x90, 0x00],
+        ] {
+            assert_eq!(Header::read(&bytes), None, "{bytes:02x?}");
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! What do these bytes say? Titles come in UTF-8, in UTF-16 with and without a mark, and in whatever a computer of 1999 spoke.
+//!
+//! What a tag says of its encoding is often not so: "Latin-1" stands for the code page of whoever wrote it, Cyrillic or Japanese,
+//! or for UTF-8. So single bytes are looked at, with all the texts of one tag together, because one word says little.
+
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{
+    Encoding, ISO_8859_2, ISO_8859_4, SHIFT_JIS, UTF_16BE, UTF_16LE, WINDOWS_1250, WINDOWS_1252,
+    WINDOWS_1257,
+};
+
+/// The code page that all `texts` of a tag are most likely in. Those that are UTF-8 say nothing about it.
+pub fn code_page<'a, T>(texts: T) -> &'static Encoding
+where
+    T: IntoIterator<Item = &'a [u8], IntoIter: Clone>,
+{
+    let texts = texts.into_iter();
+    if is_japanese(texts.clone()) {
+        return SHIFT_JIS;
+    }
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    for text in texts.clone() {
+        if utf_8(text).is_none() {
+            detector.feed(text, false);
+            // Or the end of one and the beginning of the next would make a word.
+            detector.feed(b".\n", false);
+        }
+    }
+    detector.feed(b"", true);
+    let guess = detector.guess(None, Utf8Detection::Deny);
+    let is_near = [WINDOWS_1250, WINDOWS_1257, ISO_8859_2, ISO_8859_4].contains(&guess);
+    if is_near && is_western(texts) {
+        WINDOWS_1252
+    } else {
+        guess
+    }
+}
+
+/// Whether the texts are Shift-JIS with Japanese syllables in them, which no other code page has at their places. The detector, made
+/// for whole pages, takes a short title for Cyrillic.
+fn is_japanese<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
+    let mut syllables = 0;
+    for text in texts.filter(|text| utf_8(text).is_none()) {
+        let Some(text) = SHIFT_JIS.decode_without_bom_handling_and_without_replacement(text) else {
+            return false;
+        };
+        syllables += text.chars().filter(|c| matches!(c, 'ぁ'..='ヿ')).count();
+    }
+    syllables > 1
+}
+
+/// The letters beyond ASCII of languages that Windows-1252 is made for: Spanish, French, German, Portuguese, Italian, Norwegian,
+/// Swedish, Icelandic.
+const WESTERN: [&str; 8] = [
+    "áéíóúüñ",
+    "àâæçéèêëîïôœùûüÿ",
+    "äöüß",
+    "àáâãçéêíóôõúü",
+    "àèéìíîòóùú",
+    "æøåéèòóô",
+    "åäöéü",
+    "áðéíóúýþæö",
+];
+
+/// Whether all texts are of one such language. A few letters say little, and "El niño" must not become "El nińo".
+fn is_western<'a>(texts: impl Iterator<Item = &'a [u8]>) -> bool {
+    let mut letters = Vec::new();
+    for text in texts.filter(|text| utf_8(text).is_none()) {
+        let text = decode(text, WINDOWS_1252).to_lowercase();
+        letters.extend(
+            text.chars()
+                .filter(|c| !c.is_ascii() && !"’‘“”–…".contains(*c)),
+        );
+    }
+    let is_of = |alphabet: &&str| letters.iter().all(|letter| alphabet.contains(*letter));
+    WESTERN.iter().any(is_of)
+}
+
+/// A text in UTF-8, else in `code_page`; what that does not know is replaced by U+FFFD.
+pub fn decode(bytes: &[u8], code_page: &'static Encoding) -> String {
+    let bytes = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
+    match utf_8(bytes) {
+        Some(text) => text.to_owned(),
+        None => code_page.decode_without_bom_handling(bytes).0.into_owned(),
+    }
+}
+
+/// A text that is UTF-8. Its last letter may be cut in two, as in the 30 bytes of an ID3v1 tag, if there is another one that is not
+/// ASCII: "Caf\xE9" is of a code page.
+fn utf_8(bytes: &[u8]) -> Option<&str> {
+    std::str::from_utf8(bytes).ok().or_else(|| {
+        let last = bytes.iter().rposition(|byte| *byte >= 0xC0)?;
+        let (whole, cut) = bytes.split_at(last);
+        let is_cut = std::str::from_utf8(cut).is_err_and(|error| error.error_len().is_none());
+        let whole = std::str::from_utf8(whole).ok()?;
+        (is_cut && !whole.is_ascii()).then_some(whole)
+    })
+}
+
+/// A text in UTF-16, by its byte order mark. Without one, the order is that in which neighbouring letters are of one script: the
+/// upper halves differ less. `usual` counts where that says nothing.
+pub fn utf_16(bytes: &[u8], usual: &'static Encoding) -> String {
+    let (order, bytes) = match bytes {
+        [0xFF, 0xFE, rest @ ..] => (UTF_16LE, rest),
+        [0xFE, 0xFF, rest @ ..] => (UTF_16BE, rest),
+        _ => (order_of(bytes).unwrap_or(usual), bytes),
+    };
+    let whole = bytes.len() / 2 * 2;
+    let (text, _) = order.decode_without_bom_handling(&bytes[..whole]);
+    text.into_owned()
+}
+
+fn order_of(bytes: &[u8]) -> Option<&'static Encoding> {
+    let kinds = |first: usize| {
+        let mut seen = [false; 256];
+        let halves = bytes.iter().skip(first).step_by(2);
+        halves.for_each(|half| seen[usize::from(*half)] = true);
+        seen.iter().filter(|seen| **seen).count()
+    };
+    match kinds(0).cmp(&kinds(1)) {
+        std::cmp::Ordering::Less => Some(UTF_16BE),
+        std::cmp::Ordering::Greater => Some(UTF_16LE),
+        std::cmp::Ordering::Equal => None,
+    }
+}
+
+/// The text of a file, whichever editor has saved it. Lines end with `\n`.
+pub fn as_text(bytes: &[u8]) -> String {
+    let text = match bytes.contains(&0) {
+        true => utf_16(bytes, encoding_rs::UTF_16LE), // what PowerShell's `>` writes
+        false => decode(bytes, code_page([bytes])),
+    };
+    let text = text.trim_start_matches('\u{feff}');
+    text.replace("\r\n", "\n").replace('\r', "\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use encoding_rs::{BIG5, EUC_KR, GBK, UTF_8, WINDOWS_1251, WINDOWS_1253, WINDOWS_1254};
+
+    /// What programs of their time wrote under the name of Latin-1.
+    #[test]
+    fn titles_in_code_pages_are_read_by_what_is_in_them() {
+        let table: &[(&'static Encoding, &[&str])] = &[
+            (WINDOWS_1252, &["Café del Mar", "Énergie"]),
+            (WINDOWS_1252, &["Girl from Ipanema", "João Gilberto"]),
+            (WINDOWS_1252, &["Für Elise", "Blümchen & Söhne"]),
+            (WINDOWS_1252, &["Army of Me", "Björk"]),
+            (WINDOWS_1252, &["Ágætis byrjun", "Sigur Rós"]),
+            (WINDOWS_1252, &["Sous le ciel de Paris", "Édith Piaf"]),
+            (WINDOWS_1252, &["Kickstart My Heart", "Mötley Crüe"]),
+            (WINDOWS_1252, &["El niño", "Maná"]),
+            (WINDOWS_1252, &["Brød", "Mø"]),
+            (WINDOWS_1252, &["¿Dónde estás, corazón?", "Año Nuevo"]),
+            (WINDOWS_1252, &["Don’t Stop", "The “Quotes”"]),
+            (WINDOWS_1250, &["Dziś są moje urodziny", "Zażółć gęślą"]),
+            (WINDOWS_1250, &["Novosvětská", "Antonín Dvořák"]),
+            (WINDOWS_1250, &["Příliš žluťoučký kůň", "Jiří Suchý"]),
+            (WINDOWS_1254, &["Şımarık", "Barış Manço"]),
+            (WINDOWS_1251, &["Группа крови", "Кино"]),
+            (WINDOWS_1251, &["Звезда по имени Солнце", "Виктор Цой"]),
+            (WINDOWS_1253, &["Τα παιδιά του Πειραιά", "Μελίνα"]),
+            (SHIFT_JIS, &["上を向いて歩こう", "坂本九"]),
+            (GBK, &["月亮代表我的心", "邓丽君"]),
+            (BIG5, &["月亮代表我的心", "鄧麗君"]),
+            (EUC_KR, &["아리랑 목동", "김세레나"]),
+            (UTF_8, &["Café", "Кино", "上を向いて歩こう"]),
+        ];
+        for (encoding, texts) in table {
+            let bytes: Vec<_> = texts.iter().map(|text| encoding.encode(text).0).collect();
+            let found = code_page(bytes.iter().map(|bytes| &bytes[..]));
+            let read: Vec<_> = bytes.iter().map(|bytes| decode(bytes, found)).collect();
+            assert_eq!(read, *texts, "{encoding:?} taken for {found:?}");
+        }
+    }
+
+    #[test]
+    fn a_single_western_name_is_read_as_one() {
+        let names = "Beyoncé,Motörhead,Sigur Rós,Ænima,Håkan Hellström,Zoë,Mägo de Oz,Blue Öyster Cult,Queensrÿche,Maxïmo Park,\
+            Hüsker Dü,Röyksopp,José González,Céline Dion,Jónsi,Mö,Señorita,Déjà Vu,À la claire fontaine,Noël,Façade,Garçon,Über,\
+            Schöne Grüße,Straße,Tränen,Größenwahn,Mañana,Corazón,Adiós,Canción del mariachi,São Paulo,Ação,Coração,Água de Beber,\
+            Perché,Città vuota,Più bella cosa,L’été indien,Où va le monde,Cœur,Ça plane pour moi,Ålesund,Blåbær,Fjäril,Älskar,\
+            Þú og ég,Ólafur Arnalds,Águas de Março,Bésame mucho,Volaré,Amélie,Édith Piaf,Étude,Prélude,Für Elise,Dvořák,Träumerei,\
+            Clair de lune – Suite,Don’t,“Heroes”,It’s 5 o’clock,20 °C,½,© 1999,Rock ’n’ Roll,…Baby One More Time,Yé-yé,é,ü";
+        let wrong: Vec<String> = (names.split(',').map(str::trim))
+            .filter_map(|name| {
+                let (bytes, _, lost) = WINDOWS_1252.encode(name);
+                let page = code_page([&b"Song"[..], &bytes]);
+                let read = decode(&bytes, page);
+                (read != name && !lost).then(|| format!("{name}: {read} ({page:?})"))
+            })
+            .collect();
+        assert!(wrong.is_empty(), "{wrong:#?}");
+    }
+
+    #[test]
+    fn utf_16_is_read_with_and_without_a_mark() {
+        for text in ["Between Worlds", "Кино", "上を向いて歩こう", "Ö", ""] {
+            let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            assert_eq!(utf_16(&[b"\xFF\xFE", &little[..]].concat(), UTF_16BE), text);
+            assert_eq!(utf_16(&[b"\xFE\xFF", &big[..]].concat(), UTF_16LE), text);
+            assert_eq!(utf_16(&little, UTF_16LE), text);
+            assert_eq!(utf_16(&big, UTF_16BE), text);
+        }
+        let little = b"W\0o\0r\0l\0d\0s\0";
+        assert_eq!(utf_16(little, UTF_16BE), "Worlds", "by what is in it");
+    }
+
+    #[test]
+    fn utf_8_among_texts_in_a_code_page_stays_what_it_is() {
+        let page = code_page([&b"F\xFCr Elise"[..], "Ludwig Müller".as_bytes()]);
+        assert_eq!(decode(b"F\xFCr Elise", page), "Für Elise");
+        assert_eq!(decode("Ludwig Müller".as_bytes(), page), "Ludwig Müller");
+        assert_eq!(decode(b"\xEF\xBB\xBFAir", page), "Air", "marked");
+        let cut = &"Группа крови на рукаве".as_bytes()[..30];
+        assert_eq!(decode(cut, code_page([cut])), "Группа крови на ");
+        assert_eq!(decode(b"Caf\xE9", code_page([&b"Caf\xE9"[..]])), "Café");
+    }
+}

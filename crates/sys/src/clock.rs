@@ -1,0 +1,170 @@
+//! What time is it here? The only place that reads a clock.
+//!
+//! The clock must count suspend: with `CLOCK_MONOTONIC` on Linux a laptop would wake up with a lease
+//! that ended hours ago. Wall time is never calculated with, except to age the kernel's receive stamps, which come in it.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use super::system;
+use lanradio_wire::time::Instant;
+
+/// A stamp older than this is a wall clock that was set, not a packet that waited.
+const MAX_STAMP_AGE: Duration = Duration::from_secs(1);
+
+/// No right clock is older than this program.
+const YEAR_2026_S: u64 = 1_767_225_600;
+
+/// The local clock. Copies read the same clock.
+#[derive(Clone, Copy, Debug)]
+pub struct Clock(());
+
+/// When a datagram arrived, and how we know.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Arrival {
+    pub(crate) at: Instant,
+    /// From the kernel's stamp; otherwise it is the moment of reading.
+    pub(crate) stamped: bool,
+}
+
+impl Clock {
+    /// The clock that counts suspend.
+    pub fn new() -> Clock {
+        Clock(())
+    }
+
+    /// Now, to the microsecond. Costs no system call where the kernel maps its clock (vDSO).
+    pub fn now(&self) -> Instant {
+        Instant::from_micros(system::uptime().as_micros() as u64)
+    }
+
+    /// Wall time for people and logs: RFC 3339, UTC, microseconds.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the clock itself; for display only"
+    )]
+    pub fn wall_rfc3339(&self) -> String {
+        format!("{:.6}", jiff::Timestamp::now())
+    }
+
+    /// Wall time for people, as the clock on their wall shows it: `2026-12-18 18:05:12`.
+    pub fn wall_local(&self) -> String {
+        local_time(self.wall_before(0))
+    }
+
+    /// The wall time so many seconds ago, to the second.
+    pub fn wall_before(&self, seconds: u32) -> jiff::Timestamp {
+        jiff::Timestamp::from_second(self.wall_seconds() as i64 - i64::from(seconds))
+            .unwrap_or_default()
+    }
+
+    /// Whether the wall clock was ever set: a box without a battery begins in 1970.
+    pub fn is_set(&self) -> bool {
+        self.wall_seconds() >= YEAR_2026_S
+    }
+
+    /// The same for programs: seconds since 1970.
+    pub fn wall_seconds(&self) -> u64 {
+        since_1970().unwrap_or_default().as_secs()
+    }
+
+    /// Puts a kernel receive stamp (wall time since 1970) on this clock.
+    pub(crate) fn arrival(&self, stamp: Option<Duration>) -> Arrival {
+        let wall = stamp.and_then(|_| since_1970());
+        arrival(self.now(), wall, stamp)
+    }
+}
+
+impl Default for Clock {
+    fn default() -> Clock {
+        Clock::new()
+    }
+}
+
+/// A time as the clock on the user's wall shows it.
+pub fn local_time(time: jiff::Timestamp) -> String {
+    let local = jiff::tz::TimeZone::system().to_datetime(time);
+    local.strftime("%Y-%m-%d %H:%M:%S").to_string()
+}
+
+/// `now − (wall − stamp)`; `now` if the age is negative or above [`MAX_STAMP_AGE`]: then the wall clock was set meanwhile.
+fn arrival(now: Instant, wall: Option<Duration>, stamp: Option<Duration>) -> Arrival {
+    let age = wall
+        .zip(stamp)
+        .and_then(|(wall, stamp)| wall.checked_sub(stamp));
+    match age {
+        Some(age) if age <= MAX_STAMP_AGE => Arrival {
+            at: now - age,
+            stamped: true,
+        },
+        _ => Arrival {
+            at: now,
+            stamped: false,
+        },
+    }
+}
+
+fn since_1970() -> Option<Duration> {
+    UNIX_EPOCH.elapsed().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clock_does_not_go_back() {
+        let clock = Clock::new();
+        let first = clock.now();
+        assert!(clock.now() >= first);
+        assert!(first > Instant::from_micros(0));
+    }
+
+    #[test]
+    fn wall_time_has_microseconds_and_zone() {
+        let text = Clock::new().wall_rfc3339();
+        assert_eq!(text.len(), "2026-01-01T00:00:00.000000Z".len());
+        assert!(text.ends_with('Z'));
+    }
+
+    #[test]
+    fn stamp_is_used_only_when_its_age_is_credible() {
+        let now = Instant::from_micros(50_000_000);
+        let wall = Duration::from_secs(1_000);
+        let cases = [
+            (
+                Some(wall),
+                Some(wall - Duration::from_millis(3)),
+                now - Duration::from_millis(3),
+                true,
+            ),
+            (Some(wall), Some(wall), now, true),
+            (
+                Some(wall),
+                Some(wall - Duration::from_secs(1)),
+                now - Duration::from_secs(1),
+                true,
+            ),
+            (
+                Some(wall),
+                Some(wall - Duration::from_micros(1_000_001)),
+                now,
+                false,
+            ),
+            (
+                Some(wall),
+                Some(wall + Duration::from_micros(1)),
+                now,
+                false,
+            ),
+            (Some(wall), None, now, false),
+            (None, Some(wall), now, false),
+        ];
+        for (wall, stamp, at, stamped) in cases {
+            assert_eq!(
+                arrival(now, wall, stamp),
+                Arrival { at, stamped },
+                "{wall:?} {stamp:?}"
+            );
+        }
+    }
+}

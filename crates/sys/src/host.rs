@@ -1,0 +1,66 @@
+//! What is this machine called, and how large is it? The defaults of `--name` and `--cache`, and a name by which browsers find it.
+
+use super::system;
+use super::terminal::sanitize;
+use lanradio_wire::clip;
+
+pub use lanradio_wire::control::MAX_NAME_BYTES;
+
+/// The host name, fit to be a node's name; `unnamed` if the machine has none.
+pub fn name() -> String {
+    let name = node_name(&system::host_name());
+    if name.is_empty() {
+        "unnamed".to_owned()
+    } else {
+        name
+    }
+}
+
+/// The host name as the machine has it, in lower case; empty if it has none.
+pub fn full_name() -> String {
+    system::host_name().to_lowercase()
+}
+
+/// `text` without control characters and outer blanks, cut to [`MAX_NAME_BYTES`] at a character.
+pub fn node_name(text: &str) -> String {
+    let clean = sanitize(text);
+    let clean = clean.trim();
+    clip(clean, MAX_NAME_BYTES).trim_end().to_owned()
+}
+
+/// Memory for music, in MiB: 512, or a third of a machine as small as a Pi Zero 2.
+pub fn cache_mib() -> u64 {
+    cache_mib_of(system::memory_bytes())
+}
+
+fn cache_mib_of(memory_bytes: Option<u64>) -> u64 {
+    ((memory_bytes.unwrap_or(u64::MAX) / 3) >> 20).clamp(1, 512)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_machine_keeps_two_thirds_of_its_memory() {
+        let machines = [Some(420 << 20), Some(2 << 30), None];
+        assert_eq!(machines.map(cache_mib_of), [140, 512, 512]);
+    }
+
+    #[test]
+    fn host_has_a_name_within_the_limit() {
+        let name = name();
+        assert!(!name.is_empty() && name.len() <= MAX_NAME_BYTES, "{name:?}");
+    }
+
+    #[test]
+    fn long_name_is_cut_at_a_character() {
+        assert_eq!(node_name(&"a".repeat(70)), "a".repeat(64));
+        assert_eq!(node_name(&"ü".repeat(40)), "ü".repeat(32));
+        assert_eq!(
+            node_name(&format!("x{}", "ü".repeat(40))),
+            format!("x{}", "ü".repeat(31))
+        );
+        assert_eq!(node_name("  kitchen\x1b[31m\n"), "kitchen");
+    }
+}

@@ -1,0 +1,136 @@
+//! When has something changed about this machine's network interfaces? The system says so, and what has changed is then read
+//! from the list of interfaces. Where it cannot, it is time to look once a second.
+
+use std::time::Duration;
+
+use super::system::interfaces::Changes;
+use super::system::wait::Source;
+use lanradio_wire::time::Instant;
+
+/// From one look to the next, if the kernel has more to say: one change is often many messages.
+const BETWEEN: Duration = Duration::from_millis(50);
+/// The same where the kernel does not say.
+const UNTOLD: Duration = Duration::from_secs(1);
+
+/// Waits for changes.
+#[derive(Debug)]
+pub struct InterfaceWatch {
+    kernel: Option<Changes>,
+    /// When it is time to look.
+    look_at: Option<Instant>,
+    looked_at: Option<Instant>,
+}
+
+impl InterfaceWatch {
+    /// It is time for a first look.
+    pub fn new(now: Instant) -> InterfaceWatch {
+        InterfaceWatch {
+            kernel: Changes::open(),
+            look_at: Some(now),
+            looked_at: None,
+        }
+    }
+
+    /// What to wait for, beside [`InterfaceWatch::poll_timeout`].
+    pub fn poll_fd(&self) -> Option<Source<'_>> {
+        self.kernel.as_ref().map(Changes::source)
+    }
+
+    /// The descriptor has something.
+    pub fn handle_ready(&mut self, now: Instant) {
+        let news = self.kernel.as_ref().map_or(Ok(false), Changes::has_news);
+        if news.is_err() {
+            self.kernel = None; // it would end every wait at once
+        }
+        if news.unwrap_or(true) {
+            self.look_again(now);
+        }
+    }
+
+    /// It is time to look at `now`, or as soon after it as is good for the machine.
+    pub fn look_again(&mut self, now: Instant) {
+        let soonest = self.looked_at.map_or(now, |at| now.max(at + BETWEEN));
+        self.look_at = Some(self.look_at.map_or(soonest, |at| at.min(soonest)));
+    }
+
+    /// It is time to look at `then`, too.
+    pub fn look_at(&mut self, then: Instant) {
+        self.look_at = Some(self.look_at.map_or(then, |at| at.min(then)));
+    }
+
+    /// When it is time to look, if that is known.
+    pub fn poll_timeout(&self) -> Option<Instant> {
+        self.look_at
+    }
+
+    /// Whether it is time to look; whoever asks does so.
+    pub fn is_time(&mut self, now: Instant) -> bool {
+        if self.look_at.is_none_or(|at| now < at) {
+            return false;
+        }
+        self.looked_at = Some(now);
+        self.look_at = self.kernel.is_none().then(|| now + UNTOLD);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at_ms(ms: u64) -> Instant {
+        Instant::from_micros(ms * 1_000)
+    }
+
+    fn untold() -> InterfaceWatch {
+        InterfaceWatch {
+            kernel: None,
+            ..InterfaceWatch::new(at_ms(0))
+        }
+    }
+
+    #[test]
+    fn it_is_time_at_the_start_and_then_only_when_the_kernel_has_news() {
+        let mut watch = InterfaceWatch::new(at_ms(0));
+        assert!(watch.kernel.is_some(), "this system has a netlink");
+        assert!(watch.is_time(at_ms(0)) && !watch.is_time(at_ms(0)));
+        watch.handle_ready(at_ms(10));
+        assert!(!watch.is_time(at_ms(100_000)));
+        assert_eq!(watch.poll_timeout(), None);
+    }
+
+    #[test]
+    fn without_a_netlink_it_is_time_once_a_second() {
+        let mut watch = untold();
+        assert!(watch.is_time(at_ms(0)) && !watch.is_time(at_ms(999)));
+        assert_eq!(watch.poll_timeout(), Some(at_ms(1_000)));
+        assert!(watch.is_time(at_ms(1_000)));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_netlink_that_cannot_be_read_is_given_up() {
+        let mut watch = InterfaceWatch::new(at_ms(0));
+        assert!(watch.is_time(at_ms(0)));
+        let no_socket = std::fs::File::open("/dev/null").unwrap();
+        watch.kernel = Some(Changes(no_socket.into()));
+        watch.handle_ready(at_ms(10));
+        assert!(watch.poll_fd().is_none(), "it is ready for ever");
+        assert!(watch.is_time(at_ms(50)));
+        assert_eq!(watch.poll_timeout(), Some(at_ms(1_050)));
+    }
+
+    #[test]
+    fn many_messages_are_one_look_now_and_one_a_little_later() {
+        let mut watch = untold();
+        assert!(watch.is_time(at_ms(0)));
+        watch.look_again(at_ms(500));
+        assert!(watch.is_time(at_ms(500)));
+        for ms in 500..520 {
+            watch.look_again(at_ms(ms));
+            assert!(!watch.is_time(at_ms(ms)));
+        }
+        assert_eq!(watch.poll_timeout(), Some(at_ms(550)));
+        assert!(watch.is_time(at_ms(550)));
+    }
+}

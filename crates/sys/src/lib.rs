@@ -1,0 +1,33 @@
+//! The operating system as lanradio uses it: clock, sockets, network interfaces, threads and terminal.
+//!
+//! Nothing here knows the protocol's rules, and only [`system`] knows which operating system this is.
+
+pub mod clock;
+mod datagram;
+pub mod host;
+pub mod interface;
+pub mod interface_watch;
+pub mod lines;
+pub mod querier;
+pub mod random;
+pub mod signals;
+pub mod socket_setup;
+pub mod sockets;
+pub mod standard_error;
+pub mod system;
+pub mod terminal;
+pub mod thread;
+pub mod wait;
+
+pub use system::keys;
+
+/// The result of writing to an output whose reader may leave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Written {
+    /// All bytes were written.
+    Done,
+    /// The reader has gone (`EPIPE`), so the program should exit quietly.
+    Closed,
+    /// The bytes were dropped, for a reason that was reported earlier.
+    Lost,
+}

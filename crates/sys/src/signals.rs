@@ -1,0 +1,47 @@
+//! How does Ctrl-C end us? The first one asks (a flag, and a wake-up for the thread that waits), so
+//! that a leader can hand over; the second ends the process with 130 at once, even if the program hangs.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+pub use super::system::signals::interrupt;
+use super::system::signals::{Handlers, register};
+use super::wait::Waker;
+
+/// Exit code of the second signal (as a shell gives it for SIGINT).
+pub const FORCED_EXIT_CODE: i32 = 130;
+/// Signals that come within this time after the first are one with it.
+pub(crate) const ONE_WISH: Duration = Duration::from_secs(1);
+
+/// Whether somebody asked us to end. Clones share the flag, and the handlers go with the last one.
+#[derive(Clone, Debug)]
+pub struct Signals {
+    asked: Arc<AtomicBool>,
+    handlers: Arc<Handlers>,
+}
+
+/// The handlers could not be set.
+#[derive(Debug, thiserror::Error)]
+#[error("setting the handlers of signals: {0}")]
+pub struct SignalError(#[from] io::Error);
+
+impl Signals {
+    /// True once a first signal came.
+    pub fn stop_asked(&self) -> bool {
+        self.asked.load(Ordering::SeqCst)
+    }
+
+    /// True once somebody has pressed Ctrl-C; not if the computer shuts down, or the terminal was closed.
+    pub fn was_typed(&self) -> bool {
+        self.handlers.was_typed()
+    }
+}
+
+/// Sets the handlers; the first signal also wakes `waker`'s waiter.
+pub fn install(waker: &Waker) -> Result<Signals, SignalError> {
+    let asked = Arc::new(AtomicBool::new(false));
+    let handlers = Arc::new(register(&asked, waker)?);
+    Ok(Signals { asked, handlers })
+}

@@ -1,0 +1,53 @@
+//! What is known of one socket? Whether it has something to read, and whether it still works.
+
+use std::net::SocketAddr;
+
+use socket2::Socket;
+
+use super::SocketError;
+use crate::system::sockets::Reader;
+use crate::system::wait::Source;
+
+/// Errors in a row after which a socket is given up until the groups are joined again.
+pub(super) const MAX_FAILURES: u32 = 16;
+
+#[derive(Debug)]
+pub(super) struct Port {
+    pub(super) socket: Socket,
+    pub(super) reader: Reader,
+    /// What it is bound to.
+    pub(super) address: SocketAddr,
+    pub(super) ready: bool,
+    pub(super) failures: u32,
+}
+
+impl Port {
+    pub(super) fn new(socket: Socket) -> Result<Port, SocketError> {
+        let address = local_of(&socket);
+        let reader =
+            Reader::new(&socket).map_err(|source| SocketError::Open { address, source })?;
+        Ok(Port {
+            socket,
+            reader,
+            address,
+            ready: false,
+            failures: 0,
+        })
+    }
+
+    pub(super) fn source(&self) -> Source<'_> {
+        self.reader.source(&self.socket)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.failures >= MAX_FAILURES
+    }
+}
+
+fn local_of(socket: &Socket) -> SocketAddr {
+    let local = socket
+        .local_addr()
+        .ok()
+        .and_then(|address| address.as_socket());
+    local.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 0)))
+}

@@ -1,0 +1,102 @@
+//! What does a system do that lacks Linux's extras? What works everywhere. Windows and macOS share it.
+
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use socket2::Socket;
+
+use super::interfaces::list;
+use super::wait::{Event, Source};
+use crate::interface::Interface;
+use crate::thread;
+
+/// How often the interfaces are listed.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Tells that the interfaces have changed. A thread compares their lists, since to make one can take longer than a frame.
+#[derive(Debug)]
+pub(crate) struct Changes(Arc<Event>);
+
+impl Changes {
+    /// None if the system has no event or thread for it.
+    pub(crate) fn open() -> Option<Changes> {
+        let changed = Arc::new(Event::new().ok()?);
+        let (tell, first) = (Arc::downgrade(&changed), list().ok());
+        thread::spawn("interfaces", move || compare(first, &tell)).ok()?;
+        Some(Changes(changed))
+    }
+
+    pub(crate) fn source(&self) -> Source<'_> {
+        self.0.source()
+    }
+
+    /// Whether there was a change since the last time.
+    pub(crate) fn has_news(&self) -> io::Result<bool> {
+        let has_news = super::wait::poll(&[self.source()], Some(Duration::ZERO)) != 0;
+        if has_news {
+            self.0.reset();
+        }
+        Ok(has_news)
+    }
+}
+
+fn compare(mut before: Option<Vec<Interface>>, tell: &Weak<Event>) {
+    let looks = crossbeam_channel::tick(LOOK);
+    for changed in looks.iter().map_while(|_| tell.upgrade()) {
+        let now = list().ok();
+        if now != before {
+            changed.set();
+        }
+        before = now;
+    }
+}
+
+/// Sends the socket's multicast on the interface that has this address.
+pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
+    socket.set_multicast_if_v4(&source)
+}
+
+/// Whether switches would be told if this node left a group for a moment. The system does not say, so that is assumed.
+pub(crate) fn announces_leaving(_: IpAddr, _: &Interface) -> bool {
+    true
+}
+
+/// Nobody gets more than everybody may ask for.
+pub(crate) fn force_receive_buffer(_: &Socket, _bytes: usize) -> bool {
+    false
+}
+
+/// Bytes of receive buffer that `socket` got.
+pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
+    socket.recv_buffer_size().unwrap_or(0)
+}
+
+/// A peer that has left without a word is given up when TCP's own retries end.
+pub fn give_up_after(_: &Socket, _: Duration) {}
+
+/// No socket can wait for an address that the machine does not have yet.
+pub fn listen_early(_: SocketAddr) -> io::Result<TcpListener> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Not asked for: no machine with these systems has too little.
+pub(crate) fn memory_bytes() -> Option<u64> {
+    None
+}
+
+/// The system does not say whether it has heard a querier.
+pub fn has_old_querier(_: &Interface) -> bool {
+    false
+}
+
+/// Raw sockets are not used here.
+pub(crate) fn only_on(_: &Socket, _: &Interface) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// The system's mixer is not asked.
+pub fn is_sound_muted(_device: &str) -> Option<bool> {
+    None
+}

@@ -1,0 +1,48 @@
+//! What do Linux and macOS have in common? POSIX. The rest is in `kernel`.
+
+pub mod console;
+pub mod files;
+pub mod interfaces;
+pub mod keys;
+pub mod signals;
+pub mod sockets;
+pub mod wait;
+
+#[cfg(target_os = "linux")]
+mod linux;
+#[cfg(target_os = "linux")]
+use linux as kernel;
+#[cfg(target_os = "macos")]
+mod macos;
+#[cfg(target_os = "macos")]
+use macos as kernel;
+
+use std::time::Duration;
+
+pub(crate) use kernel::memory_bytes;
+pub use kernel::{is_sound_muted, with_sound_messages};
+
+/// A sound device refuses a buffer outside of the range that it names.
+pub const SOUND_BUFFER_IS_LIMITED: bool = true;
+
+/// By how much cpal overstates a device's latency, given what it says at the first callback: not at all.
+pub fn overstated_latency_ns(_first_ns: u64) -> u64 {
+    0
+}
+
+/// The time since the machine was started, sleep included.
+#[expect(clippy::disallowed_methods, reason = "the clock itself")]
+pub(crate) fn uptime() -> Duration {
+    nix::time::clock_gettime(kernel::UPTIME).map_or(Duration::ZERO, Duration::from)
+}
+
+/// The machine's name; empty if it has none.
+pub(crate) fn host_name() -> String {
+    let name = nix::unistd::gethostname().unwrap_or_default();
+    name.to_string_lossy().into_owned()
+}
+
+/// Runs `body`. Whether the computer falls asleep meanwhile is up to its desktop.
+pub fn awake<T>(body: impl FnOnce() -> T) -> T {
+    body()
+}

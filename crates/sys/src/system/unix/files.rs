@@ -1,0 +1,112 @@
+//! Where are files kept, how are they named, and which ones are no ordinary files?
+
+use std::ffi::OsStr;
+use std::fs::{File, OpenOptions};
+use std::io;
+use std::os::fd::AsFd;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::fcntl::OFlag;
+use nix::poll::{PollFd, PollFlags, PollTimeout};
+use walkdir::DirEntry;
+
+use super::kernel;
+
+/// The user's state directory, which need not be there yet; none if this user has none.
+pub fn state_folder() -> Option<PathBuf> {
+    // systemd gives the unit's own folder, or several, of which the first is meant.
+    let unit = std::env::var("STATE_DIRECTORY").ok();
+    let unit = unit.and_then(|paths| paths.split(':').next().map(PathBuf::from));
+    unit.filter(|path| path.is_absolute())
+        .or_else(|| folder_in("XDG_STATE_HOME").map(|path| path.join("lanradio")))
+        // A user without a home (`nobody`) gets none from us.
+        .or_else(|| {
+            let home = folder_in("HOME").filter(|path| path.is_dir());
+            home.map(|path| path.join(".local/state/lanradio"))
+        })
+}
+
+/// The folder for large files: that for small ones may lie in memory.
+pub fn spool_folder() -> PathBuf {
+    let large = PathBuf::from("/var/tmp");
+    match std::env::var_os("TMPDIR").is_none() && large.is_dir() {
+        true => large,
+        false => std::env::temp_dir(),
+    }
+}
+
+/// The folders of the machine's settings and of the user's.
+pub fn settings_folders() -> [Option<PathBuf>; 2] {
+    let at_home = || folder_in("HOME").map(|home| home.join(".config"));
+    [
+        Some("/etc".into()),
+        folder_in("XDG_CONFIG_HOME").or_else(at_home),
+    ]
+}
+
+fn folder_in(variable: &str) -> Option<PathBuf> {
+    let value = std::env::var_os(variable).map(PathBuf::from);
+    value.filter(|path| path.is_absolute())
+}
+
+/// The path that has these bytes, which need not be UTF-8.
+pub fn path_of(bytes: &[u8]) -> PathBuf {
+    OsStr::from_bytes(bytes).into()
+}
+
+/// Whether it is hidden by more than a dot before its name: never.
+pub fn is_marked_hidden(_: &DirEntry) -> bool {
+    false
+}
+
+/// A standard stream or a pipe as a file, past the standard library's buffers.
+pub fn file_of(stream: impl AsFd) -> io::Result<File> {
+    Ok(stream.as_fd().try_clone_to_owned()?.into())
+}
+
+/// Options with which opening a FIFO does not wait for its reader.
+pub fn never_waiting() -> OpenOptions {
+    let mut options = File::options();
+    options.custom_flags((OFlag::O_NONBLOCK | OFlag::O_NOCTTY).bits());
+    options
+}
+
+/// Whether that has failed because nobody reads the FIFO.
+pub fn has_no_reader(error: &io::Error) -> bool {
+    error.raw_os_error() == Some(Errno::ENXIO as i32)
+}
+
+/// Waits until something can be written, or will never be: for threads that do nothing but write.
+pub fn until_writable(out: &File) {
+    let mut polled = [PollFd::new(out.as_fd(), PollFlags::POLLOUT)];
+    let _ = nix::poll::poll(&mut polled, PollTimeout::NONE);
+}
+
+/// Writes `bytes` at `offset`.
+pub fn write_all_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    file.write_all_at(bytes, offset)
+}
+
+/// Options that make a new file for this user alone.
+pub fn private() -> OpenOptions {
+    let mut options = File::options();
+    options.write(true).create_new(true).mode(0o600);
+    options
+}
+
+/// A new file for this process alone, and the path by which it can be opened again while it is held.
+pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
+    let file = private().open(path)?;
+    let again = kernel::unlist(&file, path)?;
+    Ok((file, again))
+}
+
+/// The bytes that this user may still write to the disk of `folder`.
+pub fn free_bytes(folder: &Path) -> io::Result<u128> {
+    let disk = nix::sys::statvfs::statvfs(folder)?;
+    // The types differ from machine to machine.
+    Ok(u128::from(disk.blocks_available()) * u128::from(disk.fragment_size()))
+}

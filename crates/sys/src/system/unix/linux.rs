@@ -1,0 +1,138 @@
+//! What does Linux have beyond POSIX?
+
+mod igmp;
+mod netlink;
+
+use std::fs::{self, File};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use alsa::mixer::{Mixer, SelemChannelId, SelemId};
+use nix::errno::Errno;
+use nix::poll::PollFd;
+use nix::sys::socket::{setsockopt, sockopt};
+use nix::time::ClockId;
+use socket2::{Domain, Protocol, Socket, Type};
+
+use crate::interface::Interface;
+pub(crate) use igmp::announces_leaving;
+pub use igmp::has_old_querier;
+pub(crate) use netlink::Changes;
+
+/// `CLOCK_MONOTONIC` stands still while the machine sleeps.
+pub(super) const UPTIME: ClockId = ClockId::CLOCK_BOOTTIME;
+/// Connections that wait to be accepted.
+const BACKLOG: i32 = 128;
+
+/// poll(2), to the nanosecond.
+pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
+    nix::poll::ppoll(fds, timeout.map(Into::into), None)
+}
+
+/// How much memory the machine has.
+pub(crate) fn memory_bytes() -> Option<u64> {
+    nix::sys::sysinfo::sysinfo()
+        .ok()
+        .map(|info| info.ram_total())
+}
+
+/// Takes an open file out of its folder, and says where it can be opened now.
+pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
+    fs::remove_file(path)?;
+    Ok(format!("/dev/fd/{}", file.as_raw_fd()).into())
+}
+
+/// Whether the interface called `name` is Wi-Fi.
+pub(super) fn is_wireless(name: &str) -> bool {
+    // Older drivers have the first, newer ones the second.
+    let interface = Path::new("/sys/class/net").join(name);
+    ["wireless", "phy80211"]
+        .iter()
+        .any(|of_wifi| interface.join(of_wifi).exists())
+}
+
+/// Keeps from a receiver what other sockets of the machine have joined on other interfaces. Where that cannot be had (IPv6 before Linux
+/// 4.20), the address that it is bound to has to do.
+pub(super) fn share_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
+    if_known(match group {
+        SocketAddr::V4(_) => socket.set_multicast_all_v4(false),
+        SocketAddr::V6(_) => socket.set_multicast_all_v6(false),
+    })
+}
+
+/// Sends the socket's multicast on the interface that has this address. Being bound to it does that, too.
+pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
+    if_known(socket.set_multicast_if_v4(&source))
+}
+
+/// For options that one can do without: old kernels and emulators do not know them all.
+fn if_known(set: io::Result<()>) -> io::Result<()> {
+    match set {
+        Err(error) if error.raw_os_error() == Some(Errno::ENOPROTOOPT as i32) => Ok(()),
+        set => set,
+    }
+}
+
+/// Sets the receive buffer past the system's limit; false if this user may not.
+pub(crate) fn force_receive_buffer(socket: &Socket, bytes: usize) -> bool {
+    setsockopt(socket, sockopt::RcvBufForce, &bytes).is_ok()
+}
+
+/// Bytes of receive buffer that `socket` got. Linux says double, for its own book-keeping.
+pub(crate) fn receive_buffer_bytes(socket: &Socket) -> usize {
+    socket.recv_buffer_size().unwrap_or(0) / 2
+}
+
+/// Ends a connection whose peer has not acknowledged what was sent for so long.
+pub fn give_up_after(socket: &Socket, silence: Duration) {
+    let _only_slower = socket.set_tcp_user_timeout(Some(silence));
+}
+
+/// Listens on `addr` as soon as this machine has it: after a power cut that is seconds after its programs were started.
+pub fn listen_early(addr: SocketAddr) -> io::Result<TcpListener> {
+    let socket = Socket::new(Domain::for_address(addr), Type::STREAM, Some(Protocol::TCP))?;
+    match addr {
+        SocketAddr::V4(_) => socket.set_freebind_v4(true)?,
+        SocketAddr::V6(_) => socket.set_freebind_v6(true)?,
+    }
+    socket.set_reuse_address(true)?;
+    socket.bind(&addr.into())?;
+    socket.listen(BACKLOG)?;
+    Ok(socket.into())
+}
+
+/// Runs `body`, and returns with its result what libasound would have written to standard error meanwhile.
+pub fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
+    // It collects the lines of this thread from now on; a new one drops those of the one before.
+    let lines = alsa::Output::local_error_handler();
+    let result = body();
+    let lines = lines.map_or_else(|_| String::new(), |lines| lines.borrow().to_string());
+    (result, lines)
+}
+
+/// Lets a raw socket hear only what comes by this interface.
+pub(crate) fn only_on(socket: &Socket, interface: &Interface) -> io::Result<()> {
+    socket.bind_device(Some(interface.name.as_bytes()))
+}
+
+/// Whether the mixer of the sound device with this id is switched off or turned all the way down; none if it has none.
+pub fn is_sound_muted(device: &str) -> Option<bool> {
+    let card = device
+        .split_once("CARD=")
+        .and_then(|(_, rest)| rest.split(',').next());
+    let mixer = Mixer::new(
+        &card.map_or(device.into(), |card| format!("hw:{card}")),
+        false,
+    )
+    .ok()?;
+    let mut names = ["Master", "PCM", "Speaker", "Headphone"].into_iter();
+    let control = names.find_map(|name| mixer.find_selem(&SelemId::new(name, 0)))?;
+    let (channel, (least, _)) = (SelemChannelId::mono(), control.get_playback_volume_range());
+    Some(
+        control.get_playback_switch(channel) == Ok(0)
+            || control.get_playback_volume(channel) == Ok(least),
+    )
+}

@@ -1,0 +1,94 @@
+//! Which version of IGMP or MLD does the kernel speak on an interface? Its tables in `/proc` say so.
+
+use std::net::IpAddr;
+
+use crate::interface::Interface;
+
+/// Whether others would be told that this node leaves `group`, if it did. Where that is not known it counts as so.
+pub(crate) fn announces_leaving(group: IpAddr, interface: &Interface) -> bool {
+    let table = match group {
+        IpAddr::V4(_) => "/proc/thread-self/net/igmp",
+        IpAddr::V6(_) => "/proc/thread-self/net/igmp6",
+    };
+    let text = std::fs::read_to_string(table).unwrap_or_default();
+    match group {
+        IpAddr::V4(_) => querier_of(&text, interface.index).is_none_or(|version| version != "V3"),
+        IpAddr::V6(group) => {
+            let name = format!("{:032x}", u128::from(group));
+            flags_of(&text, interface.index, &name).is_none_or(|flags| flags & LAST_REPORTER != 0)
+        }
+    }
+}
+
+/// Whether the kernel has lately heard a querier of IGMP 1 or 2. Of version 3 it says nothing.
+pub fn has_old_querier(interface: &Interface) -> bool {
+    let text = std::fs::read_to_string("/proc/thread-self/net/igmp").unwrap_or_default();
+    querier_of(&text, interface.index).is_some_and(|version| version != "V3")
+}
+
+/// In a line of `igmp6`: this node has answered a querier, and would take leave of one that speaks MLDv1.
+const LAST_REPORTER: u32 = 2;
+
+/// The version of IGMP that is spoken on an interface: `V3`, unless an older querier was heard in the last minutes.
+fn querier_of(igmp: &str, index: u32) -> Option<&str> {
+    let mut lines = igmp.lines().filter(|line| !line.starts_with('\t'));
+    let line = lines.find(|line| line.split_whitespace().next() == Some(&index.to_string()))?;
+    line.split_whitespace().last()
+}
+
+/// The flags of a group, named as the kernel does, on an interface.
+fn flags_of(igmp6: &str, index: u32, group: &str) -> Option<u32> {
+    igmp6.lines().find_map(|line| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        match fields[..] {
+            [at, _, name, _, flags, ..] if at == index.to_string() && name == group => {
+                u32::from_str_radix(flags, 16).ok()
+            }
+            _ => None,
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const IGMP: &str = "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter
+1\tlo        :     1      V3
+\t\t\t\t010000E0     1 0:00000000\t\t0
+2\tlan0      :     2      V2
+\t\t\t\t4D4DFFEF     3 0:00000000\t\t1
+\t\t\t\t010000E0     1 0:00000000\t\t0
+13\tenp0s31f6u1:     2      V3
+\t\t\t\t4D4DFFEF     3 0:00000000\t\t0
+";
+    const IGMP6: &str = "\
+2    lan0            ff1500000000000000000000cc520001     3 00000006 0
+2    lan0            ff020000000000000000000000000001     1 0000000C 0
+3    wlan0           ff1500000000000000000000cc520001     3 00000004 0
+";
+
+    #[test]
+    fn the_kernel_says_whether_an_old_querier_is_there() {
+        let cases = [
+            (1, Some("V3")),
+            (2, Some("V2")),
+            (13, Some("V3")),
+            (3, None),
+        ];
+        for (index, version) in cases {
+            assert_eq!(querier_of(IGMP, index), version, "{index}");
+        }
+        assert_eq!(querier_of("", 1), None);
+    }
+
+    #[test]
+    fn the_kernel_says_whether_a_querier_was_answered() {
+        let group = "ff1500000000000000000000cc520001";
+        let cases = [(2, Some(6)), (3, Some(4)), (4, None)];
+        for (index, flags) in cases {
+            assert_eq!(flags_of(IGMP6, index, group), flags, "{index}");
+        }
+        assert_eq!(flags_of("2 lan0\n\n", 2, group), None);
+    }
+}

@@ -1,0 +1,44 @@
+//! Where does macOS differ from Linux? This is type-checked; nobody has run it yet.
+
+use std::fs::File;
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use nix::poll::{PollFd, PollTimeout};
+use nix::time::ClockId;
+use socket2::Socket;
+
+pub use crate::system::portable::*;
+
+/// This is `mach_continuous_time`, in nanoseconds: it goes on while the machine sleeps.
+pub(super) const UPTIME: ClockId = ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW);
+
+/// poll(2), in milliseconds: rounded up, as a wait that ends too early would spin.
+pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
+    let timeout = timeout.map_or(PollTimeout::NONE, |time| {
+        PollTimeout::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(PollTimeout::MAX)
+    });
+    nix::poll::poll(fds, timeout)
+}
+
+/// The file has to keep its name: all who open it by `/dev/fd` would share one position in it.
+pub(super) fn unlist(_: &File, path: &Path) -> io::Result<PathBuf> {
+    Ok(path.to_owned())
+}
+
+/// The name does not say.
+pub(super) fn is_wireless(_: &str) -> bool {
+    false
+}
+
+/// On the BSDs, `SO_REUSEADDR` alone does not share a port.
+pub(super) fn share_group(socket: &Socket, _: SocketAddr) -> io::Result<()> {
+    socket.set_reuse_port(true)
+}
+
+/// Runs `body`. CoreAudio writes no messages.
+pub fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
+    (body(), String::new())
+}

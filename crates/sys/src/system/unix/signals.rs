@@ -1,0 +1,199 @@
+//! Which signals ask the program to end? SIGINT, SIGTERM and SIGHUP.
+//!
+//! Whoever logs out or closes a terminal sends several signals within a millisecond, and means one thing. So a second one counts
+//! from a second after the first, and SIGHUP is neither of them: nobody types it, and what ends the rest of a session may send
+//! SIGTERM seconds later. The second one is done in the signal handler itself (`register_conditional_shutdown`); a thread that
+//! does nothing else says from when on. SIGHUP stays ignored where it was ignored at the start: that is what `nohup` means.
+
+use std::io::{self, PipeReader, Read};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use nix::sys::signal::{SigSet, SigmaskHow, Signal};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::{SigId, flag, low_level};
+
+use crate::signals::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::thread;
+use crate::wait::Waker;
+
+/// Removed when it is dropped.
+#[derive(Debug, Default)]
+pub(crate) struct Handlers {
+    ids: Vec<SigId>,
+    typed: Arc<AtomicBool>,
+}
+
+impl Handlers {
+    /// Whether there was a Ctrl-C.
+    pub(crate) fn was_typed(&self) -> bool {
+        self.typed.load(Ordering::SeqCst)
+    }
+}
+
+impl Drop for Handlers {
+    fn drop(&mut self) {
+        self.ids
+            .iter()
+            .for_each(|id| _ = low_level::unregister(*id));
+    }
+}
+
+/// From now on a signal sets `asked` and calls `waker`.
+pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Handlers> {
+    let insists = Arc::new(AtomicBool::new(false));
+    let (first, teller) = io::pipe()?;
+    let mut handlers = Handlers::default();
+    let mut keep = |id| handlers.ids.push(id);
+    keep(flag::register(SIGINT, Arc::clone(&handlers.typed))?);
+    for signal in [SIGINT, SIGTERM, SIGHUP] {
+        if signal != SIGHUP {
+            let insists = Arc::clone(&insists);
+            keep(flag::register_conditional_shutdown(
+                signal,
+                FORCED_EXIT_CODE,
+                insists,
+            )?);
+            keep(low_level::pipe::register(signal, teller.try_clone()?)?);
+        } else if is_ignored(signal) {
+            continue;
+        }
+        keep(flag::register(signal, Arc::clone(asked))?);
+        keep(low_level::pipe::register(signal, waker.event().writer()?)?);
+    }
+    drop(teller);
+    thread::spawn("signals", move || await_first(first, &insists)).map_err(io::Error::other)?;
+    Ok(handlers)
+}
+
+/// Starts a thread that gets none of these signals: two that come at once would otherwise be handled side by side, and neither would see
+/// that it is the second one.
+pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    // A thread inherits the mask of the one that starts it.
+    let ending = SigSet::from_iter([Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP]);
+    let mask = ending.thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
+    let started = start();
+    mask.thread_set_mask()?;
+    started
+}
+
+/// The same as Ctrl-C.
+pub fn interrupt() {
+    let _no_such_signal = low_level::raise(SIGINT);
+}
+
+/// Waits for the first signal that is typed, and then until another one is a second one.
+fn await_first(mut first: PipeReader, insists: &AtomicBool) {
+    // The handlers keep the other end open as long as there are any.
+    if first.read_exact(&mut [0]).is_ok() {
+        let _ = crossbeam_channel::after(ONE_WISH).recv();
+        insists.store(true, Ordering::SeqCst);
+    }
+}
+
+/// Whether we were started with `signal` ignored. Linux tells it as a mask; elsewhere we assume not.
+fn is_ignored(signal: i32) -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    ignored_mask(&status) >> (signal - 1) & 1 == 1
+}
+
+fn ignored_mask(status: &str) -> u64 {
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
+        .unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::{Command, Stdio};
+    use std::time::Duration;
+
+    use super::*;
+    use crate::clock::Clock;
+    use crate::signals::install;
+    use crate::wait::Waiter;
+
+    const CHILD: &str = "LANRADIO_TEST_SIGNAL_CHILD";
+
+    /// Handlers are for the whole process, so they are tried in a child: this same test, started again.
+    fn in_child(test: &str) -> Option<i32> {
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        child
+            .args([
+                "--exact",
+                &format!("io::system::unix::signals::tests::{test}"),
+                "--nocapture",
+            ])
+            .env(CHILD, test);
+        child
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .status()
+            .unwrap()
+            .code()
+    }
+
+    fn is_child() -> bool {
+        std::env::var_os(CHILD).is_some()
+    }
+
+    #[test]
+    fn first_signal_sets_the_flag_and_wakes() {
+        if !is_child() {
+            return assert_eq!(in_child("first_signal_sets_the_flag_and_wakes"), Some(0));
+        }
+        let waiter = Waiter::new().unwrap();
+        let signals = install(&waiter.waker()).unwrap();
+        assert!(!signals.stop_asked());
+        low_level::raise(SIGTERM).unwrap();
+        assert!(signals.stop_asked());
+        assert!(waiter.wait([], None, &Clock::new()).woken);
+    }
+
+    /// A program that hangs: it does nothing but get `signal`, again and again, for so long.
+    fn hang(signal: i32, time: Duration) -> Duration {
+        let clock = Clock::new();
+        let start = clock.now();
+        while clock.now().since(start) < time {
+            low_level::raise(signal).unwrap();
+            let _ = crossbeam_channel::after(Duration::from_millis(10)).recv();
+        }
+        clock.now().since(start)
+    }
+
+    #[test]
+    fn second_signal_counts_a_second_after_the_first_and_ends_what_hangs() {
+        const TEST: &str = "second_signal_counts_a_second_after_the_first_and_ends_what_hangs";
+        if !is_child() {
+            return assert_eq!(in_child(TEST), Some(FORCED_EXIT_CODE));
+        }
+        let waiter = Waiter::new().unwrap();
+        let _signals = install(&waiter.waker()).unwrap();
+        low_level::raise(SIGTERM).unwrap();
+        hang(SIGINT, ONE_WISH / 2);
+        // Both were one wish. Ends here, or the test fails by another exit code.
+        hang(SIGINT, Duration::from_secs(60));
+    }
+
+    #[test]
+    fn hang_up_is_neither_a_first_nor_a_second_signal() {
+        const TEST: &str = "hang_up_is_neither_a_first_nor_a_second_signal";
+        if !is_child() {
+            return assert_eq!(in_child(TEST), Some(0));
+        }
+        let waiter = Waiter::new().unwrap();
+        let _signals = install(&waiter.waker()).unwrap();
+        hang(SIGHUP, ONE_WISH * 2);
+        low_level::raise(SIGINT).unwrap();
+        assert!(hang(SIGHUP, ONE_WISH * 2) >= ONE_WISH * 2);
+    }
+
+    #[test]
+    fn mask_of_ignored_signals_is_read() {
+        assert_eq!(
+            ignored_mask("Name:\tx\nSigIgn:\t0000000000001001\nSigCgt:\tffff\n"),
+            0x1001
+        );
+        assert_eq!(ignored_mask(""), 0);
+    }
+}

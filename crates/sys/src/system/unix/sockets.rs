@@ -1,0 +1,120 @@
+//! How are sockets set up and read?
+//!
+//! By recvmsg(2), because only it gives the kernel's stamp and tells that a datagram was cut: user space sees packets up to 5 ms late on a
+//! loaded machine, the kernel does not.
+
+use std::io::{self, IoSliceMut};
+use std::net::{SocketAddr, SocketAddrV4, SocketAddrV6};
+use std::os::fd::{AsFd, AsRawFd};
+use std::time::Duration;
+
+use nix::errno::Errno;
+use nix::sys::socket::{
+    ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, setsockopt, sockopt,
+};
+use nix::sys::time::TimeVal;
+use socket2::Socket;
+
+use super::kernel;
+pub(crate) use super::kernel::{
+    announces_leaving, force_receive_buffer, only_on, receive_buffer_bytes, send_from,
+};
+pub use super::kernel::{give_up_after, has_old_querier, listen_early};
+use super::wait::Source;
+use crate::datagram::Read;
+
+/// What it takes to wait for one UDP socket, and to read it.
+#[derive(Debug)]
+pub(crate) struct Reader {
+    /// Room for the control messages of one datagram.
+    control: Vec<u8>,
+    has_stamps: bool,
+}
+
+impl Reader {
+    pub(crate) fn new(socket: &Socket) -> io::Result<Reader> {
+        Ok(Reader {
+            control: nix::cmsg_space!(TimeVal),
+            has_stamps: setsockopt(socket, sockopt::ReceiveTimestamp, &true).is_ok(),
+        })
+    }
+
+    /// Whether the kernel notes when each datagram arrives. (Linux begins to a moment after the machine's first socket has asked.)
+    pub(crate) fn has_stamps(&self) -> bool {
+        self.has_stamps
+    }
+
+    /// Ready while a datagram waits.
+    pub(crate) fn source<'a>(&'a self, socket: &'a Socket) -> Source<'a> {
+        socket.as_fd()
+    }
+
+    /// One recvmsg(2), again if a signal came. Never blocks.
+    pub(crate) fn read(&mut self, socket: &Socket, buffer: &mut [u8]) -> Read {
+        loop {
+            let (fd, mut parts) = (socket.as_raw_fd(), [IoSliceMut::new(buffer)]);
+            let flags = MsgFlags::MSG_DONTWAIT;
+            return match recvmsg::<SockaddrStorage>(fd, &mut parts, Some(&mut self.control), flags)
+            {
+                Ok(message) => {
+                    let Some(from) = message.address.as_ref().and_then(socket_address) else {
+                        return Read::Failed;
+                    };
+                    let stamp = message
+                        .cmsgs()
+                        .ok()
+                        .and_then(|mut messages| messages.find_map(stamp_of));
+                    let truncated = message.flags.contains(MsgFlags::MSG_TRUNC);
+                    Read::Datagram {
+                        from,
+                        to: None,
+                        len: message.bytes,
+                        truncated,
+                        stamp,
+                    }
+                }
+                Err(Errno::EINTR) => continue,
+                Err(Errno::EAGAIN) => Read::Empty,
+                Err(_) => Read::Failed,
+            };
+        }
+    }
+}
+
+fn stamp_of(message: ControlMessageOwned) -> Option<Duration> {
+    match message {
+        ControlMessageOwned::ScmTimestamp(stamp) => Some(Duration::new(
+            stamp.tv_sec() as u64,
+            stamp.tv_usec() as u32 * 1_000,
+        )),
+        _ => None,
+    }
+}
+
+pub(super) fn socket_address(address: &SockaddrStorage) -> Option<SocketAddr> {
+    let v4 = address
+        .as_sockaddr_in()
+        .map(|v4| SocketAddr::V4(SocketAddrV4::from(*v4)));
+    v4.or_else(|| {
+        address
+            .as_sockaddr_in6()
+            .map(|v6| SocketAddr::V6(SocketAddrV6::from(*v6)))
+    })
+}
+
+/// Binds a receiver, beside the other nodes of this machine: to the group's address, so that it gets nothing else.
+pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
+    socket.set_reuse_address(true)?;
+    kernel::share_group(socket, group)?;
+    socket.bind(&group.into())
+}
+
+/// Lets a TCP socket have a port on which connections have just ended.
+pub fn reuse_port_at_once(socket: &Socket) -> io::Result<()> {
+    socket.set_reuse_address(true)
+}
+
+/// Whether the interface that a socket was to use is not there.
+pub(crate) fn is_interface_gone(error: &io::Error) -> bool {
+    error.raw_os_error() == Some(Errno::ENODEV as i32)
+}

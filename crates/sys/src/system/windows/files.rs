@@ -1,0 +1,91 @@
+//! Where are files kept, how are they named, and which ones are no ordinary files?
+
+pub use std::env::temp_dir as spool_folder;
+use std::fs::{File, OpenOptions};
+use std::io::{self, Seek, SeekFrom, Write};
+use std::os::windows::ffi::OsStrExt;
+use std::os::windows::fs::{MetadataExt, OpenOptionsExt};
+use std::os::windows::io::AsHandle;
+use std::path::{Path, PathBuf};
+use std::ptr::null_mut;
+
+use walkdir::DirEntry;
+use windows_sys::Win32::Storage::FileSystem::{
+    FILE_ATTRIBUTE_HIDDEN, FILE_FLAG_DELETE_ON_CLOSE, GetDiskFreeSpaceExW,
+};
+
+use super::succeeded;
+
+/// The user's state directory, which need not be there yet; none if this user has none.
+pub fn state_folder() -> Option<PathBuf> {
+    folder_in("LOCALAPPDATA").map(|path| path.join("lanradio"))
+}
+
+/// The folders of the machine's settings and of the user's.
+pub fn settings_folders() -> [Option<PathBuf>; 2] {
+    ["PROGRAMDATA", "APPDATA"].map(folder_in)
+}
+
+fn folder_in(variable: &str) -> Option<PathBuf> {
+    let value = std::env::var_os(variable).map(PathBuf::from);
+    value.filter(|path| path.is_absolute())
+}
+
+/// The path that has these bytes. Names are Unicode here: what is not UTF-8 names no file.
+pub fn path_of(bytes: &[u8]) -> PathBuf {
+    String::from_utf8_lossy(bytes).into_owned().into()
+}
+
+/// Whether the Explorer hides it, as it does the recycle bin.
+pub fn is_marked_hidden(entry: &DirEntry) -> bool {
+    let metadata = entry.metadata();
+    metadata.is_ok_and(|file| file.file_attributes() & FILE_ATTRIBUTE_HIDDEN != 0)
+}
+
+/// A standard stream or a pipe as a file, past the standard library's buffers.
+pub fn file_of(stream: impl AsHandle) -> io::Result<File> {
+    Ok(stream.as_handle().try_clone_to_owned()?.into())
+}
+
+/// Opening a file never waits for a reader here.
+pub fn never_waiting() -> OpenOptions {
+    File::options()
+}
+
+/// A named pipe without a reader does not exist.
+pub fn has_no_reader(_: &io::Error) -> bool {
+    false
+}
+
+/// A write to a full pipe waits by itself.
+pub fn until_writable(_: &File) {}
+
+/// Writes `bytes` at `offset`.
+pub fn write_all_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    file.seek(SeekFrom::Start(offset))?;
+    file.write_all(bytes)
+}
+
+/// Options that make a new file. It has the rights of its folder, which in a profile is for this user alone.
+pub fn private() -> OpenOptions {
+    let mut options = File::options();
+    options.write(true).create_new(true);
+    options
+}
+
+/// A new file that goes with its last handle, and the path by which it can be opened again while it is held.
+pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
+    let file = private()
+        .custom_flags(FILE_FLAG_DELETE_ON_CLOSE)
+        .open(path)?;
+    Ok((file, path.to_owned()))
+}
+
+/// The bytes that this user may still write to the disk of `folder`.
+pub fn free_bytes(folder: &Path) -> io::Result<u128> {
+    let name: Vec<u16> = folder.as_os_str().encode_wide().chain([0]).collect();
+    let mut free = 0;
+    // SAFETY: the name ends with a zero, and the last two may be null.
+    succeeded(unsafe { GetDiskFreeSpaceExW(name.as_ptr(), &mut free, null_mut(), null_mut()) })?;
+    Ok(free.into())
+}

@@ -1,0 +1,105 @@
+//! Which network adapters are there? They go by the names that the settings show, but for the loopback adapter, which is `lo` everywhere.
+
+use std::io;
+use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{PoisonError, RwLock};
+
+use netdev::interface::types::InterfaceType;
+
+use crate::interface::Interface;
+pub(crate) use crate::system::portable::Changes;
+
+/// Parts of the names and descriptions of adapters that lead to virtual machines or a VPN: many are called `Ethernet 2`. Hyper-V's other
+/// switches may lead to the neighbours.
+const VIRTUAL: [&str; 12] = [
+    "Bluetooth",
+    "TAP-",
+    "Tailscale",
+    "VMware Virtual",
+    "VPN",
+    "VirtualBox Host",
+    "Wi-Fi Direct",
+    "Wintun",
+    "WireGuard",
+    "ZeroTier",
+    "vEthernet (Default",
+    "vEthernet (WSL",
+];
+
+/// What was listed last; [`Changes`] does that once a second.
+static LISTED: RwLock<Vec<netdev::Interface>> = RwLock::new(Vec::new());
+
+/// All interfaces, in any order.
+pub fn list() -> io::Result<Vec<Interface>> {
+    let adapters = netdev::get_interfaces();
+    if adapters.is_empty() {
+        return Err(io::Error::other("Windows names none"));
+    }
+    let interfaces = adapters.iter().map(described).collect();
+    *LISTED.write().unwrap_or_else(PoisonError::into_inner) = adapters;
+    Ok(interfaces)
+}
+
+/// Each address of this machine, with the mask of its network. From the last list: to make one for each command of a phone would delay frames.
+pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
+    let listed = LISTED.read().unwrap_or_else(PoisonError::into_inner);
+    listed.clone().into_iter().flat_map(|adapter| {
+        let (v4, v6) = (adapter.ipv4.into_iter(), adapter.ipv6.into_iter());
+        let v4 = v4.map(|net| (net.addr().into(), net.netmask().into()));
+        v4.chain(v6.map(|net| (net.addr().into(), net.netmask().into())))
+    })
+}
+
+/// The address whose route says where `group` belongs. Every adapter has a route to all groups here, the loopback adapter too; so this is
+/// one that nobody has (RFC 5737, RFC 3849), to which the default route leads.
+pub(crate) fn routed_like(group: IpAddr) -> IpAddr {
+    match group {
+        IpAddr::V4(_) => [203, 0, 113, 1].into(),
+        IpAddr::V6(_) => Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1).into(),
+    }
+}
+
+fn described(adapter: &netdev::Interface) -> Interface {
+    let name = match adapter.is_loopback() {
+        true => "lo",
+        false => adapter.friendly_name.as_ref().unwrap_or(&adapter.name),
+    };
+    let description = adapter.description.as_deref().unwrap_or_default();
+    let says = |part: &&str| name.contains(part) || description.contains(part);
+    Interface {
+        name: name.to_owned(),
+        index: adapter.index,
+        addresses: adapter.ip_addrs(),
+        up: true, // one that is switched off is not listed
+        running: adapter.is_up(),
+        multicast: adapter.is_multicast(),
+        loopback: adapter.is_loopback(),
+        point_to_point: adapter.is_point_to_point(),
+        virtual_driver: VIRTUAL.iter().any(says),
+        wireless: adapter.if_type == InterfaceType::Wireless80211,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn virtual_adapters_are_known_by_name_or_description() {
+        for (name, description, is_virtual) in [
+            ("Ethernet 2", "VirtualBox Host-Only Ethernet Adapter", true),
+            ("vEthernet (WSL)", "Hyper-V Virtual Ethernet Adapter", true),
+            ("vEthernet (LAN)", "Hyper-V Virtual Ethernet Adapter", false),
+            ("WLAN", "Intel(R) Wi-Fi 6 AX201 160MHz", false),
+        ] {
+            let mut adapter = netdev::Interface::dummy();
+            adapter.friendly_name = Some(name.into());
+            adapter.description = Some(description.into());
+            let interface = described(&adapter);
+            assert_eq!(
+                (&*interface.name, interface.virtual_driver),
+                (name, is_virtual)
+            );
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! What asks the program to end? Ctrl-C, Ctrl-Break, and the closing of its console. Windows tells of each on a new thread.
+#![expect(
+    clippy::disallowed_types,
+    reason = "the system's threads own nothing, and the handler has no argument of ours"
+)]
+
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use windows_sys::Win32::System::Console::{CTRL_BREAK_EVENT, CTRL_C_EVENT, SetConsoleCtrlHandler};
+
+use super::{succeeded, uptime};
+use crate::signals::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::wait::Waker;
+
+/// A node of this process that wants to be told.
+struct Subscriber {
+    asked: Arc<AtomicBool>,
+    waker: Waker,
+    /// The uptime at its first Ctrl-C.
+    typed_at: Option<Duration>,
+}
+
+/// Removed when it is dropped.
+#[derive(Debug)]
+pub(crate) struct Handlers(Arc<AtomicBool>);
+
+impl Handlers {
+    /// Whether there was a Ctrl-C.
+    pub(crate) fn was_typed(&self) -> bool {
+        (subscribers().iter()).any(|one| Arc::ptr_eq(&one.asked, &self.0) && one.typed_at.is_some())
+    }
+}
+
+impl Drop for Handlers {
+    fn drop(&mut self) {
+        subscribers().retain(|one| !Arc::ptr_eq(&one.asked, &self.0));
+    }
+}
+
+/// From now on a signal sets `asked` and calls `waker`.
+pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Handlers> {
+    // The handler stays: to remove it would wait for the one that holds a closing console open.
+    static IS_SET: AtomicBool = AtomicBool::new(false);
+    if !IS_SET.swap(true, Ordering::SeqCst) {
+        // SAFETY: `handle` may run on any thread at any time.
+        succeeded(unsafe { SetConsoleCtrlHandler(Some(handle), 1) })?;
+    }
+    subscribers().push(Subscriber {
+        asked: Arc::clone(asked),
+        waker: waker.clone(),
+        typed_at: None,
+    });
+    Ok(Handlers(Arc::clone(asked)))
+}
+
+/// Starts a thread. No signal interrupts one here.
+pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    start()
+}
+
+/// The same as Ctrl-C.
+pub fn interrupt() {
+    handle(CTRL_C_EVENT);
+}
+
+/// Answers zero if nobody wants to be told: then Windows ends the process.
+extern "system" fn handle(event: u32) -> i32 {
+    let is_typed = matches!(event, CTRL_C_EVENT | CTRL_BREAK_EVENT);
+    let is_heard = tell(is_typed);
+    if is_heard && !is_typed {
+        // The process ends when this returns, or after five seconds. Those are for the handover.
+        loop {
+            std::thread::park();
+        }
+    }
+    is_heard.into()
+}
+
+/// Asks all subscribers to end; false if there is none.
+fn tell(is_typed: bool) -> bool {
+    let (mut all, now) = (subscribers(), uptime());
+    for one in all.iter_mut() {
+        if is_typed && now >= *one.typed_at.get_or_insert(now) + ONE_WISH {
+            std::process::exit(FORCED_EXIT_CODE);
+        }
+        one.asked.store(true, Ordering::SeqCst);
+        one.waker.wake();
+    }
+    !all.is_empty()
+}
+
+fn subscribers() -> MutexGuard<'static, Vec<Subscriber>> {
+    static ALL: Mutex<Vec<Subscriber>> = Mutex::new(Vec::new());
+    ALL.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use windows_sys::Win32::System::Console::CTRL_CLOSE_EVENT;
+
+    use super::*;
+    use crate::clock::Clock;
+    use crate::wait::Waiter;
+    use crate::{signals, thread};
+
+    #[test]
+    fn closing_the_console_asks_and_leaves_time_for_the_handover() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let signals = signals::install(&waiter.waker()).unwrap();
+        let handler = thread::spawn("closing", || handle(CTRL_CLOSE_EVENT)).unwrap();
+        assert!(waiter.wait([], None, &clock).woken && signals.stop_asked());
+        waiter.wait([], Some(clock.now() + Duration::from_millis(100)), &clock);
+        assert!(!handler.is_finished());
+    }
+}

@@ -1,0 +1,195 @@
+//! How are sockets set up and read?
+//!
+//! Windows binds no socket to a group's address, so a receiver has the whole port. `WSARecvMsg` tells to whom each datagram was sent, and
+//! that tells groups apart. There are no stamps: few network cards give them.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::os::windows::io::{AsRawHandle, AsRawSocket};
+use std::ptr::null_mut;
+
+use socket2::{SockAddr, SockAddrStorage, Socket};
+use windows_sys::Win32::Networking::WinSock as winsock;
+
+use super::wait::{Event, Source};
+use crate::datagram::Read;
+pub(crate) use crate::system::portable::{
+    announces_leaving, force_receive_buffer, only_on, receive_buffer_bytes, send_from,
+};
+pub use crate::system::portable::{give_up_after, has_old_querier, listen_early};
+
+/// What it takes to wait for one UDP socket, and to read it.
+#[derive(Debug)]
+pub(crate) struct Reader {
+    readable: Event,
+    /// `WSARecvMsg`, which no library exports: a socket has to be asked for it.
+    receive: winsock::LPFN_WSARECVMSG,
+}
+
+/// The only control message that is asked for. `IN_PKTINFO` and `IN6_PKTINFO` both begin with the destination.
+#[derive(Default)]
+#[repr(C)]
+struct PacketInfo {
+    header: winsock::CMSGHDR,
+    data: [u8; 32],
+}
+
+impl Reader {
+    pub(crate) fn new(socket: &Socket) -> io::Result<Reader> {
+        let (raw, readable) = (socket.as_raw_socket() as winsock::SOCKET, Event::new()?);
+        let event = readable.source().as_raw_handle() as winsock::WSAEVENT;
+        // SAFETY: both are open.
+        checked(unsafe { winsock::WSAEventSelect(raw, event, winsock::FD_READ as i32) })?;
+        let (name, mut length) = (winsock::WSAID_WSARECVMSG, 0);
+        let mut receive: winsock::LPFN_WSARECVMSG = None;
+        // SAFETY: each buffer comes with its size, and the answer is a function of that type.
+        checked(unsafe {
+            winsock::WSAIoctl(
+                raw,
+                winsock::SIO_GET_EXTENSION_FUNCTION_POINTER,
+                (&raw const name).cast(),
+                size_of_val(&name) as u32,
+                (&raw mut receive).cast(),
+                size_of::<winsock::LPFN_WSARECVMSG>() as u32,
+                &mut length,
+                null_mut(),
+                None,
+            )
+        })?;
+        Ok(Reader { readable, receive })
+    }
+
+    /// Whether the kernel notes when each datagram arrives.
+    pub(crate) fn has_stamps(&self) -> bool {
+        false
+    }
+
+    /// Ready while a datagram waits.
+    pub(crate) fn source<'a>(&'a self, _: &'a Socket) -> Source<'a> {
+        self.readable.source()
+    }
+
+    /// One datagram. Never blocks.
+    pub(crate) fn read(&mut self, socket: &Socket, buffer: &mut [u8]) -> Read {
+        // A read sets it again if it leaves something behind.
+        self.readable.reset();
+        match self.read_message(socket, buffer) {
+            Ok(read) => read,
+            Err(error) => match error.raw_os_error() {
+                // The last two are the ICMP of an earlier send.
+                Some(winsock::WSAEWOULDBLOCK | winsock::WSAECONNRESET | winsock::WSAENETRESET) => {
+                    Read::Empty
+                }
+                _ => Read::Failed,
+            },
+        }
+    }
+
+    fn read_message(&self, socket: &Socket, buffer: &mut [u8]) -> io::Result<Read> {
+        let receive = self.receive.ok_or(ErrorKind::Unsupported)?;
+        let (mut from, mut info, mut len) = (SockAddrStorage::zeroed(), PacketInfo::default(), 0);
+        let room = from.size_of();
+        let mut part = winsock::WSABUF {
+            len: buffer.len() as u32,
+            buf: buffer.as_mut_ptr(),
+        };
+        let mut message = winsock::WSAMSG {
+            name: (&raw mut from).cast(),
+            namelen: room,
+            lpBuffers: &mut part,
+            dwBufferCount: 1,
+            Control: winsock::WSABUF {
+                len: size_of::<PacketInfo>() as u32,
+                buf: (&raw mut info).cast(),
+            },
+            dwFlags: 0,
+        };
+        let raw = socket.as_raw_socket() as winsock::SOCKET;
+        // SAFETY: each buffer comes with its size, and the call is not overlapped: it is done with them when it returns.
+        let truncated =
+            match checked(unsafe { receive(raw, &mut message, &mut len, null_mut(), None) }) {
+                Err(error) if error.raw_os_error() == Some(winsock::WSAEMSGSIZE) => true,
+                done => done.map(|()| false)?,
+            };
+        // SAFETY: the storage holds the address that the system wrote, or zeros, which are of no family.
+        let from = unsafe { SockAddr::new(from, message.namelen.min(room)) }.as_socket();
+        Ok(Read::Datagram {
+            from: from.unwrap_or((Ipv4Addr::UNSPECIFIED, 0).into()),
+            to: info.destination(),
+            len: if truncated {
+                buffer.len()
+            } else {
+                len as usize
+            },
+            truncated,
+            stamp: None,
+        })
+    }
+}
+
+impl PacketInfo {
+    fn destination(&self) -> Option<IpAddr> {
+        match (self.header.cmsg_level, self.header.cmsg_type) {
+            (winsock::IPPROTO_IP, winsock::IP_PKTINFO) => {
+                self.data.first_chunk::<4>().copied().map(IpAddr::from)
+            }
+            (winsock::IPPROTO_IPV6, winsock::IPV6_PKTINFO) => {
+                self.data.first_chunk::<16>().copied().map(IpAddr::from)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Binds a receiver, beside the other nodes of this machine: to the group's port, and asks for the destination of each datagram.
+pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
+    let (any, level, option) = match group {
+        SocketAddr::V4(_) => (
+            Ipv4Addr::UNSPECIFIED.into(),
+            winsock::IPPROTO_IP,
+            winsock::IP_PKTINFO,
+        ),
+        SocketAddr::V6(_) => (
+            Ipv6Addr::UNSPECIFIED.into(),
+            winsock::IPPROTO_IPV6,
+            winsock::IPV6_PKTINFO,
+        ),
+    };
+    let (raw, on) = (socket.as_raw_socket() as winsock::SOCKET, 1_u32);
+    // SAFETY: the value comes with its size.
+    checked(unsafe {
+        winsock::setsockopt(
+            raw,
+            level,
+            option,
+            (&raw const on).cast(),
+            size_of_val(&on) as i32,
+        )
+    })?;
+    socket.set_reuse_address(true)?;
+    let bound = socket.bind(&SocketAddr::new(any, group.port()).into());
+    bound.map_err(|error| match error.kind() {
+        ErrorKind::PermissionDenied => ErrorKind::AddrInUse.into(), // its holder does not share it
+        _ => error,
+    })
+}
+
+/// A port on which connections have just ended is free anyway. `SO_REUSEADDR` would take one that another program listens on.
+pub fn reuse_port_at_once(_: &Socket) -> io::Result<()> {
+    Ok(())
+}
+
+/// Whether the interface that a socket was to use is not there.
+pub(crate) fn is_interface_gone(error: &io::Error) -> bool {
+    matches!(
+        error.raw_os_error(),
+        Some(winsock::WSAEINVAL | winsock::WSAEHOSTUNREACH)
+    )
+}
+
+fn checked(answer: i32) -> io::Result<()> {
+    match answer {
+        winsock::SOCKET_ERROR => Err(io::Error::last_os_error()),
+        _ => Ok(()),
+    }
+}

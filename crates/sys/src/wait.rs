@@ -1,0 +1,197 @@
+//! How does the one thread that owns the sockets wait? Until a socket has something, a deadline comes, or another thread (or a
+//! signal) wakes it.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::clock::Clock;
+use super::system::wait::{Event, Source, poll};
+use lanradio_wire::time::Instant;
+
+/// Most descriptors of one wait, besides the waker's own.
+pub const MAX_FDS: usize = 7;
+
+/// Waits for descriptors, a deadline or a [`Waker`]. One per thread that waits.
+#[derive(Debug)]
+pub struct Waiter {
+    waker: Waker,
+}
+
+/// Ends the wait of its [`Waiter`], now or (if it does not wait at the moment) the next one. Clones wake the same one.
+#[derive(Clone, Debug)]
+pub struct Waker {
+    shared: Arc<WakerShared>,
+}
+
+#[derive(Debug)]
+struct WakerShared {
+    event: Event,
+    /// The event is set already, so that a thousand wakes cost one system call.
+    pending: AtomicBool,
+}
+
+/// What ended a wait. All false: the deadline, or a signal.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Ready {
+    /// A [`Waker`] (or a signal that is connected to it) called.
+    pub woken: bool,
+    bits: u8,
+}
+
+impl Ready {
+    /// True if the descriptor at `index` of those given to the wait can be read without blocking, or has failed.
+    pub fn is_readable(&self, index: usize) -> bool {
+        index < MAX_FDS && self.bits >> index & 1 == 1
+    }
+
+    /// True if any descriptor is ready.
+    pub fn any_readable(&self) -> bool {
+        self.bits != 0
+    }
+}
+
+impl Waiter {
+    /// A new one. Fails when the process has no descriptors left.
+    pub fn new() -> io::Result<Waiter> {
+        let shared = WakerShared {
+            event: Event::new()?,
+            pending: AtomicBool::new(false),
+        };
+        Ok(Waiter {
+            waker: Waker {
+                shared: Arc::new(shared),
+            },
+        })
+    }
+
+    /// A handle for other threads.
+    pub fn waker(&self) -> Waker {
+        self.waker.clone()
+    }
+
+    /// Waits until one of `fds` (the first [`MAX_FDS`] of them) is readable, `until` has come, or somebody woke it. A
+    /// deadline in the past looks once; without a deadline it waits for ever. A signal ends it with nothing ready.
+    pub fn wait<'fd>(
+        &'fd self,
+        fds: impl IntoIterator<Item = Source<'fd>>,
+        until: Option<Instant>,
+        clock: &Clock,
+    ) -> Ready {
+        let mut sources = [self.waker.event().source(); MAX_FDS + 1];
+        let mut count = 1;
+        for (slot, fd) in sources[1..].iter_mut().zip(fds) {
+            *slot = fd;
+            count += 1;
+        }
+        let timeout = until.map(|until| until.since(clock.now()));
+        let ready = poll(&sources[..count], timeout);
+        let (woken, bits) = (ready & 1 == 1, ready >> 1);
+        if woken {
+            self.clear();
+        }
+        Ready { woken, bits }
+    }
+
+    /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and be swallowed, and no later one would
+    /// set the event. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
+    fn clear(&self) {
+        self.waker.event().reset();
+        self.waker.shared.pending.store(false, Ordering::SeqCst);
+    }
+}
+
+impl Waker {
+    /// Wakes the waiter. Never blocks and never fails.
+    pub fn wake(&self) {
+        if !self.shared.pending.swap(true, Ordering::SeqCst) {
+            self.event().set();
+        }
+    }
+
+    /// What wakes the waiter when it is set, for a signal handler.
+    pub(crate) fn event(&self) -> &Event {
+        &self.shared.event
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    const NONE: [Source<'static>; 0] = [];
+
+    #[test]
+    fn deadline_ends_the_wait_and_not_early() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let until = clock.now() + Duration::from_millis(5);
+        assert_eq!(waiter.wait(NONE, Some(until), &clock), Ready::default());
+        assert!(clock.now() >= until);
+    }
+
+    #[test]
+    fn past_deadline_looks_once() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let past = Some(clock.now() - Duration::from_secs(1));
+        assert!(!waiter.wait(NONE, past, &clock).woken);
+        waiter.waker().wake();
+        assert!(waiter.wait(NONE, past, &clock).woken);
+    }
+
+    #[test]
+    fn wake_before_the_wait_is_kept_and_many_are_one() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let waker = waiter.waker();
+        (0..100_000).for_each(|_| waker.wake());
+        assert!(waiter.wait(NONE, None, &clock).woken);
+        assert!(!waiter.wait(NONE, Some(clock.now()), &clock).woken);
+        waker.wake();
+        assert!(waiter.wait(NONE, None, &clock).woken);
+    }
+
+    #[test]
+    fn another_thread_wakes_a_wait_without_deadline() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let waker = waiter.waker();
+        let thread = crate::thread::spawn("waker", move || waker.wake()).unwrap();
+        assert!(waiter.wait(NONE, None, &clock).woken);
+        thread.join().unwrap();
+    }
+
+    #[test]
+    fn wakes_that_race_with_the_end_of_a_wait_do_not_silence_the_waker() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let (waker, goes_on) = (waiter.waker(), Arc::new(()));
+        let asked = Arc::downgrade(&goes_on);
+        let wake = move || {
+            while asked.strong_count() > 0 {
+                waker.wake();
+                std::thread::yield_now();
+            }
+        };
+        crate::thread::spawn("waker", wake).unwrap();
+        for _ in 0..1_000 {
+            let hung = clock.now() + Duration::from_secs(60);
+            assert!(waiter.wait(NONE, Some(hung), &clock).woken);
+        }
+    }
+
+    #[test]
+    fn only_the_readable_descriptor_is_reported() {
+        let (waiter, clock) = (Waiter::new().unwrap(), Clock::new());
+        let (quiet, loud) = (Event::new().unwrap(), Event::new().unwrap());
+        loud.set();
+        let ready = waiter.wait([quiet.source(), loud.source()], None, &clock);
+        assert!(!ready.woken && ready.any_readable());
+        assert_eq!(
+            (
+                ready.is_readable(0),
+                ready.is_readable(1),
+                ready.is_readable(2)
+            ),
+            (false, true, false)
+        );
+    }
+}

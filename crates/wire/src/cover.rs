@@ -1,0 +1,83 @@
+//! How does a song's cover come to all nodes that hold the song? As one more piece of it, beside those that let it sound right alone (see
+//! [`apart`](super::apart)).
+//!
+//! The picture is cut into packets. They are copied and kept like frames, under a name of their own and with numbers that no track
+//! reaches. The name is a hash of the picture, so a node holds the cover of an album once, whatever number of its songs are in the list.
+//! Nothing waits for a picture: a song whose cover is lost plays as any other.
+
+use std::num::NonZeroU16;
+use std::ops::Range;
+use std::slice::Chunks;
+
+use serde::{Deserialize, Serialize};
+
+use super::apart::{LAP, LAP_FRAMES};
+use crate::TrackId;
+use crate::media::MAX_PAYLOAD_BYTES;
+
+/// The largest cover that is sent with a song, in bytes.
+pub const MAX_COVER_BYTES: usize = 1 << 20;
+/// The number of a picture's first packet.
+pub const COVER: u64 = 2_000_003_000;
+/// The most that a picture has.
+const MAX_PACKETS: u16 = MAX_COVER_BYTES.div_ceil(MAX_PAYLOAD_BYTES) as u16;
+
+const _: () = assert!(
+    COVER >= LAP + LAP_FRAMES * 2,
+    "pieces of a track have these numbers"
+);
+
+/// Which picture belongs to a song, and how many packets it has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cover {
+    /// Under which name its packets are held: the first half of the picture's BLAKE3 hash.
+    pub id: TrackId,
+    packets: NonZeroU16,
+}
+
+impl Cover {
+    /// That of a picture; none if this is empty or too large.
+    pub fn of(picture: &[u8]) -> Option<Cover> {
+        let packets = packets(picture).len().try_into().ok();
+        let packets = packets.and_then(NonZeroU16::new)?;
+        let mut id = TrackId([0; 16]);
+        id.0.copy_from_slice(&blake3::hash(picture).as_bytes()[..16]);
+        Some(Cover { id, packets }).filter(Cover::is_possible)
+    }
+
+    /// Whether there can be such a picture: this may have come from anybody.
+    pub fn is_possible(&self) -> bool {
+        self.packets.get() <= MAX_PACKETS
+    }
+
+    /// The numbers of its packets.
+    pub fn numbers(&self) -> Range<u64> {
+        COVER..COVER + u64::from(self.packets.get())
+    }
+}
+
+/// The packets of a picture, in order.
+pub fn packets(picture: &[u8]) -> Chunks<'_, u8> {
+    picture.chunks(MAX_PAYLOAD_BYTES)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cover_is_named_by_its_picture_and_has_as_many_packets_as_that_needs() {
+        let packets = |bytes: usize| Cover::of(&vec![7; bytes]).map(|cover| cover.packets.get());
+        assert_eq!(
+            [0, 1, 1_275, 1_276].map(packets),
+            [None, Some(1), Some(1), Some(2)]
+        );
+        assert_eq!(packets(MAX_COVER_BYTES), Some(MAX_PACKETS));
+        assert_eq!(
+            [1, 99].map(|more| packets(MAX_COVER_BYTES + 1_275 * more)),
+            [None; 2]
+        );
+        assert_eq!(Cover::of(b"one"), Cover::of(b"one"));
+        assert_ne!(Cover::of(b"one"), Cover::of(b"two"));
+    }
+}

@@ -1,0 +1,61 @@
+//! Which files with settings are there, and what is their text, whichever editor has saved it?
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use lanradio_media::text::as_text;
+use lanradio_sys::system::files::settings_folders;
+
+/// What each of them is called.
+pub(super) const NAME: &str = "lanradio.conf";
+/// A longer file is something else.
+const MAX_BYTES: u64 = 1 << 20;
+
+/// A file that is there cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot read {}: {source}; mend it, or remove it", path.display())]
+pub(super) struct Unreadable {
+    path: PathBuf,
+    source: io::Error,
+}
+
+/// The machine's file and then the user's, as far as they exist, each with its text. Lines end with `\n`.
+///
+/// # Errors
+/// If one is not open to this user, is no ordinary file, or has more than 1 MiB.
+pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
+    let folders = settings_folders().into_iter().flatten();
+    let paths = folders.map(|folder| folder.join(NAME));
+    let with_text = |path: PathBuf| match text_of(&path) {
+        Ok(text) => Ok((path, text)),
+        Err(source) => Err(Unreadable { path, source }),
+    };
+    paths.filter(|path| path.exists()).map(with_text).collect()
+}
+
+fn text_of(path: &Path) -> io::Result<String> {
+    let file = fs::metadata(path)?;
+    if !file.is_file() || file.len() > MAX_BYTES {
+        return Err(io::Error::other("it is not a short text file"));
+    }
+    Ok(as_text(&fs::read(path)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output::wav::tests::Folder;
+
+    #[test]
+    fn every_editor_saves_the_same_text() {
+        let folder = Folder::new();
+        let marked = "\u{feff}name = Küche\r\nloop\r\n";
+        let wide: Vec<_> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [marked.as_bytes(), &wide, b"name = K\xfcche\rloop\r"] {
+            fs::write(folder.path(NAME), bytes).unwrap();
+            assert_eq!(text_of(&folder.path(NAME)).unwrap(), "name = Küche\nloop\n");
+        }
+        assert!(text_of(&folder.path("")).is_err());
+    }
+}

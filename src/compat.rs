@@ -1,0 +1,43 @@
+//! The released public paths, mapped to the modules that hold them.
+//!
+//! Programs written against a release must keep compiling, and `tests/released_paths.rs` names every path. The program itself
+//! never imports through this module.
+
+pub use lanradio_media as media;
+pub use lanradio_wire as wire;
+pub use lanradio_wire::time;
+
+#[doc(hidden)]
+pub use lanradio_core::{engine, playout, station};
+
+/// The commands and their configuration.
+pub mod app {
+    #[doc(inline)]
+    pub use crate::{
+        console,
+        control::{leader as control, page_address, queue, remotes, rooms},
+        discovery::{describe, stations},
+        doctor,
+        doctor::devices,
+        error,
+        key::command as key,
+        node::{listen, send, session, target},
+        outlets::{bridge, relay},
+        output::writer as output,
+    };
+}
+
+/// The modules whose types appear in the configuration and errors of [`app`].
+#[doc(hidden)]
+pub mod io {
+    pub use lanradio_sys::{clock, interface, random, signals, sockets, thread};
+
+    pub use crate::control::{mpd as mpd_server, web as http_server};
+    pub use crate::event_loop;
+    pub use crate::key::{key_file, passphrase};
+    pub use crate::outlets::icecast;
+    pub use crate::output::device::sound;
+    pub use crate::output::{pcm_stdout, wav};
+    pub use crate::sources::files::music_files;
+    pub use crate::sources::live::capture;
+}

@@ -1,0 +1,17 @@
+//! Remote control: the web page and HTTP API, MPD, and the commands that ask the leader.
+//!
+//! The servers run on the event loop's thread. They send a [`request`] to the node, and follow its changes through [`news`].
+
+pub(crate) mod everywhere;
+pub mod leader;
+pub(crate) mod lobby;
+pub mod mpd;
+pub mod neighbours;
+pub mod news;
+pub mod page_address;
+pub mod qr_code;
+pub mod queue;
+pub mod remotes;
+pub mod request;
+pub mod rooms;
+pub mod web;

@@ -1,0 +1,188 @@
+//! Parser for the Music Player Daemon (MPD) protocol.
+//!
+//! The protocol is line-based text. The server sends a greeting, and the client sends one command per line. Each response is `key: value`
+//! lines followed by `OK`, or an error line that begins with `ACK`. [`Conversation`] splits a connection's bytes into commands, [`Command`]
+//! parses them, and [`Filter`] selects songs. The responses are built elsewhere.
+//!
+//! <https://mpd.readthedocs.io/en/stable/protocol.html>
+
+mod arguments;
+mod command;
+mod conversation;
+mod filter;
+mod subsystem;
+mod tag;
+
+use std::fmt;
+
+pub use arguments::{Place, Songs};
+pub use command::{Command, Order};
+pub use conversation::{Conversation, Rudeness, Turn};
+pub use filter::{Filter, Query};
+pub use subsystem::Subsystem;
+pub use tag::{Tag, Tags};
+
+/// What a server says first. Clients take the version for a promise: 0.24 would be asked for commands that are not here, and below 0.23.5
+/// some warn.
+pub const GREETING: &str = "OK MPD 0.23.5\n";
+
+/// The end of an answer to a command that was done.
+pub const OK: &str = "OK\n";
+
+/// Why a command was not done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Ack {
+    /// What programs go by.
+    pub code: AckCode,
+    /// For people, with the remedy.
+    pub text: String,
+}
+
+/// The kinds of refusals, by MPD's numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AckCode {
+    /// The arguments make no sense.
+    Argument = 2,
+    /// The password is wrong.
+    Password = 3,
+    /// Not these people.
+    Permission = 4,
+    /// There is no such command.
+    Unknown = 5,
+    /// What is named is not there.
+    NotThere = 50,
+    /// It did not work.
+    System = 52,
+    /// Nothing plays that it could be about.
+    NothingPlays = 55,
+    /// It is there already.
+    Exists = 56,
+}
+
+impl Ack {
+    /// A refusal.
+    pub fn new(code: AckCode, text: impl Into<String>) -> Ack {
+        let text = text.into();
+        Ack { code, text }
+    }
+
+    fn argument(text: impl Into<String>) -> Ack {
+        Ack::new(AckCode::Argument, text)
+    }
+
+    /// As it is sent: of the command called so, which was number `index` of its list, counted from 0.
+    pub fn line(&self, index: usize, command: &str) -> String {
+        let (code, text) = (self.code as u8, OneLine(&self.text));
+        format!("ACK [{code}@{index}] {{{command}}} {text}\n")
+    }
+}
+
+/// Text that may come from anywhere, so that it stays in its line, and one that all clients can read.
+#[derive(Clone, Copy, Debug)]
+pub struct OneLine<'a>(pub &'a str);
+
+/// libmpdclient takes 4,096 bytes for a line.
+const MAX_TEXT_BYTES: usize = 2_000;
+
+impl fmt::Display for OneLine<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for piece in lanradio_wire::clip(self.0, MAX_TEXT_BYTES).split(char::is_control) {
+            out.write_str(piece)?;
+        }
+        Ok(())
+    }
+}
+
+/// The most words in a line, as at MPD.
+const MAX_WORDS: usize = 70;
+
+/// The words of a line: what is between blanks, or between quotation marks.
+fn words(line: &str) -> Result<Vec<String>, Ack> {
+    let (mut words, mut rest) = (Vec::new(), line.trim_ascii());
+    while !rest.is_empty() {
+        if words.len() == MAX_WORDS {
+            return Err(Ack::argument(format!(
+                "the command has more than {MAX_WORDS} words"
+            )));
+        }
+        let word = match rest.strip_prefix('"') {
+            Some(quoted) => take_quoted(quoted, '"').map(|(word, after)| {
+                rest = after;
+                word
+            })?,
+            None => {
+                let end = rest.find(|c: char| c.is_ascii_whitespace());
+                let (word, after) = rest.split_at(end.unwrap_or(rest.len()));
+                rest = after;
+                word.to_owned()
+            }
+        };
+        if !rest.is_empty() && !rest.starts_with(|c: char| c.is_ascii_whitespace()) {
+            return Err(Ack::argument(
+                "a closing quotation mark must be followed by a space",
+            ));
+        }
+        rest = rest.trim_ascii_start();
+        words.push(word);
+    }
+    Ok(words)
+}
+
+/// Text up to the quotation mark that ends it, and what follows that. A backslash stands before a character that is meant as it is.
+fn take_quoted(text: &str, mark: char) -> Result<(String, &str), Ack> {
+    let (mut word, mut characters) = (String::new(), text.chars());
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' => word.extend(characters.next()),
+            end if end == mark => return Ok((word, characters.as_str())),
+            other => word.push(other),
+        }
+    }
+    Err(Ack::argument(format!(
+        "the closing quotation mark {mark} is missing"
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_has_words_and_quotation_marks_keep_blanks_in_them() {
+        let table: [(&str, &[&str]); 8] = [
+            ("status", &["status"]),
+            ("play 3", &["play", "3"]),
+            (r#"play "3" "#, &["play", "3"]),
+            ("  seek\t3   41.5", &["seek", "3", "41.5"]),
+            (
+                r#"find title "So \"what\" \\ ü""#,
+                &["find", "title", r#"So "what" \ ü"#],
+            ),
+            (r#"list album """#, &["list", "album", ""]),
+            (
+                r#"find "(title == \"a b\")""#,
+                &["find", r#"(title == "a b")"#],
+            ),
+            ("", &[]),
+        ];
+        for (line, expected) in table {
+            assert_eq!(words(line).unwrap(), expected, "{line}");
+        }
+        for line in [
+            r#"play "3"#,
+            r#"play "3\"#,
+            r#"play "3"4"#,
+            &"a ".repeat(71),
+        ] {
+            assert_eq!(words(line).unwrap_err().code, AckCode::Argument, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_refusal_names_the_command_and_stays_in_its_line() {
+        let ack = Ack::new(AckCode::NotThere, "no song\nOK\n");
+        assert_eq!(ack.line(3, "playid"), "ACK [50@3] {playid} no songOK\n");
+        let long = "ü".repeat(5_000);
+        assert!(OneLine(&long).to_string().len() <= MAX_TEXT_BYTES);
+    }
+}

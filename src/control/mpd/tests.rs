@@ -1,0 +1,241 @@
+//! Tests of the MPD server against a mock node.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::sync::mpsc;
+
+use super::view::tests::{news, queue, room};
+use super::*;
+use crate::control::news::Queue;
+use crate::control::request::{Answer, What};
+use lanradio_media::picture::Picture;
+use lanradio_sys::thread;
+use lanradio_sys::wait::Waiter;
+use lanradio_wire::command::Change;
+
+/// A server, and what is asked of the node. News are written before anything is said.
+struct Scene {
+    server: MpdServer,
+    node: NodeHandle,
+    asked: mpsc::Receiver<String>,
+    _waiter: Waiter,
+}
+
+/// A picture that comes in two parts.
+fn cover() -> Picture {
+    let head = [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1A, b'\n'];
+    Picture::of(&[&head[..], &[b'x'; 9_992]].concat()).unwrap()
+}
+
+fn in_words(what: &What) -> String {
+    match what {
+        What::Change { change, .. } => format!("{change:?}"),
+        What::Volume {
+            room: Some(room),
+            change,
+            ..
+        } => format!("{room} {change:?}"),
+        other => format!("{other:?}"),
+    }
+}
+
+impl Scene {
+    fn new() -> Scene {
+        let waiter = Waiter::new().unwrap();
+        let (node, questions) = NodeHandle::new(waiter.waker());
+        let any = (Ipv4Addr::LOCALHOST, 0).into();
+        let server = MpdServer::start(&EventLoop::start().unwrap(), any, node.clone()).unwrap();
+        let (tell, asked) = mpsc::channel();
+        let answer = move || {
+            while let Ok(question) = questions.recv() {
+                let answer = match question.what {
+                    What::Change {
+                        change: Change::Previous,
+                        ..
+                    } => Answer::Refused(409, "nothing plays".into()),
+                    What::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
+                    What::Cover(_) => Answer::Refused(404, "none".into()),
+                    _ => Answer::Content {
+                        kind: "",
+                        bytes: vec![],
+                    },
+                };
+                let _test_is_over = tell.send(in_words(&question.what));
+                question.answer(answer);
+            }
+        };
+        thread::spawn("answers", answer).unwrap();
+        Scene {
+            server,
+            node,
+            asked,
+            _waiter: waiter,
+        }
+    }
+
+    fn write(&self, queue: Queue) {
+        let rooms = vec![room("bar", Some(80)), room("hall", Some(40))];
+        self.node.news.write(news(queue, rooms));
+    }
+
+    /// Somebody who has connected and been greeted.
+    fn client(&self) -> Client {
+        let stream = TcpStream::connect(self.server.local_addr()).unwrap();
+        let mut client = Client(BufReader::new(stream));
+        assert_eq!(client.line(), "OK MPD 0.23.5");
+        client
+    }
+}
+
+struct Client(BufReader<TcpStream>);
+
+impl Client {
+    fn line(&mut self) -> String {
+        let mut line = String::new();
+        self.0.read_line(&mut line).unwrap();
+        line.trim_end().into()
+    }
+
+    fn say(&mut self, text: &str) {
+        self.0.get_mut().write_all(text.as_bytes()).unwrap();
+    }
+
+    /// What is said up to `OK` or a refusal.
+    fn answer(&mut self) -> Vec<String> {
+        let mut lines = vec![self.line()];
+        while !lines
+            .iter()
+            .any(|line| line == "OK" || line.starts_with("ACK"))
+        {
+            lines.push(self.line());
+        }
+        lines
+    }
+
+    fn ask(&mut self, text: &str) -> Vec<String> {
+        self.say(text);
+        self.answer()
+    }
+}
+
+#[test]
+fn who_waits_hears_what_has_changed_since_it_knew() {
+    let scene = Scene::new();
+    let (mut client, mut other) = (scene.client(), scene.client());
+    scene.write(queue("Ab"));
+    assert!(client.ask("status\n").contains(&"state: play".into()));
+    client.say("idle\n");
+    let paused = true;
+    scene.write(Queue {
+        paused,
+        ..queue("Ab")
+    });
+    assert_eq!(client.answer(), ["changed: player", "OK"]);
+    // What comes while a client does something else is kept for it.
+    scene.write(queue("aBc"));
+    assert_eq!(client.ask("idle playlist\n"), ["changed: playlist", "OK"]);
+    assert_eq!(client.ask("idle\n"), ["changed: player", "OK"]);
+    assert_eq!(client.ask("idle\nnoidle\n"), ["OK"]);
+    assert_eq!(
+        client.ask("noidle\nping\n"),
+        ["OK"],
+        "one answer for two lines"
+    );
+    assert_eq!(
+        client.ask("idle weather\n"),
+        ["ACK [2@0] {idle} unknown subsystem weather"]
+    );
+    assert_eq!(
+        other.ask("idle\n"),
+        ["changed: player", "changed: playlist", "OK"]
+    );
+    // A new one knows what there is.
+    let mut late = scene.client();
+    assert_eq!(late.ask("idle\nnoidle\n"), ["OK"]);
+    assert!(late.ask("playlistinfo\n").contains(&"Id: 3".into()));
+}
+
+#[test]
+fn commands_are_asked_of_the_node_one_after_the_other() {
+    let scene = Scene::new();
+    let mut client = scene.client();
+    scene.write(queue("aBcd"));
+    let said =
+        "command_list_ok_begin\nplay 2\ndelete 2:\nsetvol 40\nprevious\nnext\ncommand_list_end\n";
+    let answer = [
+        "list_OK",
+        "list_OK",
+        "list_OK",
+        "ACK [55@3] {previous} nothing plays",
+    ];
+    assert_eq!(client.ask(said), answer);
+    let id = |letter: u8| lanradio_wire::TrackId([letter; 16]);
+    let asked: Vec<String> = scene.asked.try_iter().collect();
+    let expected = [
+        format!("{:?}", Change::Play(id(b'c'))),
+        format!("{:?}", Change::Remove(id(b'c'))),
+        format!("{:?}", Change::Remove(id(b'd'))),
+        "0000000000000003 To(40)".into(),
+        "0000000000000004 To(20)".into(),
+        "Previous".into(),
+    ];
+    assert_eq!(asked, expected);
+}
+
+#[test]
+fn a_picture_comes_in_parts() {
+    let scene = Scene::new();
+    let mut client = scene.client();
+    scene.write(queue("Ab"));
+    let file = |letter: &str| letter.repeat(16) + ".opus";
+    let mut whole = Vec::new();
+    for (line, head) in [
+        (
+            format!("readpicture {} 0\n", file("61")),
+            "size: 10000\ntype: image/png\nbinary: 8192\n",
+        ),
+        (
+            format!("albumart {} 8192\n", file("61")),
+            "size: 10000\nbinary: 1808\n",
+        ),
+    ] {
+        client.say(&line);
+        let length = if whole.is_empty() { 8_192 } else { 1_808 };
+        let mut said = vec![0; head.len() + length + 4];
+        client.0.read_exact(&mut said).unwrap();
+        assert!(
+            said.starts_with(head.as_bytes()) && said.ends_with(b"\nOK\n"),
+            "{line}"
+        );
+        whole.extend_from_slice(&said[head.len()..][..length]);
+    }
+    assert!(whole == cover().as_ref());
+    assert_eq!(scene.asked.try_iter().count(), 1, "it is the same picture");
+    assert_eq!(
+        client.ask(&format!("readpicture {} 0\n", file("62"))),
+        ["OK"]
+    );
+    for line in [
+        format!("albumart {} 0\n", file("62")),
+        format!("readpicture {} 10001\n", file("61")),
+    ] {
+        assert!(client.ask(&line)[0].starts_with("ACK "), "{line}");
+    }
+}
+
+#[test]
+fn who_is_rude_or_one_too_many_is_hung_up_on() {
+    let scene = Scene::new();
+    let mut rude = scene.client();
+    scene.write(queue("A"));
+    rude.say("POST / HTTP/1.1\r\n\r\nnext\n");
+    let mut rest = Vec::new();
+    let _reset = rude.0.read_to_end(&mut rest);
+    assert!(rest.is_empty() && scene.asked.try_recv().is_err());
+    let clients: Vec<Client> = (0..CONNECTIONS / 2).map(|_| scene.client()).collect();
+    let mut refused = Client(BufReader::new(
+        TcpStream::connect(scene.server.local_addr()).unwrap(),
+    ));
+    assert_eq!(refused.line(), "");
+    drop(clients);
+}

@@ -1,0 +1,85 @@
+//! Lookup of the web page's address for the `qr` command.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::queue::ask;
+use crate::console::Console;
+use crate::error::AppError;
+use crate::node::http_client::Job;
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::Target;
+use lanradio_sys::sockets::{Join, ports};
+use lanradio_wire::at_port;
+use lanradio_wire::keys::Password;
+
+const ROOMS: &str = "/api/v1/rooms";
+/// How long a node on this computer may take to answer.
+const LOCAL_TIMEOUT: Duration = Duration::from_millis(500);
+/// The longest answer: a thousand rooms.
+const MAX_BYTES: usize = 512 << 10;
+
+/// The page of this computer, if it takes part in the station, also while nothing is on air; else that of the one that leads. None if
+/// Ctrl-C came first.
+///
+/// # Errors
+/// If there is no such page, or nobody answers.
+pub fn find(
+    config: &CommonConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<Option<String>, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    // Browsers keep to themselves what stands behind the #.
+    let password = target
+        .passphrase
+        .as_ref()
+        .map(|passphrase| passphrase.keys().first.password(Password::Page));
+    let key = password
+        .map(|password| format!("/#key={password}"))
+        .unwrap_or_default();
+    if let Some(page) = of_this_computer(&session) {
+        return Ok(Some(page + &key));
+    }
+    let Some(rooms) = ask(&mut session, ROOMS, None, console)? else {
+        return Ok(None);
+    };
+    let none =
+        "the sender has no web page that other devices can open (see lanradio help send, --page)";
+    let page = page_of(&rooms).ok_or_else(|| AppError::Refused(none.into()));
+    page.map(|page| Some(page + &key))
+}
+
+/// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.
+fn of_this_computer(session: &Session) -> Option<String> {
+    let own = session.sockets.local_addr();
+    ports::of_nodes(session.group.port()).find_map(|port| {
+        let rooms = rooms_at(at_port(own, port), session)?;
+        page_of(&rooms)
+    })
+}
+
+fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Value> {
+    let job = Job {
+        key: 0,
+        addr,
+        path: ROOMS.into(),
+        body: None,
+        limit_bytes: MAX_BYTES,
+        patience: LOCAL_TIMEOUT,
+    };
+    let answer = session.fetch(&job);
+    serde_json::from_slice(&answer.ok()?).ok()
+}
+
+/// The page of the one that answers.
+fn page_of(rooms: &Value) -> Option<String> {
+    let here = rooms["rooms"]
+        .as_array()?
+        .iter()
+        .find(|room| room["is_here"] == true)?;
+    let page = here["page"].as_str()?;
+    Some(page.trim_end_matches('/').to_owned())
+}

@@ -1,0 +1,226 @@
+//! Requests and responses between the server thread and the node's thread.
+
+use std::net::SocketAddr;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+use tokio::sync::oneshot;
+
+use super::news::NewsBoard;
+use crate::key::passphrase::Passphrase;
+use crate::outlets::on_air::{OnAir, Wanted};
+use crate::sources::upload::uploads::Upload;
+use lanradio_media::picture::Picture;
+use lanradio_sys::host;
+use lanradio_sys::wait::Waker;
+use lanradio_wire::command::Change;
+use lanradio_wire::keys::Keyring;
+use lanradio_wire::room::VolumeChange;
+use lanradio_wire::{PlanDigest, TrackId};
+
+/// Questions that wait at a time: more than clients that are let in.
+const MAX_QUESTIONS: usize = 256;
+
+/// The way to the thread that owns the node. Clones lead to the same one.
+#[derive(Clone, Debug)]
+pub struct NodeHandle {
+    questions: Sender<Question>,
+    waker: Waker,
+    /// For whoever wants to know of all that changes.
+    pub news: NewsBoard,
+    /// What this computer is called, in lower case, by those who do not use its address.
+    pub names: Arc<[String]>,
+    passphrase: Option<Passphrase>,
+    /// People get in without the passphrase, too.
+    admits_guests: bool,
+    /// Whoever asks by this handle has shown the key.
+    has_key: bool,
+}
+
+impl NodeHandle {
+    /// A way by which questions come to the receiver; `waker` says when.
+    pub fn new(waker: Waker) -> (NodeHandle, Receiver<Question>) {
+        let (questions, receiver) = bounded(MAX_QUESTIONS);
+        let news = NewsBoard::new(waker.clone());
+        let handle = NodeHandle {
+            questions,
+            waker,
+            news,
+            names: [host::full_name()].into(),
+            passphrase: None,
+            admits_guests: true,
+            has_key: false,
+        };
+        (handle, receiver)
+    }
+
+    /// The same one, which browsers may also ask for by these names.
+    #[must_use]
+    pub fn called(mut self, names: &[String]) -> NodeHandle {
+        let names = names.iter().map(|name| name.to_lowercase());
+        self.names = self.names.iter().cloned().chain(names).collect();
+        self
+    }
+
+    /// The same one behind a passphrase, if there is one; nodes need it even where it `admits_guests`.
+    #[must_use]
+    pub fn behind(self, passphrase: Option<Passphrase>, admits_guests: bool) -> NodeHandle {
+        NodeHandle {
+            passphrase,
+            admits_guests,
+            ..self
+        }
+    }
+
+    /// The same one for a client that has shown the key, or has not.
+    pub(crate) fn for_client(&self, has_key: bool) -> NodeHandle {
+        NodeHandle {
+            has_key,
+            ..self.clone()
+        }
+    }
+
+    /// The station's keys; none if it is open.
+    pub(crate) fn keys(&self) -> Option<Keyring> {
+        self.passphrase.as_ref().map(Passphrase::keys)
+    }
+
+    /// Whether this client has to show the key before it may ask anything.
+    pub(crate) fn is_locked(&self) -> bool {
+        self.passphrase.is_some() && !self.admits_guests && !self.has_key
+    }
+
+    /// Asks, and waits for the answer, but no longer than `patience`.
+    pub async fn ask(&self, what: What, from: SocketAddr, patience: Duration) -> Answer {
+        let (answer, answered) = oneshot::channel();
+        let question = Question {
+            what,
+            from,
+            has_key: self.has_key,
+            answer,
+        };
+        if self.questions.try_send(question).is_err() {
+            return Answer::Refused(503, "too many pending requests; try again".into());
+        }
+        self.waker.wake();
+        match tokio::time::timeout(patience, answered).await {
+            Ok(Ok(answer)) => answer,
+            _ => Answer::Refused(503, "the node did not respond in time; try again".into()),
+        }
+    }
+}
+
+/// What a client wants.
+#[derive(Debug)]
+pub enum What {
+    /// `GET /status`: the station, as JSON.
+    Status,
+    /// `GET /programme`: what plays and what comes, as JSON.
+    Programme,
+    /// `GET /plan/{digest}`: the plan of this name, as nodes exchange it.
+    Plan(PlanDigest),
+    /// `GET /tracks/{id}?from=N`: blocks of frames.
+    Frames {
+        /// Which track.
+        track: TrackId,
+        /// From which frame on.
+        from: u64,
+    },
+    /// `GET /tracks/{id}.opus`: the track as an Ogg Opus file.
+    File(TrackId),
+    /// `POST /programme`: plays these after what plays now.
+    Append(Vec<u8>),
+    /// `GET /api/v1/queue`: all songs, with those that were played.
+    Queue,
+    /// `GET /api/v1/rooms`: who is there, and how loud it is.
+    Rooms,
+    /// `GET /api/v1/songs/{id}/cover`: the picture of a song.
+    Cover(TrackId),
+    /// `POST /api/v1/{command}`: changes the queue.
+    Change {
+        /// By which the command is known if it is sent again.
+        number: u64,
+        /// What is to be done.
+        change: Change,
+    },
+    /// `POST /api/v1/volume`: changes that of a room.
+    Volume {
+        /// As above.
+        number: u64,
+        /// The name or the id of a node; this one, if none is given.
+        room: Option<String>,
+        /// What is to be done.
+        change: VolumeChange,
+    },
+    /// `POST /api/v1/songs`, before all of it has come: whether it will be taken.
+    MayUpload,
+    /// The same, when it is here. What becomes of it is told by the upload itself.
+    Upload(Box<Upload>),
+    /// `POST /api/v1/announce`, before all of it has come. Then it is an upload.
+    MayAnnounce,
+    /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
+    OnAir(Wanted),
+    /// `GET /metrics`: figures for Prometheus.
+    Metrics,
+    /// `POST /dismiss?name=NAME`: this listener is not missed any more; without a name, none is.
+    Dismiss(Option<String>),
+    /// `POST /stop`: ends the programme for everybody.
+    Stop,
+}
+
+/// A request that waits for its answer.
+#[derive(Debug)]
+pub struct Question {
+    /// What is wanted.
+    pub what: What,
+    /// By whom.
+    pub from: SocketAddr,
+    /// It has shown the key: where it is does not matter.
+    pub has_key: bool,
+    answer: oneshot::Sender<Answer>,
+}
+
+impl Question {
+    /// Answers it. (If the client has gone, nobody hears it.)
+    pub fn answer(self, answer: Answer) {
+        drop(self.answer.send(answer));
+    }
+}
+
+/// What a node says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// Here it is.
+    Content {
+        /// Its media type.
+        kind: &'static str,
+        /// It.
+        bytes: Vec<u8>,
+    },
+    /// What is on air, if anything is.
+    OnAir(Option<OnAir>),
+    /// A picture.
+    Picture(Picture),
+    /// The frames of a file are all there; they are asked for piece by piece.
+    File {
+        /// Its title.
+        title: String,
+        /// Who plays; may be empty.
+        artist: String,
+        /// Which frames of its track it has, in their order.
+        parts: Vec<Range<u64>>,
+    },
+    /// Some frames.
+    Frames {
+        /// Blocks.
+        bytes: Vec<u8>,
+        /// The frame after the last one in them.
+        next: u64,
+        /// No more will come.
+        complete: bool,
+    },
+    /// It cannot be done: the HTTP status, and why, with the remedy.
+    Refused(u16, String),
+}

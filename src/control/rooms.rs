@@ -1,0 +1,158 @@
+//! The `volume` command, which shows and changes the volume of rooms.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::queue::ask;
+use crate::console::Console;
+use crate::error::AppError;
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::Target;
+use lanradio_sys::random;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
+
+/// Who has just begun to listen has said by then how loud it is there.
+const TOLD_WITHIN: Duration = Duration::from_millis(1_200);
+const ASK_AGAIN: Duration = Duration::from_millis(100);
+
+/// Lists the rooms, or one of them; before that, changes their volume. Without a name all rooms are meant: they keep their proportions.
+///
+/// # Errors
+/// If no station is heard, its leader or the room does not answer, or no room is called so.
+pub fn volume(
+    config: &CommonConfig,
+    target: &Target,
+    room: Option<&str>,
+    change: Option<VolumeChange>,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let began = session.clock.now();
+    let rooms = loop {
+        let Some(status) = ask(&mut session, "/status", None, console)? else {
+            return Ok(String::new());
+        };
+        let now = session.clock.now();
+        match rooms(&status, room) {
+            Err(_) if now.since(began) < TOLD_WITHIN => session.wait(now + ASK_AGAIN, false),
+            found => break found?,
+        }
+    };
+    let Some(change) = change else {
+        return Ok(listing(&rooms));
+    };
+    let mut outcome = Ok(String::new());
+    for (id, mut about) in changes(&rooms, change) {
+        about["room"] = id;
+        about["id"] = json!(format!("{:016x}", random::node_id()?));
+        // One that does not answer keeps no other from being turned.
+        let asked = ask(&mut session, "/api/v1/volume", Some(&about), console);
+        outcome = outcome.and(asked.map(|_| String::new()));
+    }
+    outcome
+}
+
+fn name(room: &Value) -> String {
+    sanitize(room["name"].as_str().unwrap_or_default())
+}
+
+/// The nodes that are heard somewhere; of these, the one that is called so.
+fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
+    let nodes = status["nodes"].as_array().into_iter().flatten();
+    let all: Vec<Value> = (nodes.filter(|node| !node["volume_percent"].is_null()))
+        .cloned()
+        .collect();
+    if all.is_empty() {
+        return Err(AppError::Refused(
+            "no room is listening; run lanradio listen in a room first".into(),
+        ));
+    }
+    let Some(called) = called else {
+        return Ok(all);
+    };
+    let is_it =
+        |room: &&Value| name(room).to_lowercase() == called.to_lowercase() || room["id"] == called;
+    let found: Vec<Value> = all.iter().filter(is_it).cloned().collect();
+    match found.is_empty() {
+        true => {
+            let names: Vec<String> = all.iter().map(name).collect();
+            let text = format!(
+                "there is no room named {called}; the rooms are: {}",
+                names.join(", ")
+            );
+            Err(AppError::Refused(text))
+        }
+        false => Ok(found),
+    }
+}
+
+/// What each room is asked for.
+fn changes(rooms: &[Value], change: VolumeChange) -> Vec<(Value, Value)> {
+    let volume = |room: &Value| {
+        let percent = room["volume_percent"].as_u64().unwrap_or_default();
+        Volume {
+            percent: percent.min(MAX_VOLUME.into()) as u16,
+            is_muted: room["muted"] == true,
+        }
+    };
+    let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
+    let changes = together(&volumes, change).into_iter();
+    let about = |change| match change {
+        VolumeChange::To(percent) => json!({ "percent": percent }),
+        VolumeChange::MutedAt(percent) => json!({ "percent": percent, "muted": true }),
+        VolumeChange::By(by) => json!({ "by": by }),
+        VolumeChange::Mute(is_muted) => json!({ "muted": is_muted }),
+    };
+    let ids = rooms.iter().map(|room| room["id"].clone());
+    ids.zip(changes.map(about)).collect()
+}
+
+fn listing(rooms: &[Value]) -> String {
+    let line = |room: &Value| {
+        let muted = if room["muted"] == true { ", muted" } else { "" };
+        format!("{}: {} %{muted}\n", name(room), room["volume_percent"])
+    };
+    rooms.iter().map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn status() -> Value {
+        json!({ "nodes": [
+            { "id": "1", "name": "Kitchen", "volume_percent": 80, "muted": false },
+            { "id": "2", "name": "bar", "volume_percent": 40, "muted": true },
+            { "id": "3", "name": "sender", "volume_percent": null, "muted": null },
+        ] })
+    }
+
+    #[test]
+    fn all_rooms_together_keep_their_proportions() {
+        let all = rooms(&status(), None).unwrap();
+        assert_eq!(listing(&all), "Kitchen: 80 %\nbar: 40 %, muted\n");
+        let percent = |change| {
+            let changes = changes(&all, change).into_iter();
+            changes.map(|(_, about)| about).collect::<Vec<_>>()
+        };
+        let to_half = [
+            json!({ "percent": 40 }),
+            json!({ "percent": 20, "muted": true }),
+        ];
+        assert_eq!(percent(VolumeChange::To(40)), to_half);
+        assert_eq!(
+            percent(VolumeChange::By(-5)),
+            [json!({ "by": -5 }), json!({ "by": -5 })]
+        );
+        let kitchen = rooms(&status(), Some("kitchen")).unwrap();
+        assert_eq!(
+            changes(&kitchen, VolumeChange::To(10))[0].1,
+            json!({ "percent": 10 })
+        );
+        let error = rooms(&status(), Some("sender")).unwrap_err().to_string();
+        assert!(error.contains("Kitchen, bar"), "{error}");
+    }
+}

@@ -1,0 +1,191 @@
+//! Queue and volume commands: `POST /api/v1/NAME`, with the arguments as a JSON body.
+
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use serde::Deserialize;
+
+use super::body::{Unread, read};
+use super::guard::is_form;
+use super::{Client, What, refused, track_id};
+use lanradio_sys::random;
+use lanradio_wire::TrackId;
+use lanradio_wire::command::{Change, Repeat};
+use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
+
+/// Bytes of a body.
+const MAX_BYTES: usize = 1_024;
+/// What can be asked for.
+const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
+
+/// What a command is about.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct About {
+    /// By which a command is known that is sent again: up to 16 hexadecimal digits.
+    id: Option<String>,
+    song: Option<String>,
+    before: Option<String>,
+    to_ms: Option<u64>,
+    by_ms: Option<i64>,
+    mode: Option<String>,
+    room: Option<String>,
+    percent: Option<u16>,
+    by: Option<i16>,
+    muted: Option<bool>,
+}
+
+/// `POST /api/v1/{command}`.
+pub(super) async fn command(
+    State(client): State<Client>,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    if is_form(&headers) {
+        return refused(
+            415,
+            "commands must be JSON; send Content-Type: application/json, as curl --json does",
+        );
+    }
+    let idle = client.shared.limits.idle;
+    let bytes = match tokio::time::timeout(idle, read(body, MAX_BYTES)).await {
+        Ok(Ok(bytes)) => bytes,
+        Ok(Err(Unread::TooLong)) => {
+            return refused(413, "the request body is too long for a command");
+        }
+        Ok(Err(Unread::Broken)) | Err(_) => {
+            return refused(400, "the request body is incomplete; send it again");
+        }
+    };
+    let read = match bytes.is_empty() {
+        true => Ok(About::default()),
+        false => serde_json::from_slice::<About>(&bytes).map_err(|error| error.to_string()),
+    };
+    match read.and_then(|about| asked(&name, about)) {
+        Ok(what) => client.content(what).await,
+        Err(why) => refused(400, &why),
+    }
+}
+
+fn asked(name: &str, about: About) -> Result<What, String> {
+    let number = number(about.id.as_deref())?;
+    if name == "volume" {
+        let change = volume(&about)?;
+        return Ok(What::Volume {
+            number,
+            room: about.room,
+            change,
+        });
+    }
+    change(name, &about).map(|change| What::Change { number, change })
+}
+
+fn volume(about: &About) -> Result<VolumeChange, String> {
+    let most = MAX_VOLUME;
+    match (about.percent, about.by, about.muted) {
+        (Some(percent), None, Some(true)) if percent <= most => Ok(VolumeChange::MutedAt(percent)),
+        (Some(percent), None, _) if percent <= most => Ok(VolumeChange::To(percent)),
+        (None, Some(by), None) if by.unsigned_abs() <= most => Ok(VolumeChange::By(by)),
+        (None, None, Some(is_muted)) => Ok(VolumeChange::Mute(is_muted)),
+        _ => Err(format!(
+            "volume needs one of these: percent (0 to {most}), by (a positive or negative step), or muted (true or false)"
+        )),
+    }
+}
+
+fn number(id: Option<&str>) -> Result<u64, String> {
+    match id {
+        Some(id) => u64::from_str_radix(id, 16)
+            .map_err(|_| "id must be a random number of up to 16 hexadecimal digits".into()),
+        None => random::node_id().map_err(|error| error.to_string()),
+    }
+}
+
+fn change(name: &str, body: &About) -> Result<Change, String> {
+    let track = |field: &Option<String>, name: &str| match field.as_deref().map(track_id) {
+        Some(None) => Err(format!("{name} must be a song id from GET /api/v1/queue")),
+        track => Ok(track.flatten()),
+    };
+    let (song, before) = (track(&body.song, "song")?, track(&body.before, "before")?);
+    let named = || -> Result<TrackId, String> {
+        song.ok_or_else(|| format!("{name} needs a song: set song to an id from GET /api/v1/queue"))
+    };
+    let frames_of = |ms: u64| ms.saturating_mul(1_000) / FRAME_MICROS;
+    Ok(match name {
+        "next" => Change::Next(song),
+        "previous" => Change::Previous,
+        "play" => match song {
+            Some(song) => Change::Play(song),
+            None => Change::Resume,
+        },
+        "seek" => match (body.to_ms, body.by_ms) {
+            (Some(ms), None) => Change::Seek(frames_of(ms)),
+            (None, Some(ms)) => {
+                let frames = frames_of(ms.unsigned_abs()) as i64;
+                Change::SeekBy(if ms < 0 { -frames } else { frames })
+            }
+            _ => return Err("seek needs to_ms or by_ms: a time in milliseconds".into()),
+        },
+        "pause" => Change::Pause,
+        "resume" => Change::Resume,
+        "toggle" => Change::Toggle,
+        "remove" => Change::Remove(named()?),
+        "move" => Change::Move {
+            song: named()?,
+            before,
+        },
+        "clear" => Change::Clear,
+        "shuffle" => Change::Shuffle,
+        "repeat" => Change::Repeat(match body.mode.as_deref() {
+            Some("off") => Repeat::Off,
+            Some("all") => Repeat::All,
+            Some("one") => Repeat::One,
+            _ => return Err("repeat needs a mode: off, all or one".into()),
+        }),
+        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_says_what_it_is_about() {
+        let id = "000102030405060708090a0b0c0d0e0f";
+        let song = TrackId(std::array::from_fn(|at| at as u8));
+        let about = |song: &str| format!(r#"{{"song":"{song}"}}"#);
+        let table = [
+            ("next", "{}".to_owned(), Ok(Change::Next(None))),
+            ("next", about(id), Ok(Change::Next(Some(song)))),
+            ("play", about(id), Ok(Change::Play(song))),
+            ("seek", r#"{"to_ms":61000}"#.into(), Ok(Change::Seek(3_050))),
+            (
+                "seek",
+                r#"{"by_ms":-5010}"#.into(),
+                Ok(Change::SeekBy(-250)),
+            ),
+            ("seek", "{}".into(), Err("to_ms")),
+            ("remove", "{}".into(), Err("needs a song")),
+            ("remove", about("abc"), Err("GET /api/v1/queue")),
+            ("move", about(id), Ok(Change::Move { song, before: None })),
+            (
+                "repeat",
+                r#"{"mode":"one"}"#.into(),
+                Ok(Change::Repeat(Repeat::One)),
+            ),
+            ("repeat", r#"{"mode":"two"}"#.into(), Err("off, all or one")),
+            ("jump", "{}".into(), Err("commands are next")),
+        ];
+        for (name, body, expected) in table {
+            let read = change(name, &serde_json::from_str(&body).unwrap());
+            match expected {
+                Ok(expected) => assert_eq!(read, Ok(expected), "{name} {body}"),
+                Err(why) => assert!(read.unwrap_err().contains(why), "{name} {body}"),
+            }
+        }
+    }
+}

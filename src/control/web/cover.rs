@@ -1,0 +1,30 @@
+//! Artwork of a song: `GET /api/v1/songs/{id}/cover`.
+
+use axum::body::Bytes;
+use axum::extract::{Path, State};
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+
+use super::{Client, content, refused, track_id};
+use crate::control::request::What;
+use lanradio_media::picture::Picture;
+
+pub(super) async fn cover(State(client): State<Client>, Path(song): Path<String>) -> Response {
+    match track_id(&song) {
+        Some(song) => client.content(What::Cover(song)).await,
+        None => refused(
+            404,
+            "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids",
+        ),
+    }
+}
+
+/// A song never gets another picture, so browsers may keep it.
+pub(super) fn picture(picture: Picture) -> Response {
+    let mut response = content(picture.media_type(), Bytes::from_owner(picture));
+    let lasting = HeaderValue::from_static("max-age=86400, immutable");
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, lasting);
+    response
+}

@@ -1,0 +1,140 @@
+//! Listening over HTTP.
+//!
+//! Any media player can open the Ogg stream, which runs a few seconds behind. The web page plays in sync: it fetches packets ahead of
+//! time and reads the station clock.
+
+use std::convert::Infallible;
+
+use axum::body::Body;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{Answer, BLOCKS, Client, JSON, What, content, refused};
+use crate::outlets::on_air::{OggStream, OnAir, Wanted};
+use lanradio_wire::{Slot, StationId};
+
+/// Where the stream is.
+pub(super) const STREAM: &str = "/stream.opus";
+/// How long it is said to be where a length is demanded: two years at 128 kbit/s.
+const LENGTH: u64 = 1 << 40;
+/// These ask for `bytes=0-` to learn whether they can seek. Told that they can, they would look for the last page.
+const SEEKERS: [&str; 6] = ["Lavf", "VLC", "mpv", "GStreamer", "Chrome", "Firefox"];
+const NO_STORE: [(header::HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
+
+/// `GET /stream.opus`.
+pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> Response {
+    let range = range_of(&headers);
+    let length = range.map_or(u64::MAX, |(first, last)| last - first + 1);
+    let begun = (
+        OggStream::new(client.shared.node.clone(), client.from),
+        length,
+    );
+    let pages = futures_util::stream::unfold(begun, async |(mut stream, left)| {
+        let mut pages = if left > 0 {
+            stream.next_pages().await?
+        } else {
+            return None;
+        };
+        pages.truncate(usize::try_from(left).unwrap_or(usize::MAX));
+        let left = left - pages.len() as u64;
+        Some((Ok::<_, Infallible>(pages), (stream, left)))
+    });
+    let body = content("audio/ogg", Body::from_stream(pages));
+    let Some((first, last)) = range else {
+        return (NO_STORE, [("icy-name", "lanradio")], body).into_response();
+    };
+    let part = [
+        (
+            header::CONTENT_RANGE,
+            format!("bytes {first}-{last}/{LENGTH}"),
+        ),
+        (header::CONTENT_LENGTH, length.to_string()),
+        (header::ACCEPT_RANGES, "bytes".into()),
+    ];
+    (StatusCode::PARTIAL_CONTENT, NO_STORE, part, body).into_response()
+}
+
+/// The first and the last byte, for a client that plays nothing without status 206: Safari asks for two bytes, and then for the rest.
+fn range_of(headers: &HeaderMap) -> Option<(u64, u64)> {
+    let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
+    let (first, last) = text(header::RANGE)?
+        .strip_prefix("bytes=")?
+        .split_once('-')?;
+    let agent = text(header::USER_AGENT).unwrap_or_default();
+    let wants_radio = headers.contains_key("icy-metadata") && !agent.contains("AppleCoreMedia")
+        || SEEKERS.iter().any(|name| agent.contains(name));
+    let last = if last.is_empty() && !wants_radio {
+        u64::MAX
+    } else {
+        last.parse().ok()?
+    };
+    Some((first.parse().ok()?, last.min(LENGTH - 1))).filter(|(first, last)| first <= last)
+}
+
+/// `GET /api/v1/time`.
+pub(super) async fn time(State(client): State<Client>) -> Response {
+    client
+        .on_air(Wanted::default(), |on_air| {
+            content(
+                JSON,
+                json!({ "station": on_air.station.to_string(), "heard_us": on_air.heard_us })
+                    .to_string(),
+            )
+        })
+        .await
+}
+
+#[derive(Deserialize)]
+pub(super) struct From {
+    station: Option<String>,
+    from: Option<u64>,
+}
+
+/// `GET /api/v1/sound?station=ID&from=SLOT`: station u32, plan u32, first slot u64, then each packet behind its length u16; big-endian.
+pub(super) async fn sound(State(client): State<Client>, Query(asked): Query<From>) -> Response {
+    let station = asked
+        .station
+        .and_then(|id| u32::from_str_radix(&id, 16).ok())
+        .map(StationId);
+    let wanted = Wanted {
+        from: station.zip(asked.from.map(Slot)),
+        ahead: u64::MAX,
+    };
+    client
+        .on_air(
+            wanted,
+            |OnAir {
+                 station,
+                 plan,
+                 first,
+                 packets,
+                 ..
+             }| {
+                let mut bytes = [
+                    &station.0.to_be_bytes()[..],
+                    &plan.0.to_be_bytes(),
+                    &first.0.to_be_bytes(),
+                ]
+                .concat();
+                for packet in packets {
+                    bytes.extend((packet.len() as u16).to_be_bytes());
+                    bytes.extend(packet);
+                }
+                content(BLOCKS, bytes)
+            },
+        )
+        .await
+}
+
+impl Client {
+    async fn on_air(&self, wanted: Wanted, answer: impl FnOnce(OnAir) -> Response) -> Response {
+        match self.ask(What::OnAir(wanted)).await {
+            Answer::OnAir(Some(on_air)) => (NO_STORE, answer(on_air)).into_response(),
+            Answer::Refused(status, why) => refused(status, &why),
+            _ => refused(404, "this node is not receiving a station"),
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! The HTTP routes, and the request that each one makes to the node.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Path, Query, State};
+use axum::http::header;
+use axum::middleware;
+use axum::response::Response;
+use axum::routing::{get, post, put};
+
+use super::body::{self, Unread};
+use super::{
+    Client, JSON, What, commands, cover, events, guard, listening, page, refused, track_id, upload,
+};
+use lanradio_wire::PlanDigest;
+
+/// The longest reason of axum's that is passed on.
+const MAX_REASON_BYTES: usize = 1_024;
+
+/// The routes, for one client.
+pub(super) fn router(client: Client) -> Router {
+    Router::new()
+        .route("/", get(page::page))
+        .route("/qr.svg", get(page::qr_code))
+        .route(
+            "/status",
+            get(|client| ask(client, What::Status)),
+        )
+        .route(
+            "/stop",
+            post(|client| ask(client, What::Stop)),
+        )
+        .route(
+            "/programme",
+            get(|client| ask(client, What::Programme))
+            .post(append),
+        )
+        .route(
+            "/api/v1/queue",
+            get(|client| ask(client, What::Queue)),
+        )
+        .route(
+            "/api/v1/rooms",
+            get(|client| ask(client, What::Rooms)),
+        )
+        .route("/metrics", get(|client| ask(client, What::Metrics)))
+        .route("/dismiss", post(dismiss))
+        .route("/opus-decoder.js", get(page::decoder))
+        .route(listening::STREAM, get(listening::stream))
+        .route("/api/v1/time", get(listening::time))
+        .route("/api/v1/sound", get(listening::sound))
+        .route("/api/v1/announce", post(upload::announce).put(upload::announce))
+        .route("/api/v1/events", get(events::events))
+        .route("/api/v1/songs", post(upload::upload))
+        .route("/api/v1/songs/{name}", put(upload::upload))
+        .route("/{name}", put(upload::upload).fallback(no_such_path))
+        .route("/api/v1/songs/{id}/cover", get(cover::cover))
+        .route("/api/v1/{command}", post(commands::command))
+        .route("/plan/{digest}", get(plan))
+        .route("/tracks/{id}", get(track))
+        .fallback(no_such_path)
+        .method_not_allowed_fallback(|| async {
+            refused(
+                405,
+                "method not allowed: use GET to read, and POST for changes (/programme, /stop and /api/v1/{command})",
+            )
+        })
+        .layer(middleware::from_fn_with_state(
+            Arc::clone(&client.shared),
+            guard::guard,
+        ))
+        .layer(middleware::map_response(say_why_in_json))
+        .with_state(client)
+}
+
+async fn ask(State(client): State<Client>, what: What) -> Response {
+    client.content(what).await
+}
+
+#[derive(serde::Deserialize)]
+struct Whom {
+    name: Option<String>,
+}
+
+async fn dismiss(client: State<Client>, Query(whom): Query<Whom>) -> Response {
+    ask(client, What::Dismiss(whom.name)).await
+}
+
+/// Released command-line clients look for the first three words of this message.
+async fn no_such_path() -> Response {
+    refused(
+        404,
+        "no such path; see GET /status, /programme, /api/v1/queue, /tracks/{id} and /tracks/{id}.opus",
+    )
+}
+
+/// axum has refusals of its own, in plain text.
+async fn say_why_in_json(response: Response) -> Response {
+    let (status, headers) = (response.status(), response.headers());
+    let is_error = status.is_client_error() || status.is_server_error();
+    let is_json = headers
+        .get(header::CONTENT_TYPE)
+        .is_some_and(|kind| kind == JSON);
+    if !is_error || is_json {
+        return response;
+    }
+    let said = axum::body::to_bytes(response.into_body(), MAX_REASON_BYTES).await;
+    let said = said.unwrap_or_default();
+    refused(status.as_u16(), &String::from_utf8_lossy(&said))
+}
+
+async fn append(State(client): State<Client>, body: Body) -> Response {
+    let limits = client.shared.limits;
+    let refusal = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await
+    {
+        Ok(Ok(bytes)) => return client.content(What::Append(bytes)).await,
+        Ok(Err(Unread::TooLong)) => {
+            let most = limits.body_bytes;
+            refused(
+                413,
+                &format!("the request body exceeds {most} bytes; send less per request"),
+            )
+        }
+        Ok(Err(Unread::Broken)) => refused(
+            400,
+            "the request body does not match its headers; send it with a correct content-length",
+        ),
+        Err(_) => refused(
+            408,
+            "timed out waiting for the request body; send all of it at once",
+        ),
+    };
+    client
+        .shared
+        .refusals
+        .bodies
+        .fetch_add(1, Ordering::Relaxed);
+    refusal
+}
+
+async fn plan(State(client): State<Client>, Path(digest): Path<String>) -> Response {
+    match u32::from_str_radix(&digest, 16) {
+        Ok(digest) if digest < 1 << 24 => client.content(What::Plan(PlanDigest(digest))).await,
+        _ => refused(404, "a plan digest has six hexadecimal digits"),
+    }
+}
+
+#[derive(serde::Deserialize)]
+struct Piece {
+    #[serde(default)]
+    from: u64,
+    /// Only what is there now.
+    once: Option<String>,
+}
+
+async fn track(
+    State(client): State<Client>,
+    Path(name): Path<String>,
+    piece: Result<Query<Piece>, QueryRejection>,
+) -> Response {
+    let Ok(Query(piece)) = piece else {
+        return refused(400, "from must be a frame number, as in ?from=250");
+    };
+    let (id, file) = match name.strip_suffix(".opus") {
+        Some(id) => (id, true),
+        None => (&*name, false),
+    };
+    let Some(track) = track_id(id) else {
+        return refused(
+            404,
+            "a track id has 32 hexadecimal digits; GET /programme lists the ids",
+        );
+    };
+    if file {
+        return client.file(track).await;
+    }
+    client.frames(track, piece.from, piece.once.is_some()).await
+}

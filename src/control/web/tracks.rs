@@ -1,0 +1,119 @@
+//! Download of a track, as frames (while it may still grow) or as an Ogg Opus file.
+//!
+//! Each piece is fetched from the node after the previous one has been sent.
+
+use std::time::Duration;
+
+use axum::body::{Body, Bytes};
+use axum::response::Response;
+
+use super::{Answer, BLOCKS, Client, GROW, What, content, refused};
+use lanradio_media::ogg_export::OggOpus;
+use lanradio_wire::TrackId;
+use lanradio_wire::block::Block;
+
+impl Client {
+    /// A track as a file. It is put together here: an hour of music would keep the node from its deadlines.
+    pub(super) async fn file(self, track: TrackId) -> Response {
+        let (title, artist, parts) = match self.ask(What::File(track)).await {
+            Answer::File {
+                title,
+                artist,
+                parts,
+            } => (title, artist, parts),
+            Answer::Refused(status, why) => return refused(status, &why),
+            _ => return refused(500, "internal error: expected a file"),
+        };
+        let frames = parts.iter().map(|part| part.end - part.start).sum();
+        let begun = (self, parts, OggOpus::new(&title, &artist, frames));
+        let pieces = futures_util::stream::try_unfold(
+            begun,
+            move |(client, mut parts, mut file)| async move {
+                let Some(part) = parts.first_mut() else {
+                    return Ok(None);
+                };
+                let from = part.start;
+                let Answer::Frames { bytes, .. } = client.ask(What::Frames { track, from }).await
+                else {
+                    return Err(std::io::Error::from(std::io::ErrorKind::TimedOut));
+                };
+                let mut rest = bytes.as_slice();
+                while let Ok((block, after)) = Block::parse(rest) {
+                    for packet in block.packets.iter().take((part.end - part.start) as usize) {
+                        file.push(packet);
+                        part.start += 1;
+                    }
+                    rest = after;
+                }
+                if part.start == from {
+                    return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof));
+                }
+                parts.retain(|part| !part.is_empty());
+                Ok(Some((Bytes::from(file.take()), (client, parts, file))))
+            },
+        );
+        content("audio/ogg", Body::from_stream(pieces))
+    }
+
+    /// Frames as they are there, or as they come.
+    pub(super) async fn frames(self, track: TrackId, from: u64, once: bool) -> Response {
+        let (first, next, complete) = match self.ask(What::Frames { track, from }).await {
+            Answer::Frames {
+                bytes,
+                next,
+                complete,
+            } => (bytes, next, complete),
+            Answer::Refused(status, why) => return refused(status, &why),
+            Answer::Content { kind, bytes } => return content(kind, bytes),
+            Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) => {
+                return refused(500, "internal error: expected frames");
+            }
+        };
+        if once || complete {
+            return content(BLOCKS, first);
+        }
+        let begun = Next::Piece(self, first, next);
+        let pieces = futures_util::stream::unfold(begun, move |state| async move {
+            match state {
+                Next::Piece(client, piece, next) => {
+                    Some((Ok(Bytes::from(piece)), client.next_piece(track, next).await))
+                }
+                // Broken off, not ended: half a track must not look like a whole one.
+                Next::Stalled => Some((Err(std::io::ErrorKind::TimedOut), Next::Complete)),
+                Next::Complete => None,
+            }
+        });
+        let pieces = futures_util::TryStreamExt::map_err(pieces, std::io::Error::from);
+        content(BLOCKS, Body::from_stream(pieces))
+    }
+
+    /// The next piece of a growing track, as soon as there is one.
+    async fn next_piece(self, track: TrackId, from: u64) -> Next {
+        let mut waited = Duration::ZERO;
+        loop {
+            match self.ask(What::Frames { track, from }).await {
+                Answer::Frames { bytes, next, .. } if !bytes.is_empty() => {
+                    return Next::Piece(self, bytes, next);
+                }
+                Answer::Frames {
+                    complete: false, ..
+                } if waited < self.shared.limits.idle => {
+                    tokio::time::sleep(GROW).await;
+                    waited += GROW;
+                }
+                Answer::Frames { complete: true, .. } => return Next::Complete,
+                _ => return Next::Stalled,
+            }
+        }
+    }
+}
+
+/// What comes after a piece of a growing track.
+enum Next {
+    /// Another one, and the frame after it.
+    Piece(Client, Vec<u8>, u64),
+    /// Nothing: it is all there.
+    Complete,
+    /// Nothing, though there should be more.
+    Stalled,
+}

@@ -1,0 +1,191 @@
+//! `lanradio sdp`: asks who is on air, and writes the session description.
+
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use crate::console::{Console, title_of};
+use crate::error::AppError;
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::Target;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::control::{Heartbeat, Hello, Message, State};
+use lanradio_wire::directory::Notice;
+use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::sdp::Description;
+
+/// How long a station has to answer.
+const DESCRIBE_TIMEOUT: Duration = Duration::from_millis(300);
+/// When the question is asked again, in case it was lost.
+const AGAIN: Duration = Duration::from_millis(100);
+
+/// Twice a frame index.
+const FRAME_BITS: u32 = 41;
+/// So that players can keep the version in 63 bits.
+const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
+
+/// The description of the station, or of the group if no station answers.
+///
+/// # Errors
+/// If the interface or the sockets cannot be used.
+pub fn run(config: &CommonConfig, console: &mut dyn Console) -> Result<String, AppError> {
+    of(config, &Target::default(), console)
+}
+
+/// The same of a station that may have a name or a passphrase.
+///
+/// # Errors
+/// As above.
+pub fn of(
+    config: &CommonConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let answer = ask(&mut session, DESCRIBE_TIMEOUT, console);
+    let version = answer.as_ref().map_or(1, |(beat, _)| version_of(beat));
+    let description = match &answer {
+        Some((beat, from)) => Description {
+            origin: u64::from(beat.station.0),
+            address: from.ip(),
+            group: session.group,
+            ttl: u32::from(config.ttl),
+            name: name_of(beat),
+        },
+        None => Description {
+            origin: 0,
+            address: source_of(&session),
+            group: session.group,
+            ttl: u32::from(config.ttl),
+            name: "lanradio".into(),
+        },
+    };
+    Ok(description.edition(version).to_string())
+}
+
+/// Who is on air: the leader's heartbeat, and where it came from.
+pub(crate) fn ask(
+    session: &mut Session,
+    patience: Duration,
+    console: &mut dyn Console,
+) -> Option<(Heartbeat, SocketAddr)> {
+    let hello = Message::Hello(Hello {
+        node: session.node,
+        name: session.name.clone(),
+        founding: false,
+        station: None,
+        standing: TakeoverReadiness::default(),
+        held_to: None,
+    });
+    let begun = session.clock.now();
+    let (mut again, end) = (Some(begun), begun + patience);
+    // What has waited here since the last question may be of a leader that is gone.
+    session.sockets.wait(&session.waiter, Some(begun));
+    session.drain(|_| {});
+    let mut answer = None;
+    while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
+        if again.is_some_and(|at| session.clock.now() >= at) {
+            again = (again == Some(begun)).then_some(begun + AGAIN);
+            if again.is_none() {
+                session.send_notice(&Notice::Query); // perhaps another station is meant
+            }
+            if let Err(error) = session.send_control(&hello) {
+                console.warn(&format!("asking on {}: {error}", session.interface()));
+            }
+        }
+        session
+            .sockets
+            .wait(&session.waiter, Some(again.map_or(end, |at| at.min(end))));
+        session.drain(|datagram| {
+            if let Ok(datagram) = datagram
+                && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
+                && !matches!(beat.state, State::Over(_))
+            {
+                answer.get_or_insert((*beat, datagram.from));
+            }
+        });
+    }
+    answer
+}
+
+fn name_of(beat: &Heartbeat) -> String {
+    let playing = beat.tracks[0]
+        .as_ref()
+        .map(|track| title_of(&track.title, &track.artist));
+    let name = playing.filter(|title| !title.is_empty()).map_or_else(
+        || beat.name.clone(),
+        |title| format!("{}: {title}", beat.name),
+    );
+    sanitize(&name)
+}
+
+/// Rises whenever the description of a station changes, and stays while it does not: what changes in it is the leader, and what plays.
+fn version_of(beat: &Heartbeat) -> u64 {
+    // While nothing plays the next frame stands still; it may become the first one of a track.
+    let since = match &beat.tracks[0] {
+        Some(track) => track.first.0 * 2 + 1,
+        None => beat.next.0 * 2,
+    };
+    debug_assert!(since < 1 << FRAME_BITS);
+    u64::from(beat.term.counter.min(MAX_COUNTER)) << FRAME_BITS | since
+}
+
+fn source_of(session: &Session) -> IpAddr {
+    session.sockets.local_addr().ip()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lanradio_wire::control::TrackInfo;
+    use lanradio_wire::election::Succession;
+    use lanradio_wire::{FrameIndex, NodeId, PlanDigest, StationId, Term};
+
+    /// What a leader says before frame `next`; its track began with frame `first`, if one plays.
+    fn beat(counter: u32, next: u64, first: Option<u64>) -> Heartbeat {
+        let track = first.map(|first| TrackInfo {
+            first: FrameIndex(first),
+            frames: None,
+            title: "a song".into(),
+            artist: String::new(),
+        });
+        Heartbeat {
+            station: StationId(9),
+            term: Term {
+                counter,
+                leader: NodeId(7),
+            },
+            number: next,
+            sent_at_us: 0,
+            young: false,
+            state: State::Playing,
+            next: FrameIndex(next),
+            buffer_ms: 500,
+            plan: PlanDigest(0),
+            run: None,
+            tracks: [track, None],
+            name: "kitchen".into(),
+            succession: Succession::default(),
+        }
+    }
+
+    #[test]
+    fn the_version_rises_with_what_plays_and_who_leads_and_at_no_other_time() {
+        let station = [
+            (beat(1, 0, None), true),
+            (beat(1, 0, Some(0)), true),
+            (beat(1, 99, Some(0)), false),
+            (beat(1, 100, None), true),
+            (beat(1, 100, Some(100)), true),
+            (beat(1, 250, Some(200)), true),
+            (beat(2, 251, Some(200)), true),
+            (beat(2, 300, Some(200)), false),
+            (beat(u32::MAX, 1 << 38, Some(1 << 38)), true),
+        ];
+        for pair in station.windows(2) {
+            let [before, after] = [&pair[0], &pair[1]].map(|(beat, _)| version_of(beat));
+            assert_eq!(after > before, pair[1].1, "{:?}", pair[1].0);
+            assert!(after >= before && after < 1 << 63);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! Discovery of stations, by people, phones and standard players.
+
+pub mod describe;
+pub mod mdns;
+pub mod stations;

@@ -1,0 +1,60 @@
+//! `lanradio doctor`: what is wrong here, and what helps?
+//!
+//! * `computer`: interfaces, buffers, sound device, clock and disk
+//! * `sounding`: pings to all and to each, and what comes back by which way
+//! * `network`: what that says of firewalls, switches and the other computers
+//!
+//! It takes no part in the station, plays nothing, and reads no firewall's rules: what counts is what arrives.
+
+mod computer;
+pub mod devices;
+mod finding;
+mod network;
+mod sounding;
+
+use std::time::Duration;
+
+use crate::console::Console;
+use crate::error::AppError;
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::Target;
+use crate::output::writer::OutputConfig;
+pub use finding::Findings;
+use lanradio_sys::sockets::Join;
+
+/// Examines this computer with its sound device `output`, and for the `duration` its network.
+///
+/// # Errors
+/// If the system refuses what every command needs. An interface or a group that cannot be used is a finding.
+pub fn run(
+    config: &CommonConfig,
+    target: &Target,
+    output: &OutputConfig,
+    duration: Duration,
+    console: &mut dyn Console,
+) -> Result<Findings, AppError> {
+    let mut findings = Findings::default();
+    computer::interfaces(config, &mut findings)?;
+    let mut is_playing_here = false;
+    match Session::begin(config, target, Join::ALL, console) {
+        Ok(mut session) => {
+            findings.ok("membership", format!("the group {} is joined on {}", session.group, session.interface()));
+            computer::buffers(&session, &mut findings);
+            console.note(&format!("looking at the network for {duration:?}"));
+            let sounding = sounding::take(&mut session, duration)?;
+            is_playing_here = sounding.has_listener_at(session.sockets.local_addr().ip());
+            network::judge(&sounding, &session, &mut findings);
+        }
+        Err(AppError::Interface(_)) => {} // found above
+        Err(AppError::Sockets(error)) => findings.problem(
+            "membership",
+            error.to_string(),
+            "try another --interface or --group; if there is no buffer space, raise net.ipv4.igmp_max_memberships with sysctl",
+        ),
+        Err(error) => return Err(error),
+    }
+    computer::sound(output, is_playing_here, &mut findings)?;
+    computer::clock(&mut findings);
+    computer::disk(&mut findings);
+    Ok(findings)
+}

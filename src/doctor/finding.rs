@@ -1,0 +1,93 @@
+//! What has the doctor found, and how is it written down?
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use lanradio_sys::terminal::sanitize;
+
+/// All findings, in the order in which they were made.
+#[derive(Debug, Default)]
+pub struct Findings {
+    all: Vec<Finding>,
+    /// What was measured of each other node, for scripts.
+    pub(super) nodes: Vec<Value>,
+}
+
+#[derive(Debug, Serialize)]
+struct Finding {
+    check: &'static str,
+    level: &'static str,
+    text: String,
+    remedy: Option<String>,
+}
+
+const PROBLEM: &str = "problem";
+
+impl Findings {
+    /// How many things have to be mended.
+    pub fn problems(&self) -> usize {
+        self.all
+            .iter()
+            .filter(|finding| finding.level == PROBLEM)
+            .count()
+    }
+
+    /// For scripts.
+    pub fn to_json(&self) -> String {
+        format!(
+            "{}\n",
+            json!({ "ok": self.problems() == 0, "findings": self.all, "nodes": self.nodes })
+        )
+    }
+
+    /// For people.
+    pub fn to_text(&self) -> String {
+        let mut out = String::new();
+        for Finding {
+            level,
+            text,
+            remedy,
+            ..
+        } in &self.all
+        {
+            out += &format!(
+                "{:<9}{text}\n",
+                if *level == PROBLEM { "PROBLEM" } else { level }
+            );
+            out.extend(
+                remedy
+                    .iter()
+                    .map(|remedy| format!("{:<9}-> {remedy}\n", "")),
+            );
+        }
+        out + if self.problems() == 0 {
+            "\nall is well\n"
+        } else {
+            ""
+        }
+    }
+
+    /// It is as it should be.
+    pub(super) fn ok(&mut self, check: &'static str, text: impl AsRef<str>) {
+        self.add(check, "ok", text.as_ref(), None);
+    }
+
+    /// It is worth knowing, and the music plays all the same.
+    pub(super) fn note(&mut self, check: &'static str, text: impl AsRef<str>, remedy: &str) {
+        self.add(check, "note", text.as_ref(), Some(remedy));
+    }
+
+    /// It has to be mended.
+    pub(super) fn problem(&mut self, check: &'static str, text: impl AsRef<str>, remedy: &str) {
+        self.add(check, PROBLEM, text.as_ref(), Some(remedy));
+    }
+
+    fn add(&mut self, check: &'static str, level: &'static str, text: &str, remedy: Option<&str>) {
+        self.all.push(Finding {
+            check,
+            level,
+            text: sanitize(text),
+            remedy: remedy.map(sanitize),
+        });
+    }
+}

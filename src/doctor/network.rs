@@ -1,0 +1,299 @@
+//! What does it mean that some things arrive and others do not?
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::finding::Findings;
+use super::sounding::{Node, Sounding, Stream};
+use crate::monitor::health_details::{clock, of_ms};
+use crate::node::http_client::{self, FetchError};
+use crate::node::session::Session;
+use lanradio_core::station::multicast_health::Link;
+use lanradio_sys::sockets::ports;
+use lanradio_sys::system::sockets::has_old_querier;
+use lanradio_wire::at_port;
+
+/// Repair makes up for twice this share of packets, in per cent; with less in reserve a bad minute is heard.
+const BAD_LOSS: f64 = 5.0;
+/// A buffer should last for so many slow round trips: a repair may need several.
+const ROUND_TRIPS: u32 = 5;
+/// The buffer of a station that is not on air.
+const USUAL_BUFFER: Duration = Duration::from_millis(500);
+/// With fewer pings or frames nothing can be said.
+const ENOUGH: usize = 8;
+/// Clocks that differ by more make logs hard to compare.
+const APART: Duration = Duration::from_secs(60);
+const TCP_TIMEOUT: Duration = Duration::from_secs(1);
+const TCP_TRIES: usize = 3;
+
+const SWITCH: &str = "on the access point, switch off client isolation and multicast filters; on a switch with IGMP snooping, switch on the querier";
+const WEAK: &str = "on Wi-Fi: move nearer, use 5 GHz, switch off power saving, or take a cable; on a wire: try another cable";
+
+pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findings) {
+    if session.sockets.interface().link(session.group.ip()) != Link::There {
+        return; // that was found, and explains all the rest
+    }
+    querier(sounding, session, findings);
+    if !session.hears_itself {
+        findings.problem(
+            "firewall",
+            "this computer does not hear what it sends to the group: a firewall here drops it",
+            &let_in("udp", session),
+        );
+    }
+    for stranger in &session.strangers.untold {
+        findings.problem("key", stranger.trouble(), stranger.remedy());
+    }
+    if sounding.nodes.is_empty() && session.strangers.untold.is_empty() {
+        let start = format!(
+            "run lanradio listen or lanradio doctor on another one. If it runs already: see to its firewall; {SWITCH}"
+        );
+        let tell = if session.sockets.interface().loopback {
+            Findings::note
+        } else {
+            Findings::problem
+        };
+        tell(
+            findings,
+            "others",
+            "no other computer answers: none runs lanradio, or the network swallows multicast",
+            &session.other_stations().unwrap_or(start),
+        );
+    }
+    if let Some(stream) = &sounding.stream {
+        music(stream, session, findings);
+    }
+    let buffer = sounding
+        .stream
+        .as_ref()
+        .map_or(USUAL_BUFFER, |stream| stream.buffer);
+    for (at, node) in sounding
+        .nodes
+        .iter()
+        .filter(|(_, node)| node.pings >= ENOUGH)
+    {
+        let other = Other {
+            who: format!("{} ({})", node.name, at.ip()),
+            at: *at,
+            node,
+            session,
+        };
+        if node.has_left(sounding.ended) {
+            findings.note(
+                "others",
+                format!("{} has left meanwhile", other.who),
+                "if it should not have, run the doctor again",
+            );
+        } else if !other.is_of_first_release(findings) {
+            other.ways(findings);
+            other.quality(buffer, findings);
+            other.differences(findings);
+        }
+    }
+}
+
+fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) {
+    let interface = session.sockets.interface();
+    if sounding.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface) {
+        findings.ok(
+            "querier",
+            "there is a querier: switches are kept up to date on who listens",
+        );
+    } else if !interface.loopback {
+        let text = match sounding.querier {
+            Some(_) => "no querier was heard; one asks about every two minutes",
+            None => "whether there is a querier, only root on Linux can tell",
+        };
+        let remedy = "if music stops after some minutes, make sure with sudo -E lanradio doctor --duration 130s, and switch on the router's IGMP querier";
+        findings.note("querier", text, remedy);
+    }
+}
+
+fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
+    let (sent, arrived) = stream.frames();
+    if sent < ENOUGH {
+        return;
+    }
+    let text = format!("{arrived} of {sent} packets of music have come by multicast");
+    match loss_percent(sent, arrived) {
+        _ if arrived == 0 => {
+            let text = format!(
+                "the sender is heard, and no music: a firewall drops UDP port {}",
+                session.group.port()
+            );
+            findings.problem("firewall", text, &let_in("udp", session));
+        }
+        loss if loss > BAD_LOSS => {
+            findings.problem("loss", format!("{text}: a loss of {loss:.0} %"), WEAK)
+        }
+        _ => findings.ok("loss", text),
+    }
+}
+
+/// Another node, as it is judged.
+struct Other<'a> {
+    who: String,
+    at: SocketAddr,
+    node: &'a Node,
+    session: &'a Session,
+}
+
+impl Other<'_> {
+    /// Knocks at its TCP port. The first release does not know the path, nor does it answer pings.
+    fn is_of_first_release(&self, findings: &mut Findings) -> bool {
+        let (who, port) = (&self.who, self.node.http_port);
+        if port == 0 || self.session.signals.stop_asked() {
+            return false;
+        }
+        let mut tries = (0..TCP_TRIES)
+            .map(|_| http_client::nonce(self.session.home(), at_port(self.at, port), TCP_TIMEOUT));
+        match tries.find(|answer| !matches!(answer, Err(FetchError::Failed { .. }))) {
+            Some(Err(FetchError::Refused { status: 404, .. })) => {
+                findings.problem(
+                    "version",
+                    format!(
+                        "{who} runs an older version of lanradio, which the doctor cannot examine"
+                    ),
+                    "update it",
+                );
+                return true;
+            }
+            Some(_) => {}
+            None => {
+                let text = format!(
+                    "{who} does not answer on TCP port {port}: a firewall keeps its music from being copied"
+                );
+                findings.problem(
+                    "firewall",
+                    text,
+                    &format!("there, {}", let_in("tcp", self.session)),
+                );
+            }
+        }
+        false
+    }
+
+    fn ways(&self, findings: &mut Findings) {
+        let (who, inbound, outbound) = (&self.who, self.node.inbound, self.node.outbound);
+        let firewall = let_in("udp", self.session);
+        if self.node.pong.is_none() {
+            let text = format!(
+                "{who} is heard here, and hears nothing of this computer, by multicast or unicast"
+            );
+            return findings.problem("firewall", text, &format!("there, {firewall}"));
+        }
+        let ways = [
+            (inbound.multicast, "multicast", "from", "here"),
+            (outbound.multicast, "multicast", "to", "there"),
+            (inbound.unicast, "unicast", "from", "here"),
+            (outbound.unicast, "unicast", "to", "there"),
+        ];
+        for (_, way, direction, end) in ways.iter().filter(|(works, ..)| !works) {
+            let remedy = format!("{end}, {firewall}. If there is none: {SWITCH}");
+            findings.problem(
+                way,
+                format!("{way} {direction} {who} does not arrive"),
+                &remedy,
+            );
+        }
+        if ways.iter().all(|(works, ..)| *works) {
+            findings.ok(
+                "others",
+                format!("{who} is reached both ways, by multicast and unicast"),
+            );
+        }
+    }
+
+    fn quality(&self, buffer: Duration, findings: &mut Findings) {
+        let (who, node) = (&self.who, self.node);
+        let mut times: Vec<f64> = node
+            .round_trips
+            .values()
+            .map(|time| time.as_secs_f64() * 1e3)
+            .collect();
+        let steps = times.windows(2).map(|pair| (pair[1] - pair[0]).abs());
+        let jitter = steps.fold(0.0, |sum, step| sum + step) / (times.len().max(2) - 1) as f64;
+        times.sort_by(f64::total_cmp);
+        let [median, slow] =
+            [50, 90].map(|percent| times.get(times.len() * percent / 100).copied());
+        // Another doctor leaves when its own time is over.
+        let loss = (node.http_port != 0).then(|| loss_percent(node.pings, times.len()));
+        findings.nodes.push(json!({
+            "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound,
+            "loss_percent": loss, "round_trip_ms": median, "jitter_ms": median.map(|_| jitter),
+            "version": node.pong.as_ref().map(|(pong, _)| &pong.version),
+        }));
+        let (Some(median), Some(slow)) = (median, slow) else {
+            return;
+        };
+        if let Some(loss) = loss {
+            let text = format!("to {who} and back, the loss is {loss:.0} %");
+            match loss > 2.0 * BAD_LOSS {
+                true => findings.problem("loss", text, WEAK),
+                false => findings.ok("loss", text),
+            }
+        }
+        let text = format!(
+            "to {who} and back, the delay is {}, with a jitter of {}",
+            of_ms(median),
+            of_ms(jitter)
+        );
+        let needed = Duration::from_secs_f64(slow / 1e3) * ROUND_TRIPS;
+        match needed > buffer {
+            true => findings.problem(
+                "delay",
+                text,
+                &format!(
+                    "send with --buffer {}ms; {WEAK}",
+                    needed.as_millis().next_multiple_of(100).min(5_000)
+                ),
+            ),
+            false => findings.ok("delay", text),
+        }
+    }
+
+    fn differences(&self, findings: &mut Findings) {
+        let (who, here, version) = (&self.who, self.session.clock, env!("CARGO_PKG_VERSION"));
+        let Some((pong, at)) = &self.node.pong else {
+            return;
+        };
+        if pong.version != version {
+            findings.problem(
+                "version",
+                format!(
+                    "{who} runs version {} of lanradio, this computer {version}",
+                    pong.version
+                ),
+                "update the older one",
+            );
+        }
+        let theirs = pong.wall_s.saturating_add(here.now().since(*at).as_secs());
+        let apart = Duration::from_secs(theirs.abs_diff(here.wall_seconds()));
+        if apart > APART && here.is_set() {
+            let by = match apart.as_secs() / 86_400 {
+                0 | 1 => clock(apart),
+                days => format!("{days} days"),
+            };
+            findings.note(
+                "clock",
+                format!("the clock of {who} differs by {by}; the music does not mind"),
+                "for right times in logs, switch on network time on both",
+            );
+        }
+    }
+}
+
+fn loss_percent(sent: usize, arrived: usize) -> f64 {
+    sent.saturating_sub(arrived) as f64 * 100.0 / sent.max(1) as f64
+}
+
+/// How the station's ports are opened, in the words of each firewall.
+fn let_in(protocol: &str, session: &Session) -> String {
+    let (first, last) = (session.group.port(), ports::last(session.group.port()));
+    format!(
+        "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, and \
+         reload it; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio in private networks, and make this one private"
+    )
+}

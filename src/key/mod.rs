@@ -1,0 +1,5 @@
+//! The passphrase: the `key` command, the key file and key derivation.
+
+pub mod command;
+pub mod key_file;
+pub mod passphrase;

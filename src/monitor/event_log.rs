@@ -1,0 +1,249 @@
+//! The file that events are appended to.
+//!
+//! Each line is one write(2), so several nodes can append to one file and a reader never sees half a line.
+//!
+//! A failed write (a full disk) is reported once; later lines are still attempted, silently. Writes block on a slow reader, because the
+//! writing thread has no other work.
+
+use std::fs::File;
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+use lanradio_sys::Written;
+use lanradio_sys::system::files::{self, until_writable};
+
+/// An open event log.
+#[derive(Debug)]
+pub struct EventLog {
+    path: PathBuf,
+    out: File,
+    state: State,
+    line: Vec<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    Working,
+    /// An error was reported; `half_line` if the file now ends in the middle of one.
+    Failing {
+        half_line: bool,
+    },
+    Closed,
+}
+
+/// The event log cannot be opened or written.
+#[derive(Debug, thiserror::Error)]
+pub enum EventLogError {
+    /// At the start.
+    #[error("opening the event log {}: {source}{}", path.display(), remedy(path, source))]
+    Open {
+        /// As the user gave it.
+        path: PathBuf,
+        /// Why.
+        source: io::Error,
+    },
+    /// Later; said once.
+    #[error("writing the event log {}: {source}; events are lost until space is available again", path.display())]
+    Write {
+        /// As the user gave it.
+        path: PathBuf,
+        /// Why.
+        source: io::Error,
+    },
+}
+
+impl EventLog {
+    /// Opens `path` for appending, creating it; `-` is stdout.
+    ///
+    /// # Errors
+    /// If it cannot be opened for appending.
+    pub fn open(path: &Path) -> Result<EventLog, EventLogError> {
+        let opened = if path == Path::new("-") {
+            files::file_of(io::stdout())
+        } else {
+            files::never_waiting().append(true).create(true).open(path)
+        };
+        let out = opened.map_err(|source| EventLogError::Open {
+            path: path.to_owned(),
+            source,
+        })?;
+        Ok(EventLog::to(path, out))
+    }
+
+    fn to(path: &Path, out: File) -> EventLog {
+        EventLog {
+            path: path.to_owned(),
+            out,
+            state: State::Working,
+            line: Vec::new(),
+        }
+    }
+
+    /// Appends `line` (without its line end) in one write. Each later failure after the first is [`Written::Lost`];
+    /// [`Written::Closed`] when stdout's reader left.
+    pub fn write_line(&mut self, line: &str) -> Result<Written, EventLogError> {
+        let half_line = match self.state {
+            State::Closed => return Ok(Written::Closed),
+            State::Working => false,
+            State::Failing { half_line } => half_line,
+        };
+        self.line.clear();
+        if half_line {
+            self.line.push(b'\n');
+        }
+        self.line.extend_from_slice(line.as_bytes());
+        self.line.push(b'\n');
+        match write_once(&mut self.out, &self.line) {
+            Ok(count) if count == self.line.len() => {
+                if half_line {
+                    self.state = State::Failing { half_line: false };
+                }
+                Ok(Written::Done)
+            }
+            Ok(count) => self.fail(count > 0, io::Error::from(ErrorKind::StorageFull)),
+            Err(error) if error.kind() == ErrorKind::BrokenPipe && self.path == Path::new("-") => {
+                self.state = State::Closed;
+                Ok(Written::Closed)
+            }
+            Err(error) => self.fail(half_line, error),
+        }
+    }
+
+    fn fail(&mut self, half_line: bool, source: io::Error) -> Result<Written, EventLogError> {
+        let first = self.state == State::Working;
+        self.state = State::Failing { half_line };
+        if first {
+            Err(EventLogError::Write {
+                path: self.path.clone(),
+                source,
+            })
+        } else {
+            Ok(Written::Lost)
+        }
+    }
+}
+
+/// What the user can do about a log that cannot be opened.
+fn remedy(path: &Path, source: &io::Error) -> String {
+    let folder = path
+        .parent()
+        .filter(|folder| !folder.as_os_str().is_empty() && !folder.is_dir());
+    match folder {
+        Some(folder) => format!(
+            " (the folder {} does not exist: create it first)",
+            folder.display()
+        ),
+        None if files::has_no_reader(source) => {
+            " (this FIFO has no reader: start the reader first)".into()
+        }
+        None => " (see --events)".into(),
+    }
+}
+
+fn write_once(out: &mut File, bytes: &[u8]) -> io::Result<usize> {
+    loop {
+        match out.write(bytes) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            // A FIFO, or a pipe that somebody who shares it has made non-blocking.
+            Err(error) if error.kind() == ErrorKind::WouldBlock => until_writable(out),
+            result => return result,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+    use crate::output::wav::tests::Folder;
+
+    #[test]
+    fn lines_are_appended_to_what_is_there() {
+        let folder = Folder::new();
+        let path = folder.path("events.jsonl");
+        std::fs::write(&path, "old\n").unwrap();
+        for text in ["one", "two"] {
+            let mut log = EventLog::open(&path).unwrap();
+            assert_eq!(log.write_line(text).unwrap(), Written::Done);
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "old\none\ntwo\n");
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn full_disk_is_reported_once() {
+        let Ok(full) = File::options().write(true).open("/dev/full") else {
+            return;
+        };
+        let mut log = EventLog::to(Path::new("/dev/full"), full);
+        let error = log.write_line("x").unwrap_err().to_string();
+        assert!(
+            error.starts_with("writing the event log /dev/full: "),
+            "{error}"
+        );
+        assert_eq!(log.write_line("x").unwrap(), Written::Lost);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_fifo_whose_reader_sleeps_loses_nothing() {
+        const LINES: usize = 2_000; // three times what the kernel keeps
+        let folder = Folder::new();
+        let path = folder.path("fifo");
+        nix::unistd::mkfifo(&path, nix::sys::stat::Mode::S_IRWXU).unwrap();
+        let both = File::options().read(true).write(true).open(&path).unwrap();
+        let mut log = EventLog::open(&path).unwrap();
+        let mut reader = File::open(&path).unwrap();
+        drop(both);
+        let (written, told) = crossbeam_channel::unbounded();
+        let writer = lanradio_sys::thread::spawn("writer", move || {
+            for n in 0..LINES {
+                assert_eq!(log.write_line(&format!("{n:0100}")).unwrap(), Written::Done);
+                written.send(()).unwrap();
+            }
+        });
+        // Reads when nothing more goes in.
+        while told
+            .recv_timeout(std::time::Duration::from_millis(50))
+            .is_ok()
+        {}
+        let mut text = String::new();
+        io::Read::read_to_string(&mut reader, &mut text).unwrap();
+        writer.unwrap().join().unwrap();
+        assert!(
+            text.lines()
+                .map(|line| line.parse::<usize>().unwrap())
+                .eq(0..LINES)
+        );
+    }
+
+    #[test]
+    fn line_after_a_half_one_starts_on_its_own() {
+        let folder = Folder::new();
+        let path = folder.path("events");
+        let mut log = EventLog::open(&path).unwrap();
+        std::fs::write(&path, "{\"half").unwrap();
+        log.state = State::Failing { half_line: true };
+        log.write_line("{}").unwrap();
+        log.write_line("{}").unwrap();
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "{\"half\n{}\n{}\n");
+    }
+
+    #[test]
+    fn closed_stdout_is_closed_and_stays_so() {
+        let (reader, writer) = io::pipe().unwrap();
+        drop(reader);
+        let mut log = EventLog::to(Path::new("-"), files::file_of(writer).unwrap());
+        assert_eq!(log.write_line("x").unwrap(), Written::Closed);
+        assert_eq!(log.write_line("x").unwrap(), Written::Closed);
+    }
+
+    #[test]
+    fn missing_folder_is_named() {
+        let folder = std::env::temp_dir().join(format!("lr-no-folder-{}", std::process::id()));
+        let path = folder.join("events");
+        let error = EventLog::open(&path).unwrap_err().to_string();
+        let named = error.contains(&*path.to_string_lossy());
+        assert!(named && error.contains("create it first"), "{error}");
+    }
+}

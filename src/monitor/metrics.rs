@@ -1,0 +1,163 @@
+//! Prometheus metrics (`GET /metrics`).
+//!
+//! These are the figures of `status` in the Prometheus text format. A node reports its own; the leader reports those of every listener.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use crate::node::member::Member;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::report::Report;
+use lanradio_wire::time::Instant;
+
+/// The media type.
+pub(crate) const KIND: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+/// Name, help, and where a report has it.
+type OfReport = (&'static str, &'static str, fn(&Report) -> Option<f64>);
+
+#[rustfmt::skip]
+const OF_NODES: [OfReport; 13] = [
+    ("frames_received_total", "Frames of 20 ms that were played from received data.", |r| Some(r.totals.received as f64)),
+    ("frames_repaired_total", "Frames that the network lost and that were repaired in time.", |r| Some(r.totals.repaired() as f64)),
+    ("frames_late_total", "Frames that arrived too late to be played.", |r| Some(r.totals.late as f64)),
+    ("frames_lost_total", "Frames that never arrived.", |r| Some(r.totals.lost as f64)),
+    ("frames_concealed_total", "Frames that were heard as gaps.", |r| Some(r.totals.concealed as f64)),
+    ("underruns_total", "Buffer underruns of the sound device.", |r| Some(r.totals.underruns as f64)),
+    ("suffering", "Whether there were gaps in the last ten seconds.", |r| Some(r.suffers().into())),
+    ("silent", "Whether the listener has no sound at all.", |r| Some(r.is_silent().into())),
+    ("buffer_seconds", "Delay between sending and playback.", |r| Some(f64::from(r.buffer_ms) / 1e3)),
+    ("jitter_seconds", "Variation in packet transit time.", |r| Some(f64::from(r.jitter_us) / 1e6)),
+    ("sync_error_seconds", "Playback timing error; positive means late.", |r| Some(f64::from(r.timing?.sync_us) / 1e6)),
+    ("drift_ratio", "Clock drift; positive means that the station's clock is faster than the sound device's.", |r| Some(f64::from(r.timing?.drift_ppb) / 1e9)),
+    ("replica_ratio", "Fraction of the queue that this node has copied.", |r| Some(f64::from(r.replica_percent) / 100.0)),
+];
+
+/// All metrics; there are some also while nothing is on air.
+pub(crate) fn text(member: &Member, now: Instant) -> String {
+    let (engine, node) = (&member.engine, &member.engine.node);
+    let mut out = String::new();
+    let term = node.followed_term();
+    for (name, help, value) in [
+        (
+            "on_air",
+            "Whether this node is part of a station.",
+            term.is_some().into(),
+        ),
+        (
+            "leader",
+            "Whether this node is the leader.",
+            node.term().is_some().into(),
+        ),
+        (
+            "term",
+            "Leader term; increases with every takeover.",
+            term.map_or(0, |term| term.counter).into(),
+        ),
+        (
+            "listeners",
+            "Number of nodes that are listening.",
+            engine.listener_count() as f64,
+        ),
+        (
+            "heirs",
+            "Number of nodes that are ready to take over.",
+            node.roster().heirs().len() as f64,
+        ),
+        (
+            "listeners_missing",
+            "Number of listeners that are missing or silent.",
+            engine.attendance.missing(now).count() as f64,
+        ),
+        (
+            "frames_sent_total",
+            "Frames that this node has sent.",
+            node.frames_sent() as f64,
+        ),
+    ] {
+        family(&mut out, name, help, [(String::new(), value)]);
+    }
+    family(
+        &mut out,
+        "build_info",
+        "The version of lanradio.",
+        [(label("version", env!("CARGO_PKG_VERSION")), 1.0)],
+    );
+    let rejected = member
+        .statistics()
+        .rejected
+        .into_iter()
+        .map(|(reason, count)| (label("reason", reason), count as f64));
+    family(
+        &mut out,
+        "rejected_total",
+        "Packets and requests that were rejected, by reason.",
+        rejected,
+    );
+    let missing = engine
+        .attendance
+        .missing(now)
+        .map(|one| (label("name", &one.name), one.for_s.into()));
+    family(
+        &mut out,
+        "missing_seconds",
+        "How long a listener has been missing or silent.",
+        missing.collect::<BTreeMap<_, _>>(),
+    );
+
+    let others = node
+        .roster()
+        .peers()
+        .filter(|(_, peer)| node.term().is_some() && !peer.fell_silent);
+    let others = others.filter_map(|(id, peer)| Some((id, &peer.name, peer.report?.0)));
+    let all =
+        std::iter::once((node.config().node, &node.config().name, node.report())).chain(others);
+    // Ids change with every start, so they only tell listeners of one name apart.
+    let mut reports = BTreeMap::new();
+    for (id, name, report) in all.filter(|(.., report)| report.listens) {
+        let name = label("name", name);
+        let labels = if reports.contains_key(&name) {
+            format!("{name},node=\"{id}\"")
+        } else {
+            name
+        };
+        reports.insert(labels, report);
+    }
+    for (name, help, of) in OF_NODES {
+        let samples = reports
+            .iter()
+            .filter_map(|(labels, report)| Some((labels.clone(), of(report)?)));
+        family(&mut out, name, help, samples);
+    }
+    out
+}
+
+fn family(
+    out: &mut String,
+    name: &str,
+    help: &str,
+    samples: impl IntoIterator<Item = (String, f64)>,
+) {
+    let kind = if name.ends_with("_total") {
+        "counter"
+    } else {
+        "gauge"
+    };
+    let _ = writeln!(
+        out,
+        "# HELP lanradio_{name} {help}\n# TYPE lanradio_{name} {kind}"
+    );
+    for (labels, value) in samples {
+        let labels = if labels.is_empty() {
+            labels
+        } else {
+            format!("{{{labels}}}")
+        };
+        let _ = writeln!(out, "lanradio_{name}{labels} {value}");
+    }
+}
+
+fn label(name: &str, value: &str) -> String {
+    let value = sanitize(value).replace('\\', "\\\\").replace('"', "\\\"");
+    format!("{name}=\"{value}\"")
+}

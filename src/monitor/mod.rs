@@ -1,0 +1,9 @@
+//! Monitoring: the `status` table, events and Prometheus metrics.
+
+pub(crate) mod absences;
+pub mod event_log;
+pub mod events;
+pub mod health_details;
+pub mod listener_health;
+pub(crate) mod metrics;
+pub(crate) mod table;

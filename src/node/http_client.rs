@@ -1,0 +1,334 @@
+//! HTTP/1.1 client for copying from other nodes and submitting to them.
+//!
+//! Requests run one at a time on a thread of their own. Responses are limited in size and time, and are read at a limited
+//! rate so that the music on air has priority. A request that times out is still reported, so the caller knows that nothing
+//! is in flight.
+
+mod connection;
+
+use std::io::Read;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
+
+use crate::control::web::door::NONCE;
+use crate::key::passphrase::Passphrase;
+use connection::Way;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::wait::Waker;
+use lanradio_sys::{random, thread};
+use lanradio_wire::signature::{ANSWER_TAG, Signed, sign};
+use lanradio_wire::time::Instant;
+
+/// For how long a server's nonce is used: well within its life.
+const NONCE_KEPT: Duration = Duration::from_secs(15);
+
+/// Requests that wait.
+const MAX_JOBS: usize = 16;
+/// Bytes that are read at once.
+const CHUNK_BYTES: usize = 64 << 10;
+/// The longest text of a refusal that is passed on, in bytes.
+const MAX_REFUSAL_BYTES: u64 = 1_024;
+
+/// One request.
+#[derive(Clone, Debug)]
+pub struct Job {
+    /// Comes back with the answer.
+    pub key: u64,
+    /// Whom to ask.
+    pub addr: SocketAddr,
+    /// Path and query.
+    pub path: String,
+    /// None: GET; else POST with this body.
+    pub body: Option<Vec<u8>>,
+    /// More bytes than this are an error.
+    pub limit_bytes: usize,
+    /// How long it may take in all.
+    pub patience: Duration,
+}
+
+/// Who asks: an answer gets in by the ports of its station, whatever else a firewall drops.
+#[derive(Clone, Copy, Debug)]
+pub struct Home {
+    /// This node's own address, on the interface by which others are reached.
+    pub addr: SocketAddr,
+    /// The station's media port.
+    pub media_port: u16,
+}
+
+/// Its answer.
+#[derive(Debug)]
+pub struct Fetched {
+    /// That of the job.
+    pub key: u64,
+    /// The body, or why there is none.
+    pub result: Result<Vec<u8>, FetchError>,
+}
+
+/// Why there is no answer.
+#[derive(Debug, thiserror::Error)]
+pub enum FetchError {
+    /// Nobody is there, or it took too long.
+    #[error("cannot request {path} from {addr}: {why}")]
+    Failed {
+        /// Who was asked.
+        addr: SocketAddr,
+        /// What for.
+        path: String,
+        /// What happened.
+        why: String,
+    },
+    /// The node said no.
+    #[error("{addr} refused the request for {path}: {why} (HTTP {status})")]
+    Refused {
+        /// Who was asked.
+        addr: SocketAddr,
+        /// What for.
+        path: String,
+        /// The HTTP status.
+        status: u16,
+        /// What it said.
+        why: String,
+    },
+    /// More than was asked for.
+    #[error("{addr} sent more than {limit_bytes} bytes for {path}")]
+    TooLong {
+        /// Who was asked.
+        addr: SocketAddr,
+        /// What for.
+        path: String,
+        /// What is taken at most.
+        limit_bytes: usize,
+    },
+}
+
+impl FetchError {
+    /// What happened, or what the node said, without who was asked and for what.
+    pub fn why(&self) -> &str {
+        match self {
+            FetchError::Failed { why, .. } | FetchError::Refused { why, .. } => why,
+            FetchError::TooLong { .. } => "the response is too long",
+        }
+    }
+}
+
+/// A thread that asks; it ends when this is dropped.
+#[derive(Debug)]
+pub struct Fetcher {
+    jobs: Sender<(Home, Job)>,
+}
+
+impl Fetcher {
+    /// Starts it. Answers come by the receiver, and `waker` says when; no more than `bytes_per_second` are read.
+    ///
+    /// # Errors
+    /// If the system gives no thread.
+    pub fn start(
+        mut client: Client,
+        waker: Waker,
+        bytes_per_second: u32,
+    ) -> Result<(Fetcher, Receiver<Fetched>), thread::ThreadError> {
+        let (jobs, waiting) = bounded::<(Home, Job)>(MAX_JOBS);
+        let (answers, receiver) = bounded(MAX_JOBS * 2);
+        thread::spawn("fetch", move || {
+            while let Ok((home, job)) = waiting.recv() {
+                let result = client.fetch(home, &job, bytes_per_second);
+                if answers
+                    .send(Fetched {
+                        key: job.key,
+                        result,
+                    })
+                    .is_err()
+                {
+                    return;
+                }
+                waker.wake();
+            }
+        })?;
+        Ok((Fetcher { jobs }, receiver))
+    }
+
+    /// Asks. `false` if too many requests wait.
+    pub fn submit(&self, home: Home, job: Job) -> bool {
+        match self.jobs.try_send((home, job)) {
+            Ok(()) => true,
+            Err(TrySendError::Full(_) | TrySendError::Disconnected(_)) => false,
+        }
+    }
+}
+
+/// Asks once, from any port, and waits for the answer.
+///
+/// # Errors
+/// Says who did not answer what, and why.
+pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
+    exchange(None, job, None, bytes_per_second)
+}
+
+/// Asks as a node: from its ports, and with its key if it has one.
+#[derive(Debug, Default)]
+pub struct Client {
+    passphrase: Option<Passphrase>,
+    /// The nonce of the server that answered last, and when it came.
+    nonce: Option<(SocketAddr, u128, Instant)>,
+}
+
+impl Client {
+    /// One that signs its requests, and takes only signed answers, if there is a passphrase.
+    pub fn new(passphrase: Option<Passphrase>) -> Client {
+        Client {
+            passphrase,
+            nonce: None,
+        }
+    }
+
+    /// Asks, and waits for the answer.
+    ///
+    /// # Errors
+    /// Says who did not answer what, and why.
+    pub fn fetch(
+        &mut self,
+        home: Home,
+        job: &Job,
+        bytes_per_second: u32,
+    ) -> Result<Vec<u8>, FetchError> {
+        let Some(keys) = self.passphrase.as_ref().map(Passphrase::keys) else {
+            return exchange(Some(home), job, None, bytes_per_second);
+        };
+        let now = Clock::new().now();
+        let (nonce, at) = match self.nonce.take() {
+            Some((addr, nonce, at)) if addr == job.addr && now.since(at) < NONCE_KEPT => {
+                (nonce, at)
+            }
+            _ => (nonce(home, job.addr, job.patience)?, now),
+        };
+        let salt = random::seed().map_err(|error| job.failed(error.to_string()))?;
+        let signed = sign(
+            &keys.first,
+            job.addr,
+            (nonce, salt),
+            &job.path,
+            job.body.as_deref(),
+        );
+        let answer = exchange(Some(home), job, Some(signed), bytes_per_second)?;
+        self.nonce = Some((job.addr, nonce, at));
+        Ok(answer)
+    }
+}
+
+/// What the server at `addr` wants requests to be signed with. Everybody may ask that.
+///
+/// # Errors
+/// If it does not answer; the first release answers 404.
+pub fn nonce(home: Home, addr: SocketAddr, patience: Duration) -> Result<u128, FetchError> {
+    let key = random::seed().unwrap_or_default();
+    let job = Job {
+        key,
+        addr,
+        path: NONCE.into(),
+        body: None,
+        limit_bytes: 32,
+        patience,
+    };
+    let text = exchange(Some(home), &job, None, u32::MAX)?;
+    u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
+        .map_err(|_| job.failed("the response is not a valid nonce".into()))
+}
+
+impl Job {
+    fn failed(&self, why: String) -> FetchError {
+        FetchError::Failed {
+            addr: self.addr,
+            path: self.path.clone(),
+            why,
+        }
+    }
+}
+
+fn exchange(
+    home: Option<Home>,
+    job: &Job,
+    signed: Option<(String, Signed)>,
+    bytes_per_second: u32,
+) -> Result<Vec<u8>, FetchError> {
+    let failed = |why| job.failed(why);
+    let (target, signed) = signed.unzip();
+    let config = ureq::Agent::config_builder()
+        .timeout_global(Some(job.patience))
+        .http_status_as_error(false)
+        .max_redirects(0)
+        .proxy(None)
+        .build();
+    let way = Way {
+        home,
+        to: job.addr,
+        turn: job.key,
+    };
+    let agent = ureq::Agent::with_parts(config, way, way);
+    // A URL has no place for the interface that an IPv6 address of one link needs; the connection knows it.
+    let host = SocketAddr::new(job.addr.ip(), job.addr.port());
+    let url = format!("http://{host}{}", target.as_ref().unwrap_or(&job.path));
+    let response = match &job.body {
+        None => agent.get(&url).header("connection", "close").call(),
+        Some(body) => agent.post(&url).header("connection", "close").send(body),
+    };
+    let mut response = response.map_err(|error| failed(why(error)))?;
+    let status = response.status().as_u16();
+    if status != 200 {
+        let mut said = String::new();
+        let reader = response.body_mut().as_reader();
+        let _partial = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut said);
+        let told: Option<serde_json::Value> = serde_json::from_str(&said).ok();
+        let why = told.and_then(|told| Some(told.get("error")?.as_str()?.to_owned()));
+        return Err(FetchError::Refused {
+            addr: job.addr,
+            path: job.path.clone(),
+            status,
+            why: why.unwrap_or_else(|| "no reason given".into()),
+        });
+    }
+    let tag = response
+        .headers()
+        .get(ANSWER_TAG)
+        .and_then(|tag| blake3::Hash::from_hex(tag).ok());
+    let mut reader = response.body_mut().as_reader();
+    let mut bytes = Vec::new();
+    let mut chunk = vec![0; CHUNK_BYTES];
+    loop {
+        let read = reader
+            .read(&mut chunk)
+            .map_err(|error| failed(why(error.into())))?;
+        if read == 0 {
+            let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
+            return is_genuine
+                .then_some(bytes)
+                .ok_or_else(|| failed("the response is not signed with the passphrase".into()));
+        }
+        bytes.extend_from_slice(&chunk[..read]);
+        if bytes.len() > job.limit_bytes {
+            return Err(FetchError::TooLong {
+                addr: job.addr,
+                path: job.path.clone(),
+                limit_bytes: job.limit_bytes,
+            });
+        }
+        pause(read, bytes_per_second);
+    }
+}
+
+/// What has gone wrong, without the names that the library has for it.
+fn why(error: ureq::Error) -> String {
+    match error {
+        ureq::Error::Timeout(_) => "the request timed out".into(),
+        error => error.into_io().to_string(),
+    }
+}
+
+/// As long as so many bytes may take.
+fn pause(bytes: usize, bytes_per_second: u32) {
+    let micros = bytes as u64 * 1_000_000 / u64::from(bytes_per_second.max(1));
+    // Nothing comes by a channel that nobody sends to: this is a wait that ends by its time.
+    let never = crossbeam_channel::never::<()>();
+    let _timed_out = never.recv_timeout(Duration::from_micros(micros));
+}

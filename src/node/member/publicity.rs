@@ -1,0 +1,188 @@
+//! Advertising of the station and of this node's services.
+//!
+//! The leader lists the station in lanradio's directory and announces it to players by SAP. Every node offers its own ports
+//! to phones by mDNS.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use super::Member;
+use super::servers::port_for_others;
+use crate::console::Console;
+use crate::discovery::mdns::Responder;
+use crate::node::session::Session;
+use lanradio_core::station::directory::LIST_EVERY;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::control::{MAX_NAME_BYTES, MAX_TEXT_BYTES, State};
+use lanradio_wire::directory::{Listing, Notice, is_same_name};
+use lanradio_wire::mdns::Service;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{clip, sap};
+
+/// However many ask, a leader answers no more often. The answer goes to all.
+const ANSWER_EVERY: Duration = Duration::from_millis(50);
+
+/// What was made known.
+#[derive(Default)]
+pub(super) struct Publicity {
+    /// While this node leads: what it listed last, and when.
+    listed: Option<(Listing, Instant)>,
+    announce_at: Instant,
+    /// On which interface and address it was started; none if that has failed.
+    responder: Option<((u32, IpAddr), Option<Responder>)>,
+}
+
+impl Member {
+    /// Lists and announces the station if this node leads it and that is due, and takes it off when it is over.
+    pub(super) fn advertise(&mut self, session: &mut Session) {
+        let (node, now) = (&self.engine.node, session.clock.now());
+        if !matches!(node.state(), Some(State::Playing | State::Idle)) {
+            // After a hand-over it goes on, and is the successor's to announce.
+            let has_ended = node.state().is_some() || node.followed_term().is_none();
+            if let Some((listing, _)) = self.publicity.listed.take().filter(|_| has_ended) {
+                publish(
+                    &Listing {
+                        is_over: true,
+                        ..listing
+                    },
+                    true,
+                    session,
+                );
+            }
+            return;
+        }
+        let listed_at = self.publicity.listed.as_ref().map(|(_, at)| *at);
+        let is_due = listed_at.is_none() || now >= self.publicity.announce_at;
+        if is_due || session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY) {
+            let listing = self.listing(session);
+            publish(&listing, is_due, session);
+            (self.publicity.listed, session.is_queried) = (Some((listing, now)), false);
+        }
+        if is_due {
+            self.publicity.announce_at = now + LIST_EVERY;
+        }
+    }
+
+    /// Once a second: tells phones what there is here.
+    pub(super) fn offer_services(&mut self, session: &Session, console: &mut dyn Console) {
+        if !self.is_for_people || session.sockets.interface().loopback {
+            self.publicity.responder = None;
+            return;
+        }
+        let (interface, address) = (
+            session.sockets.interface(),
+            session.sockets.local_addr().ip(),
+        );
+        let (here, (instance, services)) = ((interface.index, address), self.services(session));
+        self.publicity.responder.take_if(|(at, _)| *at != here);
+        let (_, responder) = self.publicity.responder.get_or_insert_with(|| {
+            let tell = |error| {
+                console.detail(&format!(
+                    "phones will not discover this computer automatically: {error}"
+                ))
+            };
+            (
+                here,
+                Responder::start(&self.servers, interface, address)
+                    .map_err(tell)
+                    .ok(),
+            )
+        });
+        if let Some(responder) = responder {
+            responder.offer(instance, services);
+        }
+    }
+
+    /// What the station is called; empty if nothing.
+    fn station_name<'a>(&self, session: &'a Session) -> &'a str {
+        let listed = {
+            session
+                .directory
+                .name_of(session.group, self.engine.node.config().station)
+        };
+        // As its founder spelt it: players would take another spelling for another station.
+        match (session.target.station.name(), listed) {
+            (Some(chosen), Some(listed)) if is_same_name(chosen, listed) => listed,
+            (chosen, listed) => chosen.or(listed).unwrap_or_default(),
+        }
+    }
+
+    fn listing(&self, session: &Session) -> Listing {
+        let node = &self.engine.node;
+        let (title, artist) = node
+            .playing()
+            .map(|song| (song.title, song.artist))
+            .unwrap_or_default();
+        Listing {
+            name: clip(self.station_name(session), MAX_NAME_BYTES).into(),
+            group: session.group,
+            station: node.config().station,
+            leader: session.name.clone(),
+            title: clip(&title, MAX_TEXT_BYTES).into(),
+            artist: clip(&artist, MAX_TEXT_BYTES).into(),
+            listeners: u16::try_from(self.engine.listener_count()).unwrap_or(u16::MAX),
+            has_key: session.target.passphrase.is_some(),
+            is_over: false,
+        }
+    }
+
+    fn services(&self, session: &Session) -> (String, Vec<Service>) {
+        let (node, own) = (&self.engine.node, session.sockets.local_addr().ip());
+        let name = sanitize(self.station_name(session));
+        let instance = format!(
+            "{} on {}",
+            if name.is_empty() { "lanradio" } else { &name },
+            session.name
+        );
+        let role = match node.term() {
+            Some(_) => "leader",
+            None if node.config().standby => "standby",
+            None => "listener",
+        };
+        let about = vec![
+            format!("station={name}"),
+            format!("group={}", session.group),
+            format!("version={}", env!("CARGO_PKG_VERSION")),
+            format!("role={role}"),
+            format!("key={}", session.target.passphrase.is_some()),
+        ];
+        let page = self.page.as_ref().unwrap_or(&self.server).local_addr();
+        // The first one settles a conflict of names, so it is the one that is always there.
+        let all = [
+            ("_http._tcp.local", Some(page), vec!["path=/".into()]),
+            (
+                "_lanradio._tcp.local",
+                node.followed_term().map(|_| self.server.local_addr()),
+                about,
+            ),
+            (
+                "_mpd._tcp.local",
+                self.mpd.as_ref().map(|mpd| mpd.local_addr()),
+                Vec::new(),
+            ),
+        ];
+        let reached = all.into_iter().filter_map(|(kind, at, text)| {
+            let port = port_for_others(at?, own);
+            (port != 0).then_some(Service { kind, port, text })
+        });
+        (instance, reached.collect())
+    }
+}
+
+fn publish(listing: &Listing, to_players: bool, session: &mut Session) {
+    session.send_notice(&Notice::Listing(listing.clone()));
+    session
+        .directory
+        .handle_listing(listing.clone(), session.clock.now());
+    if to_players {
+        let announcement = sap::announcement(
+            &listing.name,
+            listing.group,
+            session.config.ttl.into(),
+            listing.is_over,
+        );
+        for to in sap::destinations(listing.group) {
+            let _players_wait_for_the_next = session.sockets.send_to(to, &announcement);
+        }
+    }
+}

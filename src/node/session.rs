@@ -1,0 +1,484 @@
+//! Resources that every command needs.
+//!
+//! These are a clock, a way to be woken and stopped, the event log, and the station's sockets on the currently chosen
+//! network.
+
+mod datagrams;
+mod starting;
+mod strangers;
+mod tuning;
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::target::{Station, Target};
+use crate::console::Console;
+use crate::error::AppError;
+use crate::monitor::events::Events;
+use crate::node::http_client::{Client, FetchError, Home, Job};
+use datagrams::Bucket;
+use lanradio_core::engine::gate::Gate;
+use lanradio_core::station::directory::Directory;
+use lanradio_core::station::multicast_health::Link;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::interface;
+use lanradio_sys::interface::selection::Selection;
+use lanradio_sys::interface_watch::InterfaceWatch;
+use lanradio_sys::signals::Signals;
+use lanradio_sys::sockets::{Join, StationSockets, ports};
+use lanradio_sys::wait::Waiter;
+use lanradio_sys::{host, random};
+use lanradio_wire::NodeId;
+use lanradio_wire::time::Instant;
+use starting::{Network, Start};
+use strangers::Strangers;
+
+/// Below this a takeover may be heard.
+const SAFE_BUFFER: Duration = Duration::from_millis(100);
+/// How soon the interfaces are looked at again where the system did not tell them.
+const UNLISTED: Duration = Duration::from_secs(1);
+
+/// What users can set on every command.
+#[derive(Clone, Debug)]
+pub struct CommonConfig {
+    /// Multicast group and media port.
+    pub group: SocketAddr,
+    /// Interface by name or address; none: by route.
+    pub interface: Option<String>,
+    /// How many routers a packet may cross.
+    pub ttl: u8,
+    /// This node's name; none: the host's.
+    pub name: Option<String>,
+    /// Where events go.
+    pub events: Option<PathBuf>,
+    /// Where the node API listens; none: at this node's own address, on one of the nodes' ports.
+    pub http: Option<SocketAddr>,
+    /// How many nodes have to agree for one to lead, if this one founds the station; none: 1.
+    pub quorum: Option<u16>,
+}
+
+/// A command that has begun.
+#[doc(hidden)]
+pub struct Session {
+    /// The only clock.
+    pub clock: Clock,
+    /// When the process started.
+    pub started: Instant,
+    /// Sleeps until a packet, a deadline or a signal.
+    pub waiter: Waiter,
+    /// Ctrl-C and its kin.
+    pub signals: Signals,
+    /// The event file.
+    pub events: Events,
+    /// The station's sockets.
+    pub sockets: StationSockets,
+    /// Says when to look at the interfaces.
+    watch: InterfaceWatch,
+    /// Which of them is to be used.
+    selection: Selection,
+    /// How that one was when it was looked at last.
+    link: Link,
+    /// The interface was switched off at the start, and that was said.
+    pub began_down: bool,
+    /// This process.
+    pub node: NodeId,
+    /// Its name.
+    pub name: String,
+    /// The group.
+    pub group: SocketAddr,
+    /// Somebody has chosen the loopback interface: nobody else is to reach this node.
+    pub only_here: bool,
+    /// What the user said of the network.
+    pub config: CommonConfig,
+    /// And of the station.
+    pub target: Target,
+    /// With a passphrase, all datagrams pass it.
+    gate: Option<Gate>,
+    /// Computers with another passphrase, or none.
+    pub strangers: Strangers,
+    /// The stations of this network.
+    pub directory: Directory,
+    /// One was listed since somebody last looked.
+    pub has_listings: bool,
+    /// Somebody waits for this one's listing.
+    pub is_queried: bool,
+    /// What was sent to the control port has come back, so this computer's firewall lets it in.
+    pub hears_itself: bool,
+    pongs: Bucket,
+    greetings: Bucket,
+}
+
+/// The groups were joined on another interface, or packets come from another address now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moved {
+    /// The interface was made anew.
+    pub remade: bool,
+    /// The address, and the one before.
+    pub address: Option<(IpAddr, IpAddr)>,
+    /// It is one of another name, and leads elsewhere.
+    pub left: Option<Left>,
+}
+
+/// The interface that was used before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Left {
+    /// Its name.
+    pub name: String,
+    /// It was `lo`: nobody but this machine has heard this node.
+    pub was_loopback: bool,
+    /// How it is.
+    pub link: Link,
+}
+
+/// Why this computer reaches nobody else, with a group of IPv4 or IPv6.
+fn why_alone(group: IpAddr) -> String {
+    let text = "there is no network: lanradio reaches only this computer until one is available";
+    let ipv6 = IpAddr::from([0xff15, 0, 0, 0, 0, 0, 0, 0x77]);
+    let has_ipv6 = interface::choose(ipv6, None).is_ok_and(|choice| !choice.interface.loopback);
+    match group.is_ipv4() && has_ipv6 {
+        true => {
+            format!("{text} (an IPv6-only network needs --group {ipv6} on every computer)")
+        }
+        false => text.into(),
+    }
+}
+
+/// The same on the group that is tried first.
+fn at_first(config: &CommonConfig, target: &Target) -> CommonConfig {
+    let named = target
+        .station
+        .name()
+        .map(|name| Directory::new(config.group).group_for(name));
+    CommonConfig {
+        group: named.unwrap_or(config.group),
+        ..config.clone()
+    }
+}
+
+impl Session {
+    /// Opens everything, and says which interface is used.
+    ///
+    /// # Errors
+    /// If there is no interface to be used, or the sockets or the event file cannot be.
+    pub fn begin(
+        config: &CommonConfig,
+        target: &Target,
+        join: Join,
+        console: &mut dyn Console,
+    ) -> Result<Session, AppError> {
+        let start = Start::new(config)?;
+        let network = starting::find(&at_first(config, target), join)?;
+        Session::on(start, network, config, target, console)
+    }
+
+    /// The same for a command that stays: it waits for a network that may still come, for `timeout` at most, and says so. None if it
+    /// was asked to stop meanwhile.
+    ///
+    /// # Errors
+    /// As above, and if no network came in time.
+    pub fn await_network(
+        config: &CommonConfig,
+        target: &Target,
+        join: Join,
+        timeout: Option<Duration>,
+        console: &mut dyn Console,
+    ) -> Result<Option<Session>, AppError> {
+        let mut start = Start::new(config)?;
+        let Some(network) =
+            start.await_network(&at_first(config, target), join, timeout, console)?
+        else {
+            return Ok(None);
+        };
+        let mut session = Session::on(start, network, config, target, console)?;
+        let interface = session.sockets.interface();
+        if interface.loopback && config.interface.is_none() {
+            session.warn(console, &why_alone(config.group.ip()));
+        }
+        if !session.clock.is_set() {
+            let says = session.clock.wall_local();
+            console.note(&format!("this computer's clock says {says}: playback and the passphrase still work, but the times in logs will be wrong"));
+        }
+        Ok(Some(session))
+    }
+
+    fn on(
+        mut start: Start,
+        (choice, sockets): Network,
+        config: &CommonConfig,
+        target: &Target,
+        console: &mut dyn Console,
+    ) -> Result<Session, AppError> {
+        let name = config
+            .name
+            .as_deref()
+            .map_or_else(host::name, host::node_name);
+
+        let (group, wanted) = (at_first(config, target).group, config.interface.as_deref());
+        let (nonce, own) = (random::seed()?, sockets.local_addr());
+        let keys = target
+            .passphrase
+            .as_ref()
+            .map(|passphrase| passphrase.keys());
+        let gate = keys.map(|keys| Gate::new(keys, nonce, own, group, start.clock.now()));
+        // It was looked for an interface that will do, not how that one is.
+        start.watch.look_again(start.clock.now());
+        let mut session = Session {
+            clock: start.clock,
+            started: start.started,
+            waiter: start.waiter,
+            signals: start.signals,
+            events: start.events,
+            sockets,
+            watch: start.watch,
+            selection: Selection::new(group.ip(), wanted, choice.clone()),
+            link: Link::There,
+            began_down: choice.down,
+            node: NodeId(random::node_id()?),
+            name,
+            group,
+            only_here: choice.interface.loopback && wanted.is_some(),
+            config: config.clone(),
+            target: target.clone(),
+            gate,
+            strangers: Strangers::default(),
+            directory: Directory::new(config.group),
+            has_listings: false,
+            is_queried: false,
+            hears_itself: false,
+            pongs: Bucket::default(),
+            greetings: Bucket::default(),
+        };
+        session.look_up(console);
+        let key = if session.gate.is_some() {
+            ", with a passphrase"
+        } else {
+            ""
+        };
+        console.note(&format!(
+            "group {} on {} ({}){key}",
+            session.group, choice.interface.name, choice.source
+        ));
+        console.detail(&format!(
+            "receive buffers: {} KiB",
+            session.sockets.receive_buffer_bytes() / 1024
+        ));
+        if choice.down {
+            let interface = &choice.interface.name;
+            session.warn(
+                console,
+                &format!("{interface} is down; there is no music until it comes up"),
+            );
+        }
+        Ok(session)
+    }
+
+    /// Says so if `port` is none of those that people open in a firewall.
+    pub fn judge_port(&mut self, protocol: &str, port: u16, console: &mut dyn Console) {
+        let media = self.group.port();
+        if !ports::of_nodes(media).any(|one| one == port) {
+            let last = ports::last(media);
+            let text = format!(
+                "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
+                 firewall may block (a --group with a different port uses a different range)"
+            );
+            self.warn(console, &text);
+        }
+    }
+
+    /// Tells people and scripts.
+    pub fn warn(&mut self, console: &mut dyn Console, text: &str) {
+        console.warn(text);
+        self.events.warning(text);
+    }
+
+    /// Tells scripts that playing has begun.
+    pub fn tell_tuned_in(&mut self, frame: u64) {
+        let ms = self.clock.now().since(self.started).as_millis() as u64;
+        let fields = json!({ "frame": frame, "ms": ms });
+        self.events.write("tuned_in", fields);
+    }
+
+    /// Warns of a buffer that is too short for what this program is made for. Answers whether it did.
+    pub fn judge_buffer(&mut self, buffer: Option<Duration>, console: &mut dyn Console) -> bool {
+        let is_short = buffer.is_some_and(|buffer| buffer < SAFE_BUFFER);
+        if is_short {
+            self.warn(
+                console,
+                "with a buffer below 100ms, you may hear a short gap when the sender drops out and another computer takes over",
+            );
+        }
+        is_short
+    }
+
+    /// The same of a buffer that has become as short as that by itself.
+    pub fn judge_adapted_buffer(&mut self, buffer: Duration, console: &mut dyn Console) -> bool {
+        let is_short = buffer < SAFE_BUFFER;
+        if is_short {
+            let text = format!(
+                "the buffer is down to {} ms: below 100ms, you may hear a short gap during a takeover (--min-buffer \
+                 100ms prevents that)",
+                buffer.as_millis()
+            );
+            self.warn(console, &text);
+        }
+        is_short
+    }
+
+    /// What another node of this computer has to know to take part in the same station.
+    pub fn config_beside(&self) -> (CommonConfig, Target) {
+        let name = self.target.station.name().map(str::to_owned);
+        let group = if name.is_some() {
+            self.config.group
+        } else {
+            self.group
+        };
+        let config = CommonConfig {
+            group,
+            events: None,
+            http: None,
+            ..self.config.clone()
+        };
+        (
+            config,
+            Target {
+                station: name.map_or(Station::OfGroup, Station::Named),
+                ..self.target.clone()
+            },
+        )
+    }
+
+    /// Asks another node by HTTP, and waits for the answer.
+    ///
+    /// # Errors
+    /// Says who did not answer what, and why.
+    pub fn fetch(&self, job: &Job) -> Result<Vec<u8>, FetchError> {
+        Client::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
+    }
+
+    /// From where others are asked.
+    pub fn home(&self) -> Home {
+        Home {
+            addr: self.sockets.local_addr(),
+            media_port: self.group.port(),
+        }
+    }
+
+    /// The interface's name.
+    pub fn interface(&self) -> &str {
+        &self.sockets.interface().name
+    }
+
+    /// Waits for a datagram, news of the interface, a waker or `until`; for media only if it is urgent.
+    pub fn wait(&mut self, until: Instant, is_media_urgent: bool) {
+        self.sockets.set_wakes_for_media(is_media_urgent);
+        let until = self.watch.poll_timeout().map_or(until, |at| until.min(at));
+        let own = self.sockets.poll_fds().count();
+        let fds = self.sockets.poll_fds().chain(self.watch.poll_fd());
+        let ready = self.waiter.wait(fds, Some(until), &self.clock);
+        self.sockets.mark_ready(ready);
+        if ready.is_readable(own) {
+            self.watch.handle_ready(self.clock.now());
+        }
+    }
+
+    /// How the interface is, if it is time to look. If another one is right now, or it was made anew or has another address, that is
+    /// used from now on; where others are heard, this node does not leave them for another network.
+    pub fn poll_link(
+        &mut self,
+        hears_others: bool,
+        console: &mut dyn Console,
+    ) -> Option<(Link, Option<Moved>)> {
+        let now = self.clock.now();
+        if !self.watch.is_time(now) {
+            return None;
+        }
+        let interfaces = match interface::list() {
+            Ok(interfaces) => interfaces,
+            Err(error) => {
+                // The kernel says only once that something has changed.
+                self.watch.look_at(now + UNLISTED);
+                console.detail(&error.to_string());
+                return None;
+            }
+        };
+        let route = interface::kernel_route(self.group.ip());
+        self.link = interface::link_of(&interfaces, self.interface(), self.group.ip());
+        let link = (self.selection).review(&interfaces, route, hears_others, now);
+        if let Some(at) = self.selection.poll_timeout() {
+            self.watch.look_at(at);
+        }
+        let is_usable = !matches!(link, Link::Gone | Link::NoAddress);
+        let is_other = !self.sockets.is_on(self.selection.current());
+        let joins = is_usable && (is_other || self.sockets.needs_rejoin());
+        let moved = joins.then(|| self.rejoin(console)).flatten();
+        self.link = link;
+        Some((link, moved))
+    }
+
+    /// Whether nothing can be sent, because the cable is out or the interface is off or gone. Who sends to a single node then makes the
+    /// kernel ask for that node's hardware address in vain, once a second, and wait for the answer when the cable is back.
+    pub fn is_cut_off(&self) -> bool {
+        matches!(self.link, Link::NoCarrier | Link::SwitchedOff | Link::Gone)
+    }
+
+    /// Joins the groups again; whether that was on another interface or from another address than before.
+    pub fn rejoin(&mut self, console: &mut dyn Console) -> Option<Moved> {
+        let (before, from) = (self.sockets.interface().clone(), self.sockets.local_addr());
+        if let Err(error) = self.sockets.rejoin(self.selection.current()) {
+            console.detail(&error.to_string());
+        }
+        self.tell_gate();
+        let (here, now) = (self.sockets.interface(), self.sockets.local_addr());
+        let is_other = here.name != before.name;
+        let moved = Moved {
+            remade: here.index != before.index && !is_other,
+            address: (from.ip() != now.ip() && !is_other).then_some((now.ip(), from.ip())),
+            left: is_other.then_some(Left {
+                was_loopback: before.loopback,
+                link: self.link,
+                name: before.name,
+            }),
+        };
+        (moved.remade || moved.address.is_some() || moved.left.is_some()).then_some(moved)
+    }
+
+    fn tell_gate(&mut self) {
+        if let Some(gate) = &mut self.gate {
+            gate.handle_move(self.sockets.local_addr(), self.group);
+        }
+    }
+
+    /// To be called about once a second: looks after keys and sockets, and tells of strangers and of trouble with the event file.
+    pub fn look_after(&mut self, console: &mut dyn Console) {
+        if let (Some(gate), Some(passphrase)) = (&mut self.gate, &self.target.passphrase)
+            && std::mem::replace(&mut gate.keys, passphrase.keys()) != gate.keys
+        {
+            console.note("the key file has changed; now using the new passphrase");
+        }
+        if let Some(error) = self
+            .target
+            .passphrase
+            .as_ref()
+            .and_then(|passphrase| passphrase.take_trouble())
+        {
+            self.warn(
+                console,
+                &format!("{error}. The previous keys stay in use until then"),
+            );
+        }
+        self.strangers.handle_timeout(self.clock.now());
+        for stranger in std::mem::take(&mut self.strangers.untold) {
+            self.warn(console, &stranger.sentence());
+        }
+        self.directory.handle_timeout(self.clock.now());
+        if self.sockets.needs_rejoin() {
+            self.watch.look_again(self.clock.now());
+        }
+        if let Some(error) = self.events.take_trouble() {
+            console.warn(&error.to_string());
+        }
+    }
+}

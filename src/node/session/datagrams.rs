@@ -1,0 +1,176 @@
+//! Sending and receiving of a command's datagrams.
+//!
+//! With a passphrase they pass through the gate, so the code above never sees authentication tags.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::Session;
+use crate::node::target::Station;
+use lanradio_core::engine::Datagram;
+use lanradio_core::engine::gate::{Admitted, Refusal};
+use lanradio_sys::sockets::{MAX_DATAGRAM, Received};
+use lanradio_wire::Channel;
+use lanradio_wire::control::Message;
+use lanradio_wire::directory::Notice;
+use lanradio_wire::presence::{Ping, Pong};
+use lanradio_wire::time::Instant;
+
+/// Pings that are answered in a second: those of some doctors at a time.
+const MAX_PONGS_PER_SECOND: u32 = 64;
+/// So many greetings leave from the node's own socket, where a stateful firewall lets the answer in. Three seconds of them fit its buffer.
+const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
+
+/// A token bucket that holds a second's worth, as the time at which it is full again.
+#[derive(Default)]
+pub(super) struct Bucket(Instant);
+
+impl Bucket {
+    fn spend(&mut self, per_second: u32, now: Instant) -> bool {
+        let second = Duration::from_secs(1);
+        let has_token = self.0 < now + second;
+        if has_token {
+            self.0 = self.0.max(now) + second / per_second;
+        }
+        has_token
+    }
+}
+
+impl Session {
+    /// Hands all that other nodes have sent since the last wait to `take`; of what does not get in, the reason.
+    pub fn drain(&mut self, mut take: impl FnMut(Result<Datagram<'_>, &'static str>)) {
+        let mut buffer = [0; MAX_DATAGRAM];
+        while let Some(received) = self.sockets.receive(&mut buffer) {
+            let Received {
+                channel,
+                from,
+                arrived,
+                ..
+            } = received;
+            let datagram = Datagram {
+                channel,
+                from,
+                arrived,
+                bytes: &buffer[..received.len],
+            };
+            if from == self.sockets.local_addr() {
+                self.hears_itself |= channel == Channel::Control;
+            } else if received.truncated {
+                take(Err("oversized"));
+            } else if channel == Channel::Directory
+                && Notice::parse(datagram.bytes) == Ok(Notice::Query)
+            {
+                self.is_queried = true;
+            } else {
+                match self.admit(&datagram) {
+                    Ok(Some(admitted)) if admitted.channel == Channel::Directory => {
+                        self.hear_listing(&admitted.datagram())
+                    }
+                    Ok(Some(admitted)) => take(Ok(admitted.datagram())),
+                    // Other stations have every right to be listed.
+                    Err(refusal) if channel != Channel::Directory => take(Err(refusal.reason())),
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    /// Sends an RTP packet to the group.
+    ///
+    /// # Errors
+    /// What the system says.
+    pub fn send_media(&mut self, packet: Vec<u8>) -> io::Result<()> {
+        let packet = self.seal(Channel::Media, None, packet);
+        self.sockets.send_media(&packet)
+    }
+
+    /// The same with RTCP.
+    ///
+    /// # Errors
+    /// As above.
+    pub fn send_rtcp(&mut self, packet: Vec<u8>) -> io::Result<()> {
+        let packet = self.seal(Channel::Rtcp, None, packet);
+        self.sockets.send_rtcp(&packet)
+    }
+
+    /// The same with a control message.
+    ///
+    /// # Errors
+    /// As above.
+    pub fn send_control(&mut self, message: &Message) -> io::Result<()> {
+        let datagram = self.seal(Channel::Control, None, message.to_bytes());
+        self.sockets.send_control(&datagram)
+    }
+
+    /// Sends to one node. One that cannot be reached says nothing of the network, and may be of the network before.
+    pub fn send_to(&mut self, to: SocketAddr, message: &Message) {
+        if !self.is_cut_off() {
+            let datagram = self.seal(Channel::Unicast, Some(to), message.to_bytes());
+            let _unreached = self.sockets.send_to(to, &datagram);
+        }
+    }
+
+    /// Tells a doctor that its ping has come, where this node's API is (0: nowhere), and whether it `listens`.
+    pub fn answer_ping(&mut self, from: SocketAddr, ping: Ping, http_port: u16, listens: bool) {
+        if !self.pongs.spend(MAX_PONGS_PER_SECOND, self.clock.now()) {
+            return;
+        }
+        let pong = Message::Pong(Pong {
+            number: ping.number,
+            name: self.name.clone(),
+            version: env!("CARGO_PKG_VERSION").into(),
+            wall_s: self.clock.wall_seconds(),
+            http_port,
+            listens,
+        });
+        self.send_to(from, &pong);
+        if ping.to_all {
+            let _the_doctor_notices = self.send_control(&pong);
+        }
+    }
+
+    fn admit<'a>(&mut self, datagram: &Datagram<'a>) -> Result<Option<Admitted<'a>>, Refusal> {
+        let Datagram {
+            channel,
+            from,
+            arrived,
+            bytes,
+        } = *datagram;
+        let Some(gate) = &mut self.gate else {
+            self.strangers.note(None, datagram);
+            return Ok(Some(Admitted {
+                channel,
+                from,
+                arrived,
+                bytes: bytes.into(),
+            }));
+        };
+        let (admitted, now) = (gate.handle_datagram(datagram), self.clock.now());
+        if let Some((to, greeting)) = gate.poll_greeting(now) {
+            let _greeted_again = match self.greetings.spend(MAX_OWN_GREETINGS_PER_SECOND, now) {
+                true => self.sockets.send_to(to, &greeting),
+                false => self.sockets.send_aside(to, &greeting),
+            };
+        }
+        // Stations on other groups matter only to who has yet to choose.
+        if let Err(refusal) = admitted
+            && (channel != Channel::Directory || self.target.station == Station::Any)
+        {
+            self.strangers.note(Some(refusal), datagram);
+        }
+        admitted
+    }
+
+    pub(super) fn seal(
+        &mut self,
+        channel: Channel,
+        to: Option<SocketAddr>,
+        plain: Vec<u8>,
+    ) -> Vec<u8> {
+        match &mut self.gate {
+            Some(gate) => gate.seal(channel, to, &plain, self.clock.now()),
+            None => plain,
+        }
+    }
+}

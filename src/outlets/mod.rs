@@ -1,0 +1,6 @@
+//! Ways out of the local network: the HTTP stream, Icecast, and the bridge to a second subnet.
+
+pub mod bridge;
+pub mod icecast;
+pub mod on_air;
+pub mod relay;

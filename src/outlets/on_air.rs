@@ -1,0 +1,106 @@
+//! How does the station become an endless Ogg Opus stream, for HTTP and for Icecast? Its packets go in as they are, when they are heard.
+//!
+//! There is no burst of past seconds: so whoever connects again, to whichever node, hears nothing twice. Pauses are filled with silence,
+//! since players and servers give up on a stream that stands still.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::control::request::{Answer, NodeHandle, What};
+use lanradio_media::ogg_export::OggChain;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::random;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, PlanDigest, Slot, StationId};
+
+/// 20 ms of stereo in which CELT's silence flag is set.
+pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
+/// How often a page is made.
+const PAGE: Duration = Duration::from_millis(100);
+/// How long the node may take to answer.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Which frames somebody wants.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wanted {
+    /// From this slot on, if it is of the station and near; else from the one that is heard.
+    pub from: Option<(StationId, Slot)>,
+    /// How many beyond that one, as far as they are known.
+    pub ahead: u64,
+}
+
+/// A stretch of the station.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OnAir {
+    /// Which.
+    pub station: StationId,
+    /// What is heard now: the station clock less the buffer, in microseconds.
+    pub heard_us: i64,
+    /// Frames that lie ahead hold for as long as this is the same.
+    pub plan: PlanDigest,
+    /// That of the first packet.
+    pub first: Slot,
+    /// One for each slot.
+    pub packets: Vec<Vec<u8>>,
+    /// Title and artist of all of them, unless some lie ahead.
+    pub title: Option<(String, String)>,
+}
+
+/// One listener's stream.
+pub(crate) struct OggStream {
+    node: NodeHandle,
+    client: SocketAddr,
+    chain: OggChain,
+    next: Option<(StationId, Slot)>,
+    /// Up to when there was sound, or silence in its place.
+    filled_to: Instant,
+}
+
+impl OggStream {
+    pub(crate) fn new(node: NodeHandle, client: SocketAddr) -> OggStream {
+        OggStream {
+            node,
+            client,
+            chain: OggChain::new(random::ssrc().unwrap_or(1)),
+            next: None,
+            filled_to: Clock::new().now(),
+        }
+    }
+
+    /// The next pages; none when the node is gone.
+    pub(crate) async fn next_pages(&mut self) -> Option<Vec<u8>> {
+        loop {
+            let wanted = What::OnAir(Wanted {
+                from: self.next,
+                ahead: 0,
+            });
+            let Answer::OnAir(on_air) = self.node.ask(wanted, self.client, PATIENCE).await else {
+                return None;
+            };
+            let now = Clock::new().now();
+            let pages = match on_air {
+                Some(OnAir {
+                    station,
+                    first,
+                    packets,
+                    title,
+                    ..
+                }) => {
+                    (self.next, self.filled_to) =
+                        (Some((station, Slot(first.0 + packets.len() as u64))), now);
+                    self.chain.push(title, packets)
+                }
+                None => {
+                    let frames = now.since(self.filled_to).div_duration_f64(FRAME) as u32;
+                    (self.next, self.filled_to) = (None, self.filled_to + FRAME * frames);
+                    self.chain
+                        .push(None, vec![SILENT_PACKET.to_vec(); frames.min(250) as usize])
+                }
+            };
+            tokio::time::sleep(PAGE).await;
+            if !pages.is_empty() {
+                return Some(pages);
+            }
+        }
+    }
+}

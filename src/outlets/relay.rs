@@ -1,0 +1,72 @@
+//! `lanradio relay`: takes part as a standby without a loudspeaker, and sends the station to an Icecast server.
+
+use std::io::Read;
+use std::path::Path;
+
+use crate::console::Console;
+use crate::error::AppError;
+use crate::node::member::{Member, MemberConfig};
+use crate::node::participant::{self, Purpose};
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::Target;
+pub use crate::outlets::icecast::Mount;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::{system, terminal};
+
+/// Where the password is, unless the address or a file has it.
+const VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
+
+/// Runs until Ctrl-C, which ends the relay for the standbys, too; after any other end, one of them goes on.
+///
+/// # Errors
+/// If it cannot begin, has no password, or the server refuses that.
+pub fn run(
+    config: &CommonConfig,
+    target: &Target,
+    mut mount: Mount,
+    password_file: Option<&Path>,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    if mount.password.is_none() {
+        mount.password = Some(password(&mount, password_file).map_err(AppError::Refused)?);
+    }
+    let Some(mut session) = Session::await_network(config, target, Join::ALL, None, console)?
+    else {
+        return Ok(());
+    };
+    if target.passphrase.is_none() {
+        session.warn(console, "standbys get the server's password, and without a passphrase anybody on this network can be one (see lanradio key)");
+    }
+    let mut member = Member::start(
+        &MemberConfig::passing_on(config, true),
+        &mut session,
+        console,
+    )?;
+    member.begin_relay(&mount, &session)?;
+    system::awake(|| participant::run(session, member, Purpose::default(), console))
+}
+
+fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
+    if let Some(file) = file {
+        let text =
+            std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(4_096)));
+        let text =
+            text.map_err(|error| format!("reading the password from {}: {error}", file.display()))?;
+        return Ok(text
+            .trim_start_matches('\u{FEFF}')
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .to_owned());
+    }
+    match std::env::var(VARIABLE) {
+        Ok(password) if !password.is_empty() => Ok(password),
+        _ if terminal::stdin_is_terminal() => {
+            rpassword::prompt_password(format!("Password for {mount}: "))
+                .map_err(|error| error.to_string())
+        }
+        _ => Err(format!(
+            "{mount} needs a password: give it by --password-file, or in {VARIABLE}"
+        )),
+    }
+}

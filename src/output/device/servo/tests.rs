@@ -1,0 +1,295 @@
+//! The servo on a device with its own clock: is each sample heard when it should be?
+
+use std::fmt::Write;
+
+use super::*;
+use crate::output::device::clock::DeviceClock;
+use crate::output::device::clock::tests::{Device, LATENCY_US, Noise, PERIOD, known};
+
+/// Pinned: how far what is heard is off.
+const TABLE: &str = include_str!("../servo_table.txt");
+const FRAME_US: f64 = 20_000.0;
+/// Blocks are written so long before they are heard.
+const LEAD_US: f64 = LATENCY_US + PERIOD as f64 / 0.048 + 40_000.0;
+
+/// A listener: blocks that are due on the station clock, a ring, and a device that takes from it.
+struct Room {
+    device: Device,
+    clock: DeviceClock,
+    servo: Servo,
+    /// How much faster than the local clock the station's goes.
+    station_ppm: f64,
+    due_us: f64,
+    /// Frames that were put into the ring, with the part of one that is left over.
+    written: u64,
+    left_over: f64,
+    /// Frames of silence that the device played for want of others.
+    missing: u64,
+    most_queued: u64,
+    moves: u32,
+    cuts: u32,
+    ppm: f64,
+    fastest_change_ppm: f64,
+}
+
+impl Room {
+    fn new(device: Device, known_ppm: Option<f64>, station_ppm: f64) -> Room {
+        Room {
+            clock: DeviceClock::new(48_000, known_ppm.map(known)),
+            servo: Servo::default(),
+            station_ppm,
+            // Some time after the device was opened.
+            due_us: device.leaves_us + 700_000.0,
+            device,
+            written: 0,
+            left_over: 0.0,
+            missing: 0,
+            most_queued: 0,
+            moves: 0,
+            cuts: 0,
+            ppm: 0.0,
+            fastest_change_ppm: 0.0,
+        }
+    }
+
+    /// The next block; how much later than it should its first sample leaves, in truth, if it is played.
+    fn block(&mut self) -> Option<f64> {
+        let now_us = self.due_us - LEAD_US;
+        while self.device.calls_us() <= now_us {
+            let queued = self.written + self.missing - self.device.frames;
+            self.most_queued = self.most_queued.max(queued);
+            let lacking = PERIOD.saturating_sub(queued);
+            if lacking > 0 && self.servo.is_playing() {
+                self.servo.handle_missing();
+            }
+            self.missing += lacking;
+            self.clock.handle_tick(&self.device.call());
+        }
+        let place = self.written + self.missing;
+        let due_us = self.due_us;
+        self.due_us += FRAME_US / (1.0 + self.station_ppm * 1e-6);
+        let error_us = self.clock.leaves_us(place)? - due_us;
+        if std::mem::replace(&mut self.moves, self.clock.moves()) != self.clock.moves() {
+            self.servo.handle_move();
+        }
+        let slow_ppm = self.clock.slow_ppm() + self.station_ppm;
+        let placement = self.servo.handle_block(error_us, slow_ppm);
+        let Placement::Play { pad, ppm, .. } = placement else {
+            if placement == (Placement::Skip { fade_out: true }) {
+                self.written += TAIL.as_millis() as u64 * 48;
+            }
+            self.cuts += 1;
+            return None;
+        };
+        if pad.is_zero() {
+            self.fastest_change_ppm = self.fastest_change_ppm.max((ppm - self.ppm).abs());
+        } else {
+            self.cuts += 1;
+            self.written += (pad.as_secs_f64() * 48_000.0).round() as u64;
+        }
+        self.ppm = ppm;
+        let late_us =
+            self.device.truth_us(self.written + self.missing) - self.left_over / 0.048 - due_us;
+        let frames = 960.0 / (1.0 + ppm * 1e-6) + self.left_over;
+        self.written += frames as u64;
+        self.left_over = frames.fract();
+        Some(late_us)
+    }
+
+    /// What is heard in so many seconds is off by, in µs.
+    fn run(&mut self, seconds: u64) -> Vec<f64> {
+        (0..seconds * 50).filter_map(|_| self.block()).collect()
+    }
+}
+
+fn rms(values: &[f64]) -> f64 {
+    (values.iter().map(|value| value * value).sum::<f64>() / values.len() as f64).sqrt()
+}
+
+fn worst(values: &[f64]) -> f64 {
+    values
+        .iter()
+        .fold(0.0, |worst, value| f64::max(worst, value.abs()))
+}
+
+#[test]
+fn five_milliseconds_and_fifty_ppm_off_are_mended_within_half_a_minute_unheard() {
+    for seed in 0..10 {
+        for (off_us, wrong_ppm) in [(5_000.0, 50.0), (-5_000.0, 50.0), (5_000.0, -50.0)] {
+            // Nothing is known of the device, and it is off by so much.
+            let device = Device::new(wrong_ppm, Noise::White(100.0), seed);
+            let mut room = Room::new(device, None, 0.0);
+            // It has just begun to play, and all is to be heard earlier or later.
+            room.run(1);
+            room.due_us += off_us;
+            let (missing, cuts) = (room.missing, room.cuts);
+            room.run(30);
+            let after = room.run(60);
+            assert!(
+                worst(&after) <= 100.0,
+                "{seed} {off_us} {wrong_ppm}: {} us",
+                worst(&after)
+            );
+            assert_eq!((room.missing, room.cuts), (missing, cuts));
+            assert!(room.fastest_change_ppm <= MAX_STEP_PPM + 1e-9);
+        }
+    }
+}
+
+#[test]
+fn answers_of_the_sound_server_that_come_late_make_a_wrong_place_for_no_longer_than_20_s() {
+    // One in fifty by up to 20 ms, one in ten by up to 10 ms.
+    for noise in [
+        Noise::Smoothed(0.02, 20_000.0),
+        Noise::Smoothed(0.1, 10_000.0),
+    ] {
+        for seed in 0..400u32 {
+            let slow_ppm = (f64::from(seed) * 37.0) % 300.0 - 150.0;
+            let device = Device::new(slow_ppm, noise, seed.into());
+            let mut room = Room::new(device, None, 0.0);
+            room.run(20);
+            let cuts = room.cuts;
+            let after = room.run(60);
+            let worst_us = worst(&after);
+            assert!(worst_us < 1_000.0, "{noise:?} {seed}: {worst_us} us");
+            assert_eq!(room.cuts, cuts, "{noise:?} {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_late_first_answer_is_made_up_for_by_one_early_cut_or_if_it_is_little_unheard() {
+    for (late_us, is_cut, most_us, settles_s) in [
+        (2_500.0, false, 2_700.0, 20),
+        (4_500.0, false, 4_700.0, 20),
+        (7_000.0, true, 1_500.0, 20),
+        (13_000.0, true, 1_500.0, 20),
+        (22_000.0, true, 3_500.0, 30),
+    ] {
+        for (seed, slow_ppm) in [(1, -200.0), (2, 0.0), (3, 60.0)] {
+            let device = Device::new(slow_ppm, Noise::LateAtFirst(late_us), seed);
+            let mut room = Room::new(device, None, 0.0);
+            room.run(1);
+            let cuts = room.cuts;
+            let [early_us, settled_us] = [settles_s - 1, 60].map(|s| worst(&room.run(s)));
+            let told = format!("{late_us} {slow_ppm}: {early_us:.0} us, then {settled_us:.0} us");
+            assert!(early_us < most_us && settled_us < 1_000.0, "{told}");
+            // The beginning counts as one.
+            assert_eq!(cuts > 1, is_cut, "{told}");
+            assert!(room.cuts == cuts || settles_s > 20, "{told}");
+        }
+    }
+}
+
+#[test]
+fn samples_are_heard_when_the_table_says() {
+    let mut table = String::from(
+        "How far what is heard is off, from 30 s to 10 min after the device was opened, in microseconds: root mean square and worst of\n\
+         all, of 60 runs (devices 400 ppm fast, right, 400 ppm slow; the station's clock 200 ppm slow, right, fast).\n\n",
+    );
+    for (name, noise) in [
+        ("0.1 ms of noise", Noise::White(100.0)),
+        ("0.3 ms for seconds", Noise::Excursions(300.0)),
+        ("2 ms for seconds", Noise::Excursions(2_000.0)),
+        ("9 ms for seconds", Noise::Excursions(9_000.0)),
+    ] {
+        let mut all = Vec::new();
+        for seed in 0..20 {
+            for slow_ppm in [-400.0, 0.0, 400.0] {
+                let device = Device::new(slow_ppm, noise, seed);
+                let station_ppm = [-200.0, 0.0, 200.0][seed as usize % 3];
+                let mut room = Room::new(device, Some(slow_ppm + 1.5), station_ppm);
+                room.run(30);
+                let (missing, cuts) = (room.missing, room.cuts);
+                all.extend(room.run(570));
+                assert_eq!((room.missing, room.cuts), (missing, cuts), "{name}");
+            }
+        }
+        let (rms, worst) = (rms(&all), worst(&all));
+        writeln!(table, "{name:<20} rms {rms:>6.1}   worst {worst:>6.1}").expect("a string");
+        if matches!(noise, Noise::White(_)) {
+            assert!(rms <= 30.0, "{name}: {rms} us");
+        }
+    }
+    if std::env::var_os("LANRADIO_BLESS").is_some() {
+        let path = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/src/output/device/servo_table.txt"
+        );
+        std::fs::write(path, &table).expect("a file");
+        return;
+    }
+    assert_eq!(table, TABLE, "LANRADIO_BLESS=1 pins it anew");
+}
+
+#[test]
+fn thirty_days_pass_without_a_sample_missing_or_too_many() {
+    for (slow_ppm, station_ppm) in [(420.0, -150.0)] {
+        let device = Device::new(slow_ppm, Noise::Excursions(1_000.0), 5);
+        let mut room = Room::new(device, None, station_ppm);
+        room.run(30);
+        let (missing, cuts) = (room.missing, room.cuts);
+        room.most_queued = 0;
+        for _ in 0..30 {
+            let day = room.run(86_400);
+            assert_eq!(day.len(), 86_400 * 50);
+            assert!(worst(&day[50 * 300..]) < 500.0, "{} us", worst(&day));
+        }
+        assert_eq!((room.missing, room.cuts), (missing, cuts));
+        // The latency without the device's part, and a block.
+        assert!(room.most_queued < 48 * 120, "{}", room.most_queued);
+    }
+}
+
+#[test]
+fn a_device_that_stood_still_costs_one_cut_and_is_in_step_again() {
+    for us in [45_000.0, 200_000.0, 2e6] {
+        let device = Device::new(50.0, Noise::White(50.0), 7);
+        let mut room = Room::new(device, Some(50.0), 20.0);
+        room.run(120);
+        room.device.stand_still(us);
+        if us > 1e6 {
+            // It was the machine that stood still.
+            room.due_us += us;
+        }
+        room.run(3);
+        let cuts = room.cuts;
+        let after = room.run(20);
+        assert!(worst(&after) < 300.0, "{us}: {} us", worst(&after));
+        assert_eq!(room.cuts, cuts, "{us}");
+    }
+}
+
+#[test]
+fn what_is_too_late_is_left_out_and_what_begins_is_placed_exactly() {
+    let mut servo = Servo::default();
+    let skip = |fade_out| Placement::Skip { fade_out };
+    let placed = |ms: u64, fade_out, ppm| Placement::Play {
+        pad: Duration::from_millis(ms),
+        fade_out,
+        fade_in: true,
+        ppm,
+    };
+    assert_eq!(servo.handle_block(15_000.0, 7.0), skip(false));
+    assert_eq!(servo.error_us(), None);
+    assert_eq!(servo.handle_block(-5_000.0, 7.0), placed(5, false, 7.0));
+    assert!(servo.is_playing() && servo.error_us() == Some(0.0));
+    // Up to 30 ms the rate changes, slowly.
+    for (n, error_us) in [30_000.0, 29_000.0, 28_000.0].into_iter().enumerate() {
+        let Placement::Play { pad, ppm, .. } = servo.handle_block(error_us, 7.0) else {
+            panic!("{error_us}");
+        };
+        assert_eq!((pad, ppm), (Duration::ZERO, 9.0 + 2.0 * n as f64));
+    }
+    assert!(servo.error_us().is_some_and(|us| us > 1_000.0));
+    assert_eq!(servo.handle_block(30_001.0, 7.0), skip(true));
+    assert_eq!(servo.handle_block(10_001.0, 7.0), skip(false));
+    assert_eq!(servo.handle_block(-10_000.0, 7.0), placed(10, false, 7.0));
+    // The timeline moves: from now on everything is heard later.
+    assert_eq!(servo.handle_block(-31_000.0, 7.0), placed(31, true, 7.0));
+    servo.handle_missing();
+    assert!(!servo.is_playing());
+    assert_eq!(servo.handle_block(-1_000.0, 7.0), placed(1, false, 7.0));
+    servo.handle_pause();
+    assert_eq!(servo.error_us(), None);
+}

@@ -1,0 +1,136 @@
+//! How is a station heard on this computer? What the player decides is decoded and handed to the output, which is a sound device, a file or
+//! a pipe. `listen` and `send --listen` have one of these.
+
+use super::external_rtp::{ExternalDecoder, Told};
+use super::frame_decoder::FrameDecoder;
+use super::writer::{Output, OutputConfig};
+use crate::console::{Console, Trouble};
+use crate::error::AppError;
+use crate::node::session::Session;
+use crate::output::room_memory::RoomMemory;
+use lanradio_core::playout::Statistics;
+use lanradio_core::playout::player::Output as Decision;
+use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_wire::FrameIndex;
+use lanradio_wire::room::Volume;
+use lanradio_wire::time::Instant;
+
+/// The decoder, and where its sound goes.
+pub(crate) struct Loudspeaker {
+    decoder: FrameDecoder,
+    /// Of streams of other programs.
+    external: ExternalDecoder,
+    pub(crate) output: Output,
+    remedy: &'static str,
+    /// Where its volume is kept for the next time.
+    memory: Option<RoomMemory>,
+    /// The hush that the output was last told of.
+    hushed_from: Option<FrameIndex>,
+}
+
+impl Loudspeaker {
+    /// Opens the output; a sound device need not be there yet, and `remedy` says how this command can do without it.
+    ///
+    /// # Errors
+    /// If the output cannot be opened, the system refuses a thread, or the decoder cannot be made.
+    pub(crate) fn open(
+        config: &OutputConfig,
+        (volume, memory): (Volume, Option<RoomMemory>),
+        remedy: &'static str,
+        session: &Session,
+    ) -> Result<Loudspeaker, AppError> {
+        let percent = if volume.is_muted { 0 } else { volume.percent };
+        let output = Output::open(config, percent, session.waiter.waker())?;
+        Ok(Loudspeaker {
+            decoder: FrameDecoder::new()?,
+            external: ExternalDecoder::new()?,
+            output,
+            remedy,
+            memory,
+            hushed_from: None,
+        })
+    }
+
+    /// Somebody wants it louder, or less loud.
+    pub(crate) fn set_volume(&mut self, volume: Volume) {
+        self.output.set_volume(volume);
+        if let Some(memory) = &mut self.memory {
+            memory.keep(volume);
+        }
+    }
+
+    /// Does what the player has decided; what it has to tell is its owner's to tell.
+    pub(crate) fn act(
+        &mut self,
+        decision: &Decision,
+        selector: &mut StationSelector,
+        now: Instant,
+    ) {
+        if (self.decoder).act(decision, selector, (&mut self.output, now)) {
+            return;
+        }
+        match decision {
+            Decision::Leader { .. } => {
+                self.output
+                    .set_budget(selector.player().and_then(|player| player.device_budget()));
+                self.output.prepare();
+            }
+            Decision::OffAir { .. } => {
+                // What plays next is a beginning, not the end of a hole.
+                self.decoder.end();
+                self.output.pause();
+            }
+            _ => {}
+        }
+    }
+
+    /// Plays what another program sends. With `leaving`, a block is the last one.
+    pub(crate) fn act_external(
+        &mut self,
+        selector: &mut StationSelector,
+        leaving: bool,
+        (session, console): (&mut Session, &mut dyn Console),
+    ) -> Told {
+        let foreign = selector.foreign_mut();
+        (self.external).act(foreign, &mut self.output, leaving, (session, console))
+    }
+
+    /// Shows the stream of another program on the status line; `false` if there is none.
+    pub(crate) fn show_external(
+        &self,
+        selector: &StationSelector,
+        said: (&Statistics, Option<Trouble>),
+        console: &mut dyn Console,
+    ) -> bool {
+        let foreign = (selector.foreign(), selector.adapts());
+        self.external.show(foreign, said, console)
+    }
+
+    /// Lets the device rest where nothing follows, tells what happened to it, and tells the player how long it takes.
+    pub(crate) fn attend(
+        &mut self,
+        selector: &mut StationSelector,
+        session: &mut Session,
+        console: &mut dyn Console,
+    ) {
+        if let Some(player) = selector.player()
+            && let Some(from) = player.hushed_from()
+            && self.hushed_from.replace(from) != Some(from)
+            && let Some(at) = player.sounds_at(from)
+        {
+            self.output.hush(at);
+        }
+        match selector.player() {
+            Some(player) if player.is_resting() => self.output.pause(),
+            Some(player) if player.has_gap() => self.output.interrupt(),
+            _ => {}
+        }
+        self.output.tell(self.remedy, session, console);
+        selector.handle_output_latency(self.output.output_latency());
+    }
+
+    /// What is played from now on is the last block.
+    pub(crate) fn leave(&mut self) {
+        self.decoder.leave();
+    }
+}

@@ -1,0 +1,15 @@
+//! Playback: decodes what the jitter buffer releases and writes it to a sound device, a WAV file or a pipe.
+
+pub mod device;
+pub(crate) mod external_rtp;
+pub(crate) mod frame_decoder;
+pub(crate) mod gain;
+pub(crate) mod loudspeaker;
+pub mod pcm_stdout;
+pub(crate) mod room;
+pub mod room_memory;
+pub mod wav;
+pub mod writer;
+
+/// Samples in one block of sound: 20 ms at 48 kHz, two channels interleaved.
+pub const BLOCK_SAMPLES: usize = 1920;

@@ -1,0 +1,65 @@
+//! How loud is this computer when it starts? As it was the last time, within the limit that its owner has set.
+
+use super::writer::OutputConfig;
+use crate::console::Console;
+use crate::node::session::Session;
+use crate::output::room_memory::RoomMemory;
+use lanradio_wire::room::{MAX_VOLUME, Volume};
+
+/// How loud a room may be, and how loud it is at first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Room {
+    /// In per cent, whoever wants more.
+    pub most: u16,
+    /// Its volume is kept for the next time.
+    pub remembers: bool,
+    /// It begins as the configuration says, however loud it was the last time.
+    pub begins_anew: bool,
+}
+
+impl Default for Room {
+    fn default() -> Room {
+        Room {
+            most: MAX_VOLUME,
+            remembers: false,
+            begins_anew: true,
+        }
+    }
+}
+
+impl Room {
+    /// Begins to read how loud this output was.
+    pub(crate) fn memory(self, output: &OutputConfig) -> Option<RoomMemory> {
+        output
+            .name()
+            .filter(|_| self.remembers)
+            .map(RoomMemory::of_user)
+    }
+
+    /// The volume that is remembered, or else `percent`.
+    pub(crate) fn first_volume(
+        self,
+        percent: u16,
+        memory: Option<&mut RoomMemory>,
+        session: &Session,
+        console: &mut dyn Console,
+    ) -> Volume {
+        let known = memory.as_deref().filter(|_| !self.begins_anew);
+        let volume = known.and_then(RoomMemory::recall).unwrap_or(Volume {
+            percent,
+            is_muted: false,
+        });
+        let volume = Volume {
+            percent: volume.percent.min(self.most),
+            ..volume
+        };
+        if let Some(memory) = memory.filter(|_| self.begins_anew) {
+            memory.keep(volume);
+        }
+        if volume.is_muted {
+            let name = &session.name;
+            console.note(&format!("muted (lanradio volume {name} unmute)"));
+        }
+        volume
+    }
+}

@@ -1,0 +1,499 @@
+//! Where does a listener's sound go, and what if that place is slow?
+//!
+//! To a sound device through a [`Speaker`], which has a clock of its own. A file or a pipe is written by a thread of its own, so that
+//! a slow disk or a paused reader never keeps the network waiting. The queue between holds 30 s. When it is full, the newest blocks are
+//! lost, and counted as underruns. A file gets a moment before that, for what comes at once after an outage; but a disk that hangs must
+//! not hold up a listener that sends in its leader's place. A pipe gets none: its reader lives in real time. That is also why it gets no
+//! made-up silence while it has sound waiting: after an outage all missed blocks come at once, their time has passed, and a reader that
+//! was given them would be late by them for ever.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
+use serde_json::json;
+
+use super::device::feed::{Due, InStep};
+use super::device::speaker::{DeviceNews, Speaker};
+use super::gain::Gain;
+use crate::console::Console;
+use crate::error::AppError;
+use crate::monitor::listener_health::silenced;
+use crate::node::session::Session;
+use crate::output::device::sound::DeviceChoice;
+use crate::output::pcm_stdout::PcmStdout;
+use crate::output::wav::{self, WavFile};
+use lanradio_core::playout::player::{LEAST_WAIT, Player};
+use lanradio_media::opus::{FRAME_VALUES, sample_to_i16};
+use lanradio_sys::wait::Waker;
+use lanradio_sys::{Written, thread};
+use lanradio_wire::report::Lately;
+use lanradio_wire::room::Volume;
+
+/// Blocks between the listener and its writer: 30 s, 5.8 MB when full.
+const QUEUE_BLOCKS: usize = 1_500;
+/// A pipe with more than this waiting (200 ms) gets no made-up silence.
+const PIPE_BACKLOG: usize = 10;
+/// A disk that works takes a block in this time, however much it has to do.
+const DISK_TIMEOUT: Duration = Duration::from_millis(200);
+/// Blocks that their lateness is averaged over: a second.
+const TOLD_BLOCKS: f64 = 50.0;
+/// How long a pipe's reader may take for what is left when the listener stops.
+const LAST_WORDS: Duration = Duration::from_millis(500);
+
+/// Where the sound goes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum OutputConfig {
+    /// To a sound device.
+    Device(DeviceChoice),
+    /// Nowhere: decoded and thrown away.
+    Null,
+    /// Into a WAV file.
+    File(PathBuf),
+    /// s16le 48 kHz stereo on standard output.
+    Stdout,
+}
+
+/// What is said of a recording that a disk was too slow for.
+const HOLE: &str = "a part of the recording is missing: the disk took nothing for half a minute (is it busy, or away?)";
+
+type Block = Box<[i16; FRAME_VALUES]>;
+
+/// What the writer has to say.
+enum Report {
+    /// It could not write; said once.
+    Failed(String),
+    /// It can write again.
+    Again,
+    /// The reader of standard output has gone.
+    Closed,
+    /// Everything is written.
+    Done,
+}
+
+enum Sink {
+    Null,
+    Device(Box<Speaker>),
+    /// Takes its time: a WAV file, or standard output redirected to a file.
+    File(Sender<Block>),
+    /// Read in real time.
+    Pipe(Sender<Block>),
+}
+
+/// An open output.
+pub struct Output {
+    sink: Sink,
+    reports: Receiver<Report>,
+    gain: Gain,
+    closed: bool,
+    failed: bool,
+    /// How late blocks are written, where that is when they are heard.
+    in_step: Option<InStep>,
+    /// That the device is missing was said last of it.
+    missing_told: bool,
+    /// That it is heard after the others was said.
+    behind_told: bool,
+    /// Blocks that a pipe's reader or a disk was too slow for.
+    refused: u64,
+    /// The disk did not take the last block in time, and is not waited for until it takes one.
+    hangs: bool,
+    /// That a recording has a hole was said.
+    hole_told: bool,
+}
+
+impl OutputConfig {
+    /// By what a sound device is known again; none where no room hears it.
+    pub fn name(&self) -> Option<&str> {
+        match self {
+            OutputConfig::Device(DeviceChoice::Default) => Some("default"),
+            OutputConfig::Device(DeviceChoice::Named(name)) => Some(name),
+            OutputConfig::Null | OutputConfig::File(_) | OutputConfig::Stdout => None,
+        }
+    }
+
+    /// Whether there is any use in joining a station for this output; touches nothing.
+    ///
+    /// # Errors
+    /// If the file's folder is missing, or something else than a file has its name.
+    pub fn check(&self) -> Result<(), AppError> {
+        match self {
+            OutputConfig::File(path) => Ok(wav::check(path)?),
+            OutputConfig::Device(_) | OutputConfig::Null | OutputConfig::Stdout => Ok(()),
+        }
+    }
+}
+
+impl Output {
+    /// Opens the output; `volume` in percent, 100 leaves samples untouched.
+    ///
+    /// # Errors
+    /// If the file cannot be made (a missing folder, a directory) or standard output is closed.
+    pub fn open(config: &OutputConfig, volume: u16, waker: Waker) -> Result<Output, AppError> {
+        let (reporter, reports) = bounded(4);
+        let (sender, blocks) = bounded::<Block>(QUEUE_BLOCKS);
+        let sink = match config {
+            OutputConfig::Null => Sink::Null,
+            OutputConfig::Device(choice) => {
+                Sink::Device(Box::new(Speaker::new(choice.clone(), waker)?))
+            }
+            OutputConfig::File(path) => {
+                let mut file = WavFile::create(path, crate::debug::wav_limit())?;
+                let write = move |block: &Block| {
+                    let had_failed = file.has_failed();
+                    match file.write_block(block) {
+                        Ok(()) => (had_failed && !file.has_failed()).then_some(Report::Again),
+                        Err(error) => Some(Report::Failed(error.to_string())),
+                    }
+                };
+                thread::spawn("wav", move || write_all(&blocks, &reporter, &waker, write))?;
+                Sink::File(sender)
+            }
+            OutputConfig::Stdout => {
+                let mut pipe = PcmStdout::open()?;
+                let is_file = pipe.is_file();
+                let mut working = true;
+                let write = move |block: &Block| {
+                    // After a failure the rest is taken and dropped: playing goes on, and one error is enough.
+                    let written = working.then(|| pipe.write_block(block))?;
+                    working = matches!(written, Ok(Written::Done | Written::Lost));
+                    match written {
+                        Ok(Written::Done | Written::Lost) => None,
+                        Ok(Written::Closed) => Some(Report::Closed),
+                        Err(error) => Some(Report::Failed(error.to_string())),
+                    }
+                };
+                thread::spawn("stdout", move || {
+                    write_all(&blocks, &reporter, &waker, write)
+                })?;
+                if is_file {
+                    Sink::File(sender)
+                } else {
+                    Sink::Pipe(sender)
+                }
+            }
+        };
+        Ok(Output {
+            sink,
+            reports,
+            gain: Gain::new(volume),
+            closed: false,
+            failed: false,
+            in_step: None,
+            missing_told: false,
+            behind_told: false,
+            refused: 0,
+            hangs: false,
+            hole_told: false,
+        })
+    }
+
+    /// There will soon be something to play.
+    pub fn prepare(&mut self) {
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.want();
+        }
+    }
+
+    /// The buffer leaves a sound device so much time; none: any.
+    pub(crate) fn set_budget(&mut self, budget: Option<Duration>) {
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.set_budget(budget);
+        }
+    }
+
+    /// It is to be heard at this volume from now on.
+    pub fn set_volume(&mut self, volume: Volume) {
+        self.gain.set(volume);
+    }
+
+    /// Nothing follows for a while.
+    pub fn pause(&mut self) {
+        self.in_step = None;
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.pause();
+        }
+    }
+
+    /// What follows comes later than the device has sound for: it ends without a click.
+    pub fn interrupt(&mut self) {
+        if let Sink::Device(speaker) = &mut self.sink {
+            speaker.interrupt();
+        }
+    }
+
+    /// What a sound device has got for `at` and later is not to be heard.
+    pub(crate) fn hush(&self, at: lanradio_wire::time::Instant) {
+        if let Sink::Device(speaker) = &self.sink {
+            speaker.hush(at);
+        }
+    }
+
+    /// What happened to the sound device.
+    fn poll_device(&mut self) -> Option<DeviceNews> {
+        match &mut self.sink {
+            Sink::Device(speaker) => speaker.poll_news(),
+            _ => None,
+        }
+    }
+
+    /// Tells people and scripts what happened to the sound device, and how this command can do without it: `remedy`.
+    pub(crate) fn tell(&mut self, remedy: &str, session: &mut Session, console: &mut dyn Console) {
+        while let Some(news) = self.poll_device() {
+            let DeviceNews {
+                state,
+                name,
+                reason,
+            } = &news;
+            let fields = json!({ "state": state, "name": name, "reason": reason });
+            session.events.write("device", fields);
+            let was_missing = std::mem::replace(&mut self.missing_told, *state != "opened");
+            match (*state, reason) {
+                ("waiting", reason) => console.warn(&format!(
+                    "no sound: {}; it plays as soon as that is mended ({remedy})",
+                    reason.as_deref().unwrap_or(name)
+                )),
+                ("lost", _) => console.warn(&format!(
+                    "no sound: the sound device {name} is gone; the music plays again as soon as it is back"
+                )),
+                _ if was_missing => console.note(&format!("there is sound again, on {name}")),
+                _ => console.detail(&format!("playing on {name}")),
+            }
+        }
+    }
+
+    /// A device that takes longer than the buffer leaves it is heard after the others: that is said once.
+    pub(crate) fn judge(
+        &mut self,
+        player: Option<&Player>,
+        session: &mut Session,
+        console: &mut dyn Console,
+    ) {
+        let behind = player.map_or(Duration::ZERO, Player::behind);
+        if behind.is_zero() || std::mem::replace(&mut self.behind_told, true) {
+            return;
+        }
+        let output_latency = self.output_latency();
+        let text = format!(
+            "this sound device needs {} ms, more than the buffer allows: it plays {} ms after the others (send --buffer {}ms prevents that)",
+            output_latency.as_millis(),
+            behind.as_millis(),
+            (output_latency + LEAST_WAIT)
+                .as_millis()
+                .next_multiple_of(50)
+        );
+        session.warn(console, &text);
+    }
+
+    /// How often a device wanted samples that were not there, and blocks that a pipe's reader or a disk was too slow for.
+    pub fn underruns(&self) -> u64 {
+        match &self.sink {
+            Sink::Device(speaker) => speaker.underruns,
+            _ => self.refused,
+        }
+    }
+
+    /// What others are told of the last ten seconds: that everything came is worth nothing where no sound comes out.
+    pub(crate) fn heard(&self, lately: Lately) -> Lately {
+        match &self.sink {
+            Sink::Device(speaker) if speaker.is_missing => silenced(lately),
+            _ if self.failed => silenced(lately),
+            _ => lately,
+        }
+    }
+
+    /// Whether blocks may come before their time: what reads a pipe, or a file as it grows, plays each of them when it comes.
+    pub fn takes_early(&self) -> bool {
+        matches!(self.sink, Sink::Device(_) | Sink::Null)
+    }
+
+    /// How long before it is to be heard a block has to be written.
+    pub fn output_latency(&self) -> Duration {
+        match &self.sink {
+            Sink::Device(speaker) => speaker.output_latency(),
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// How well what is heard is in step; none while nothing plays. Files and pipes are written when it is time to, and that is all.
+    pub fn in_step(&self) -> Option<InStep> {
+        match &self.sink {
+            Sink::Device(speaker) => speaker.in_step(),
+            _ => self.in_step,
+        }
+    }
+
+    /// Plays one block of silence in place of a frame that is missing.
+    pub(crate) fn write_silence(&mut self, due: Due) {
+        match &self.sink {
+            Sink::Pipe(queue) if queue.len() > PIPE_BACKLOG => {}
+            _ => self.write(&mut [0.0; FRAME_VALUES], due),
+        }
+    }
+
+    /// Plays one block; it is scratch space afterwards.
+    pub(crate) fn write(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) {
+        // What is written before its time is heard in time.
+        let error_us = due.now.micros_after(due.at).max(0) as f64;
+        let before_us = self.in_step.map_or(error_us, |in_step| in_step.error_us);
+        self.in_step = Some(InStep {
+            error_us: before_us + (error_us - before_us) / TOLD_BLOCKS,
+            drift_ppm: due.station_ppm,
+        });
+        self.gain.apply(samples);
+        let (queue, patience) = match &mut self.sink {
+            Sink::Null => return,
+            Sink::Device(speaker) => return speaker.write(samples, due),
+            Sink::File(queue) if !self.hangs => (queue, DISK_TIMEOUT),
+            Sink::File(queue) | Sink::Pipe(queue) => (queue, Duration::ZERO),
+        };
+        let mut block = Box::new([0i16; FRAME_VALUES]);
+        for (to, from) in block.iter_mut().zip(samples) {
+            *to = sample_to_i16(*from);
+        }
+        self.hangs = queue.send_timeout(block, patience).is_err();
+        self.refused += u64::from(self.hangs);
+    }
+
+    /// A failure that was not yet told.
+    pub fn poll_failure(&mut self) -> Option<String> {
+        if self.finds_hole() {
+            return Some(HOLE.into());
+        }
+        loop {
+            match self.reports.try_recv() {
+                Ok(Report::Failed(text)) => {
+                    self.failed = true;
+                    return Some(text);
+                }
+                // What is missing was said, and the recording stays incomplete.
+                Ok(Report::Again) => (self.failed, self.hole_told) = (false, true),
+                Ok(Report::Closed) => self.closed = true,
+                Ok(Report::Done) => {}
+                Err(TryRecvError::Empty | TryRecvError::Disconnected) => return None,
+            }
+        }
+    }
+
+    /// Whether a recording has its first hole since this was asked last.
+    fn finds_hole(&mut self) -> bool {
+        let has_hole = matches!(self.sink, Sink::File(_)) && self.refused > 0;
+        has_hole && !std::mem::replace(&mut self.hole_told, true)
+    }
+
+    /// Whether the reader of standard output has gone.
+    pub fn is_closed(&self) -> bool {
+        self.closed
+    }
+
+    /// Writes what is left. Answers whether anything failed, now or before, and what was not told yet.
+    pub fn finish(mut self) -> (bool, Option<String>) {
+        let mut untold = self.finds_hole().then(|| HOLE.to_owned());
+        let waits = match std::mem::replace(&mut self.sink, Sink::Null) {
+            Sink::Null => None,
+            Sink::Device(speaker) => {
+                speaker.finish();
+                None
+            }
+            Sink::File(_) => Some(Duration::MAX),
+            Sink::Pipe(_) => Some(LAST_WORDS),
+        };
+        while let Some(patience) = waits {
+            match self.reports.recv_timeout(patience) {
+                Ok(Report::Failed(text)) => untold = Some(text),
+                Ok(Report::Closed | Report::Again) => {}
+                Ok(Report::Done) | Err(_) => break,
+            }
+        }
+        (self.failed || self.hole_told || untold.is_some(), untold)
+    }
+}
+
+fn write_all(
+    blocks: &Receiver<Block>,
+    reporter: &Sender<Report>,
+    waker: &Waker,
+    mut write: impl FnMut(&Block) -> Option<Report>,
+) {
+    for block in blocks {
+        if let Some(report) = write(&block) {
+            let _ = reporter.send(report);
+            waker.wake();
+        }
+    }
+    let _ = reporter.send(Report::Done);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lanradio_wire::time::Instant;
+
+    type Kind = fn(Sender<Block>) -> Sink;
+
+    /// A disk that was full may have room again: who writes decides what a failure means.
+    #[test]
+    fn a_writer_that_failed_gets_what_follows() {
+        let (sender, blocks) = bounded::<Block>(3);
+        (0..3).for_each(|_| sender.send(Box::new([0; FRAME_VALUES])).unwrap());
+        drop(sender);
+        let (reporter, reports) = bounded(4);
+        let waker = lanradio_sys::wait::Waiter::new().unwrap().waker();
+        let mut asked = 0;
+        write_all(&blocks, &reporter, &waker, |_| {
+            asked += 1;
+            (asked == 1).then(|| Report::Failed("full".into()))
+        });
+        assert_eq!((asked, reports.len()), (3, 2));
+    }
+
+    /// An output whose writer takes only what the test takes.
+    fn output(sink: Kind) -> (Output, Receiver<Block>) {
+        let (sender, blocks) = bounded(QUEUE_BLOCKS);
+        let output = Output {
+            sink: sink(sender),
+            reports: bounded(1).1,
+            gain: Gain::new(100),
+            closed: false,
+            failed: false,
+            in_step: None,
+            missing_told: false,
+            behind_told: false,
+            refused: 0,
+            hangs: false,
+            hole_told: false,
+        };
+        (output, blocks)
+    }
+
+    #[test]
+    fn a_pipe_that_is_behind_gets_no_made_up_silence_and_a_file_gets_everything() {
+        let table: [(Kind, usize); 2] = [
+            (Sink::Pipe, PIPE_BACKLOG + 1 + 1),
+            (Sink::File, PIPE_BACKLOG + 1 + 500 + 1),
+        ];
+        for (sink, kept) in table {
+            let (mut output, blocks) = output(sink);
+            let due = Due::now(Instant::default());
+            (0..=PIPE_BACKLOG).for_each(|_| output.write(&mut [0.0; FRAME_VALUES], due));
+            (0..500).for_each(|_| output.write_silence(due));
+            output.write(&mut [0.5; FRAME_VALUES], due);
+            assert_eq!((blocks.len(), output.underruns()), (kept, 0));
+            assert_ne!(blocks.iter().nth(kept - 1).unwrap()[0], 0);
+        }
+    }
+
+    #[test]
+    fn a_disk_that_hangs_holds_up_nobody_and_the_hole_is_told_once() {
+        let (mut output, blocks) = output(Sink::File);
+        let due = Due::now(Instant::default());
+        let mut write = |count| {
+            (0..count).for_each(|_| output.write(&mut [0.0; FRAME_VALUES], due));
+            (output.underruns(), output.poll_failure())
+        };
+        assert_eq!(write(QUEUE_BLOCKS), (0, None));
+        assert_eq!(write(100), (100, Some(HOLE.into())));
+        blocks.recv().unwrap();
+        assert_eq!(write(2), (101, None), "there was room for one");
+        assert_eq!(output.finish(), (true, None), "it is incomplete");
+    }
+}

@@ -1,0 +1,379 @@
+//! Who turns files into frames while others are on air? Threads of their own, ahead of real time.
+//!
+//! Each makes one sound. Files that follow each other are encoded as if they were one, so that there is no gap between them: when a file
+//! has been read, its encoder asks what comes next, and only then is the track at its end. What each of two tracks needs to sound right
+//! without the other comes with them (see `station::apart`); so does what leads from the last one of a loop into the first one.
+//!
+//! Packets are handed over one by one through a bounded channel: a full channel is what slows an encoder down, so that whoever keeps the
+//! tracks decides how far ahead it may run.
+
+mod radio;
+
+use std::path::{Path, PathBuf};
+
+use crossbeam_channel::{Receiver, SendError, Sender, bounded};
+
+use crate::error::AppError;
+use crate::sources::radio::{address_of, shown};
+use lanradio_media::opus::EncoderConfig;
+use lanradio_media::picture::Picture;
+use lanradio_media::source::Source;
+use lanradio_media::source_error::SourceError;
+use lanradio_media::track_encoder::TrackEncoder;
+use lanradio_sys::system::files;
+use lanradio_sys::{terminal, thread};
+use lanradio_wire::apart::Apart;
+use lanradio_wire::control::MAX_TEXT_BYTES;
+use lanradio_wire::{TrackId, clip};
+
+/// Packets between an encoder and the tracks: 20 s, so that a sender that wakes every 20 ms never holds the encoder up.
+const CHANNEL_PACKETS: usize = 1_000;
+
+/// How sound is encoded.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Encoding {
+    /// Bitrate and effort.
+    pub config: EncoderConfig,
+    /// All is brought to the same loudness.
+    pub levels: bool,
+    /// Something else can play, so a server that is not reached is waited for.
+    pub has_fallback: bool,
+}
+
+/// What a radio plays from one of its frames on.
+#[derive(Debug)]
+pub struct Title {
+    pub(crate) track: TrackId,
+    pub(crate) frame: u64,
+    pub(crate) title: String,
+    pub(crate) artist: String,
+}
+
+/// What an encoder is to do when it has read a file.
+#[derive(Debug)]
+pub enum Next {
+    /// Go on with this one.
+    File(TrackId, PathBuf),
+    /// The loop begins again, with this track, which was made from this file.
+    Lap(TrackId, PathBuf),
+    /// Nothing follows.
+    End,
+}
+
+/// What an encoder says.
+#[derive(Debug)]
+pub enum Encoded {
+    /// A new track begins.
+    Track {
+        /// Which.
+        id: TrackId,
+        /// Its title, else the file's name.
+        title: String,
+        /// Its artist, may be empty.
+        artist: String,
+        /// What it is a part of, may be empty.
+        album: String,
+        /// Its picture.
+        cover: Option<Picture>,
+    },
+    /// Its next frame.
+    Packet(Box<[u8]>),
+    /// What the track before it and this one need to sound right one without the other.
+    Apart([TrackId; 2], Apart),
+    /// What leads from this track, the last one of a loop, into the first one.
+    Lap([TrackId; 2], Apart),
+    /// The track has another title.
+    Title(Title),
+    /// It is a radio: nobody is to wait for its end.
+    Endless,
+    /// Nothing comes for now. By saying so an encoder learns whether it is still wanted.
+    Waiting,
+    /// The file was read: what comes [`Next`]?
+    Read,
+    /// The track has no more frames.
+    TrackEnd,
+    /// A file was not played, or not to its end.
+    Problem {
+        /// What to tell the user: the file, what is wrong, what to do.
+        text: String,
+        /// Nothing of it was played.
+        skipped: bool,
+    },
+    /// Nothing more will come.
+    End,
+}
+
+/// A thread that encodes. It ends when this is dropped.
+#[derive(Debug)]
+pub struct Encoder {
+    encoded: Receiver<Encoded>,
+    next: Sender<Next>,
+}
+
+impl Encoder {
+    /// Starts encoding a file, or what is at an address; `-` is standard input.
+    ///
+    /// # Errors
+    /// If the thread cannot be started.
+    pub fn start(track: TrackId, file: PathBuf, encoding: Encoding) -> Result<Encoder, AppError> {
+        let (to, encoded) = bounded(CHANNEL_PACKETS);
+        let (next, asked) = bounded(1);
+        thread::spawn("encoder", move || {
+            // The receiver is gone when the sender has stopped: nothing is left to do.
+            let _: Result<(), SendError<Encoded>> = match address_of(&file) {
+                Some(address) => radio::encode(track, address, encoding, &to),
+                None => encode((track, file), encoding, &asked, &to),
+            };
+        })?;
+        Ok(Encoder { encoded, next })
+    }
+
+    /// What it has to say. If the channel is closed before [`Encoded::End`], the thread has panicked.
+    pub fn encoded(&self) -> &Receiver<Encoded> {
+        &self.encoded
+    }
+
+    /// Answers [`Encoded::Read`].
+    pub fn go_on(&self, next: Next) {
+        drop(self.next.try_send(next)); // it waits for that, or has panicked
+    }
+}
+
+fn encode(
+    (mut track, mut file): (TrackId, PathBuf),
+    encoding: Encoding,
+    next: &Receiver<Next>,
+    to: &Sender<Encoded>,
+) -> Result<(), SendError<Encoded>> {
+    let mut sound: Option<Sound> = None;
+    loop {
+        let skipped = |why: String| Encoded::Problem {
+            text: format!("{}: {why}", name(&file)),
+            skipped: true,
+        };
+        match (encoding.open(&file), &mut sound) {
+            (Err(why), _) => to.send(skipped(why))?,
+            (Ok(source), Some(sound)) => {
+                sound.go_on(Track::new(track, &file, &source), source, to)?
+            }
+            (Ok(source), none) => {
+                let track = Track::new(track, &file, &source);
+                match TrackEncoder::new(source, encoding.config) {
+                    Ok(encoder) => {
+                        let before = None;
+                        none.insert(Sound {
+                            encoder,
+                            track,
+                            before,
+                        })
+                        .encode(to)?;
+                    }
+                    Err(error) => to.send(skipped(error.to_string()))?,
+                }
+            }
+        }
+        to.send(Encoded::Read)?;
+        match (next.recv().unwrap_or(Next::End), sound.take()) {
+            (Next::File(id, path), still) => ((track, file), sound) = ((id, path), still),
+            (Next::Lap(first, file), Some(sound)) => {
+                sound.go_round(encoding.open(&file).ok(), first, to)?;
+                break;
+            }
+            (Next::End, Some(sound)) => {
+                sound.finish(to)?;
+                break;
+            }
+            (_, None) => break,
+        }
+    }
+    to.send(Encoded::End)
+}
+
+/// Files that follow each other, and the one of them that is being encoded.
+struct Sound {
+    encoder: TrackEncoder,
+    track: Track,
+    /// The track before it.
+    before: Option<TrackId>,
+}
+
+struct Track {
+    /// What messages call its file.
+    name: String,
+    id: TrackId,
+    title: String,
+    artist: String,
+    album: String,
+    cover: Option<Picture>,
+    /// Packets of it that were sent.
+    frames: u64,
+}
+
+impl Track {
+    fn new(id: TrackId, file: &Path, source: &Source) -> Track {
+        let (title, artist) = title_of(file, source);
+        let tags = source.all_tags();
+        Track {
+            name: name(file),
+            id,
+            title,
+            artist,
+            album: tags.album.clone().unwrap_or_default(),
+            cover: tags.cover.clone(),
+            frames: 0,
+        }
+    }
+
+    /// Something is wrong, and it is played all the same.
+    fn problem(&self, why: &str) -> Encoded {
+        Encoded::Problem {
+            text: format!("{}: {why}", self.name),
+            skipped: false,
+        }
+    }
+}
+
+impl Sound {
+    fn go_on(
+        &mut self,
+        track: Track,
+        source: Source,
+        to: &Sender<Encoded>,
+    ) -> Result<(), SendError<Encoded>> {
+        to.send(Encoded::TrackEnd)?;
+        self.encoder.follow(source);
+        let before = std::mem::replace(&mut self.track, track);
+        self.before = (before.frames > 0).then_some(before.id);
+        self.encode(to)
+    }
+
+    /// All that does not depend on what comes after this file.
+    fn encode(&mut self, to: &Sender<Encoded>) -> Result<(), SendError<Encoded>> {
+        while self.send(TrackEncoder::next_full_packet, to)? {}
+        Ok(())
+    }
+
+    /// After this file the list begins again, with `source`.
+    fn go_round(
+        self,
+        source: Option<Source>,
+        first: TrackId,
+        to: &Sender<Encoded>,
+    ) -> Result<(), SendError<Encoded>> {
+        let Some(source) = source.filter(|_| self.track.frames > 0) else {
+            return self.finish(to);
+        };
+        match self.encoder.lap(source) {
+            Ok(lap) => to.send(Encoded::Lap([self.track.id, first], lap))?,
+            Err(error) => to.send(self.track.problem(&error.to_string()))?,
+        }
+        to.send(Encoded::TrackEnd)
+    }
+
+    /// Nothing comes after this file.
+    fn finish(mut self, to: &Sender<Encoded>) -> Result<(), SendError<Encoded>> {
+        while self.send(TrackEncoder::next_packet, to)? {}
+        to.send(Encoded::TrackEnd)
+    }
+
+    /// Sends the next packet; `false` at the end.
+    fn send(
+        &mut self,
+        next: fn(&mut TrackEncoder) -> Result<Option<&[u8]>, SourceError>,
+        to: &Sender<Encoded>,
+    ) -> Result<bool, SendError<Encoded>> {
+        let track = &mut self.track;
+        crate::debug::encoded(track.frames);
+        match next(&mut self.encoder) {
+            Ok(Some(packet)) => {
+                if track.frames == 0 {
+                    to.send(Encoded::Track {
+                        id: track.id,
+                        title: track.title.clone(),
+                        artist: track.artist.clone(),
+                        album: track.album.clone(),
+                        cover: track.cover.take(),
+                    })?;
+                }
+                track.frames += 1;
+                to.send(Encoded::Packet(packet.into()))?;
+                match (self.encoder.take_apart(), self.before) {
+                    (Ok(Some(apart)), Some(before)) => {
+                        to.send(Encoded::Apart([before, track.id], apart))?;
+                    }
+                    (Ok(_), _) => {}
+                    (Err(error), _) => to.send(track.problem(&error.to_string()))?,
+                }
+            }
+            Ok(None) => return Ok(false),
+            Err(error) => to.send(track.problem(&format!("{error}; it plays up to there")))?,
+        }
+        Ok(true)
+    }
+}
+
+impl Encoding {
+    fn open(self, file: &Path) -> Result<Source, String> {
+        let mut source = open(file)?;
+        if self.levels {
+            source.even_out(|| (!is_stdin(file)).then(|| Source::open(file).ok())?);
+        }
+        Ok(source)
+    }
+}
+
+/// A file in which there is sound; else why it cannot be played.
+pub(crate) fn open(file: &Path) -> Result<Source, String> {
+    let source = if is_stdin(file) {
+        // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
+        let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
+        Source::from_reader(Box::new(descriptor), "stdin")
+    } else {
+        Source::open(file)
+    };
+    let mut source = source.map_err(|error| match error {
+        SourceError::Empty if is_stdin(file) => {
+            "nothing came through the pipe: look at what the program before it says".into()
+        }
+        error => error.to_string(),
+    })?;
+    match source.has_sound() {
+        Ok(true) => Ok(source),
+        Ok(false) => Err("there is no sound in it".into()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Title and artist, as the tags have it.
+pub(crate) fn title_of(file: &Path, source: &Source) -> (String, String) {
+    let tags = source.tags();
+    let title = tags.title.clone().unwrap_or_else(|| stem(file));
+    (title, tags.artist.clone().unwrap_or_default())
+}
+
+pub(crate) fn is_stdin(file: &Path) -> bool {
+    file == Path::new("-")
+}
+
+/// What messages call a file.
+pub(crate) fn name(file: &Path) -> String {
+    match is_stdin(file) {
+        true => "stdin".into(),
+        false => {
+            address_of(file).map_or_else(|| terminal::sanitize(&file.display().to_string()), shown)
+        }
+    }
+}
+
+/// What is shown of music without tags: its file's name without the ending.
+fn stem(file: &Path) -> String {
+    if is_stdin(file) {
+        return "stream".into();
+    }
+    let stem = file
+        .file_stem()
+        .map(|stem| stem.to_string_lossy().into_owned())
+        .unwrap_or_default();
+    let clean = terminal::sanitize(&stem);
+    clip(&clean, MAX_TEXT_BYTES).to_owned()
+}

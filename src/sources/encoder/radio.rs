@@ -1,0 +1,245 @@
+//! How does what is at an address become a track? One track, whatever the playlists, connections and titles behind it.
+//!
+//! The entries of a playlist play in order, which also makes them each other's spares. A radio that has once played is tried for ever.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, SendError, Sender, bounded};
+
+use super::{Encoded, Encoding};
+use crate::sources::radio::{self, Listener, News, Stream, Tuner};
+use lanradio_media::source::{Source, Tags};
+use lanradio_media::track_encoder::TrackEncoder;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::thread;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, TrackId};
+
+/// Frames that are gathered at first, and whenever they have run out: 4 s, in which a stall is noticed and mended.
+const CUSHION: u64 = 200;
+/// How soon a radio is tried again from its first address.
+const RETRY: Duration = Duration::from_secs(1);
+/// A connection that could not be made again at so many tries is told of.
+const TOLD_AFTER: u32 = 4;
+
+type Sent = Result<(), SendError<Encoded>>;
+
+struct Reception<'a> {
+    track: TrackId,
+    encoding: Encoding,
+    to: &'a Sender<Encoded>,
+    titles: Receiver<(String, String)>,
+    encoder: Option<TrackEncoder>,
+    /// The cushion, until it is full.
+    held: Vec<Encoded>,
+    cushion: Cushion,
+    frames: u64,
+}
+
+/// Says when frames are handed over. Without a new cushion, each small delay after an outage would be a gap.
+#[derive(Default)]
+struct Cushion {
+    gathered: u64,
+    /// When those that were handed over have been played, at the earliest.
+    lasts_until: Instant,
+}
+
+impl Cushion {
+    /// A frame has come: whether it is handed over, with all before it.
+    fn handle_frame(&mut self, now: Instant) -> bool {
+        self.gathered += 1;
+        let is_enough = now < self.lasts_until || self.gathered >= CUSHION;
+        if is_enough {
+            let frames = std::mem::take(&mut self.gathered);
+            self.lasts_until = self.lasts_until.max(now) + FRAME * frames as u32;
+        }
+        is_enough
+    }
+}
+
+pub(super) fn encode(
+    track: TrackId,
+    address: &str,
+    encoding: Encoding,
+    to: &Sender<Encoded>,
+) -> Sent {
+    let name = radio::shown(address);
+    let problem = move |why: &str, skipped| Encoded::Problem {
+        text: format!("{name}: {why}"),
+        skipped,
+    };
+    let ((title_to, titles), teller, broken) = (bounded(1), to.clone(), problem.clone());
+    let untaken = titles.clone();
+    let listener: Listener = Arc::new(move |news| match news {
+        News::Title(title, artist) => {
+            // A new connection begins with seconds that were heard, and with their titles.
+            let _outdated = untaken.try_recv();
+            title_to.try_send((title, artist)).is_ok()
+        }
+        News::Broken(why, TOLD_AFTER) => teller
+            .send(broken(&format!("{why}; trying again"), false))
+            .is_ok(),
+        News::Broken(..) => teller.send(Encoded::Waiting).is_ok(),
+    });
+    let begins = Encoded::Track {
+        id: track,
+        title: String::new(),
+        artist: String::new(),
+        album: String::new(),
+        cover: None,
+    };
+    let mut reception = Reception {
+        track,
+        encoding,
+        to,
+        titles,
+        encoder: None,
+        held: vec![begins],
+        cushion: Cushion::default(),
+        frames: 0,
+    };
+    let (mut is_radio, mut is_told, mut failure) = (false, false, None);
+    loop {
+        for stream in Tuner::new(address, Arc::clone(&listener)) {
+            let kind = stream.as_ref().map_or((false, false), |stream| {
+                (stream.is_endless(), stream.is_radio())
+            });
+            let before = reception.frames;
+            let why = match stream.and_then(open) {
+                Ok((source, name)) => reception.receive(source, name, kind.0)?,
+                Err(why) => Some(why),
+            };
+            is_radio |= reception.frames > before && (kind.1 || kind.0 && why.is_some());
+            failure = why.or(failure);
+            to.send(Encoded::Waiting)?;
+        }
+        // After a power cut, the router takes longer than this computer.
+        let is_awaited = encoding.has_fallback && reception.frames == 0;
+        match failure.take_if(|why| is_awaited && why.ends_with(radio::UNREACHED)) {
+            Some(why) if !std::mem::replace(&mut is_told, true) => {
+                to.send(Encoded::Endless)?;
+                to.send(problem(&format!("{why}; trying again"), false))?;
+            }
+            None if !is_radio => break,
+            _ => {}
+        }
+        thread::rest(RETRY);
+        to.send(Encoded::Waiting)?;
+    }
+    reception.finish()?;
+    match (reception.frames, failure) {
+        (0, why) => to.send(problem(
+            why.as_deref()
+                .unwrap_or("there is no sound at this address"),
+            true,
+        ))?,
+        (_, Some(why)) => to.send(problem(&why, false))?,
+        (_, None) => {}
+    }
+    to.send(Encoded::End)
+}
+
+fn open(stream: Stream) -> Result<(Source, String), String> {
+    let (name, is_page) = (stream.name(), stream.is_page());
+    match Source::from_reader(Box::new(stream), &name) {
+        Ok(source) => Ok((source, name)),
+        Err(_) if is_page => Err("this is a web page; look there for the address of the stream, or of an M3U or PLS playlist".into()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+impl Reception<'_> {
+    /// Encodes a stream to its end; says why that came early, if it did.
+    fn receive(
+        &mut self,
+        mut source: Source,
+        name: String,
+        is_endless: bool,
+    ) -> Result<Option<String>, SendError<Encoded>> {
+        if is_endless {
+            self.to.send(Encoded::Endless)?;
+        }
+        if self.encoding.levels {
+            source.even_out(|| None);
+        }
+        let mut encoder = match self.encoder.take() {
+            Some(mut encoder) => {
+                encoder.follow(source);
+                encoder
+            }
+            None => match TrackEncoder::new(source, self.encoding.config) {
+                Ok(encoder) => encoder,
+                Err(error) => return Ok(Some(error.to_string())),
+            },
+        };
+        let mut told = None;
+        let end = loop {
+            let tagged = (told.as_ref() != Some(encoder.tags()))
+                .then(|| told.insert(encoder.tags().clone()).clone());
+            let tagged = tagged.map(|Tags { title, artist }| {
+                (
+                    title.unwrap_or_else(|| name.clone()),
+                    artist.unwrap_or_default(),
+                )
+            });
+            if let Some((title, artist)) = self.titles.try_iter().last().or(tagged) {
+                self.to.send(Encoded::Title(super::Title {
+                    track: self.track,
+                    frame: self.frames,
+                    title,
+                    artist,
+                }))?;
+            }
+            match encoder.next_full_packet() {
+                Ok(Some(packet)) => self.send(packet)?,
+                end => break end.err().map(|error| error.to_string()),
+            }
+        };
+        self.encoder = Some(encoder);
+        Ok(end)
+    }
+
+    fn send(&mut self, packet: &[u8]) -> Sent {
+        self.frames += 1;
+        self.held.push(Encoded::Packet(packet.into()));
+        if self.cushion.handle_frame(Clock::new().now()) {
+            self.held.drain(..).try_for_each(|held| self.to.send(held))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn finish(&mut self) -> Sent {
+        let mut encoder = self.encoder.take();
+        while let Some(Ok(Some(packet))) = encoder.as_mut().map(TrackEncoder::next_packet) {
+            self.send(packet)?;
+        }
+        if self.frames == 0 {
+            Ok(())
+        } else {
+            self.held
+                .drain(..)
+                .chain([Encoded::TrackEnd])
+                .try_for_each(|held| self.to.send(held))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cushion_is_gathered_again_only_when_it_has_run_out() {
+        let mut cushion = Cushion::default();
+        let mut held_of = |slots: std::ops::Range<u32>| {
+            slots
+                .filter(|slot| !cushion.handle_frame(Instant::default() + FRAME * *slot))
+                .count()
+        };
+        // Outages of 3 s and of 2 s, which the server does not make up for.
+        let held = [0..1_000, 1_150..2_000, 2_100..3_000].map(&mut held_of);
+        assert_eq!(held, [199, 0, 199]);
+    }
+}

@@ -1,0 +1,112 @@
+//! Which file is this, so that it is known again when its sender is restarted? Its place on this machine, its size, and when it was
+//! changed last. (Its content would say it better, and takes as long to read as to encode.)
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+use lanradio_core::station::hints::Origin;
+use lanradio_sys::host;
+
+/// Where the files of one list come from.
+#[derive(Debug)]
+pub struct Origins {
+    machine: String,
+    /// How often each of them is in it.
+    times: BTreeMap<PathBuf, u64>,
+}
+
+impl Origins {
+    /// Of a new list.
+    #[expect(
+        clippy::new_without_default,
+        reason = "it asks the system for its name"
+    )]
+    pub fn new() -> Origins {
+        Origins {
+            machine: machine(),
+            times: BTreeMap::new(),
+        }
+    }
+
+    /// Where the next file comes from; none where that is not known, as of standard input. A file that is in the list again is another
+    /// one.
+    pub fn of(&mut self, file: &Path) -> Option<Origin> {
+        let path = fs::canonicalize(file).ok()?;
+        let times = self.times.entry(path.clone()).or_default();
+        *times += 1;
+        origin(&self.machine, &path, *times)
+    }
+}
+
+fn origin(machine: &str, path: &Path, times: u64) -> Option<Origin> {
+    let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
+    let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
+    let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
+    let changed = changed.unwrap_or_else(|before| before.duration());
+    let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
+    let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
+    Some(Origin::new(
+        hash(&[&place[..], &[&times.to_be_bytes()]].concat()),
+        hash(&state),
+    ))
+}
+
+fn hash(parts: &[&[u8]]) -> u64 {
+    let mut hasher = blake3::Hasher::new_derive_key("lanradio 2026 origin of a track");
+    for part in parts {
+        hasher.update(&(part.len() as u64).to_be_bytes());
+        hasher.update(part);
+    }
+    let mut hash = [0; 8];
+    hasher.finalize_xof().fill(&mut hash);
+    u64::from_be_bytes(hash)
+}
+
+/// This installation of the system (machine-id(5)); its name where it has no id, as in many containers.
+fn machine() -> String {
+    let id = fs::read_to_string("/etc/machine-id").unwrap_or_default();
+    match id.trim() {
+        "" | "uninitialized" => host::name(),
+        id => id.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output::wav::tests::Folder;
+
+    #[test]
+    fn a_file_is_known_again_until_it_is_changed() {
+        let folder = Folder::new();
+        let [a, b] = ["a.wav", "b.wav"].map(|name| folder.path(name));
+        fs::write(&a, "one").unwrap();
+        fs::write(&b, "one").unwrap();
+        let list = [
+            a.clone(),
+            b.clone(),
+            a.clone(),
+            "-".into(),
+            folder.path("none"),
+        ];
+        let of_files = |files: &[PathBuf]| {
+            let mut origins = Origins::new();
+            let files = files.iter().map(|file| origins.of(file));
+            files.collect::<Vec<_>>()
+        };
+        let before = of_files(&list);
+        assert_eq!(before, of_files(&list));
+        assert!(before[0].is_some() && before[0] != before[1] && before[0] != before[2]);
+        assert_eq!(before[3..], [None, None]);
+        assert_eq!(
+            of_files(&[b.clone(), a.clone()]),
+            [before[1], before[0]],
+            "in any order"
+        );
+        fs::write(&a, "other").unwrap();
+        let after = of_files(&[a, b]);
+        assert!(after[0] != before[0] && after[1] == before[1]);
+    }
+}

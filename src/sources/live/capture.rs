@@ -1,0 +1,116 @@
+//! Where does live sound come from? A sound card, a source of the sound server, or a pipe; a thread reads it, and stamps what arrives.
+
+pub mod input;
+mod pipe;
+mod sound_server;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+
+use crate::output::device::sound::{self, DeviceChoice};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::thread;
+use lanradio_wire::time::Instant;
+use sound_server::Sink;
+pub use sound_server::{SINK, sources};
+
+/// Pieces that wait to be taken. Beyond them the source waits, in its own buffer.
+const PIECES: usize = 16;
+/// How soon a device that has gone is tried again.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// What is listened to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Input {
+    /// `default`, a sound card, a source of the sound server, or [`SINK`].
+    Device(String),
+    /// Standard input (`-`) or a named pipe, and the rate in Hz of samples that come without a header.
+    Pipe(PathBuf, u32),
+}
+
+impl Input {
+    /// Whether it has one writer after the other.
+    pub fn is_named_pipe(&self) -> bool {
+        matches!(self, Input::Pipe(path, _) if pipe::is_named(path))
+    }
+}
+
+/// What the thread says.
+#[derive(Debug)]
+pub enum Captured {
+    /// Samples follow, at this rate in Hz.
+    Opened(u32),
+    /// Stereo pairs, and when they came.
+    Samples(Vec<f32>, Instant),
+    /// The writer has closed the pipe. To a named one, another may come.
+    Closed,
+    /// Why nothing comes. A device that has worked is tried again.
+    Failed(String),
+}
+
+/// An input that is being read, until this is dropped.
+pub struct Capture {
+    /// What comes of it. The channel is closed at its end.
+    pub captured: Receiver<Captured>,
+    _sink: Option<Sink>,
+}
+
+/// The thread's end of the channel. Each method says whether somebody still listens.
+pub(crate) struct Teller(Sender<Captured>);
+
+impl Teller {
+    pub(crate) fn tell(&self, captured: Captured) -> bool {
+        self.0.send(captured).is_ok()
+    }
+
+    pub(crate) fn samples(&self, samples: Vec<f32>) -> bool {
+        self.tell(Captured::Samples(samples, Clock::new().now()))
+    }
+}
+
+impl Capture {
+    /// Begins to read. If this program `plays` on the default device, an input that would hear that is refused.
+    ///
+    /// # Errors
+    /// Says why the input cannot be had, and what to do.
+    pub fn start(input: &Input, plays: bool) -> Result<Capture, String> {
+        let (to, captured) = bounded(PIECES);
+        let (to, mut sink) = (Teller(to), None);
+        let started = match input.clone() {
+            Input::Pipe(path, rate) => {
+                pipe::check(&path)?;
+                thread::spawn("input", move || pipe::read(&path, rate, &to))
+            }
+            Input::Device(name) => {
+                let source = match name.strip_suffix(".monitor").unwrap_or(&name) {
+                    SINK => Some(sink.insert(Sink::open()?).monitor()),
+                    _ => sound_server::find(&name, plays)?,
+                };
+                let choice = if name == sound::DEFAULT {
+                    DeviceChoice::Default
+                } else {
+                    DeviceChoice::Named(name)
+                };
+                if source.is_none() {
+                    input::check(&choice).map_err(|error| format!("--input: {error}"))?;
+                }
+                let record = move |to: &Teller| match &source {
+                    Some(source) => sound_server::record(source, to),
+                    None => input::record(&choice, to).map_err(|error| error.to_string()),
+                };
+                thread::spawn("input", move || {
+                    while record(&to).is_err_and(|why| to.tell(Captured::Failed(why))) {
+                        thread::rest(RETRY);
+                    }
+                })
+            }
+        };
+        started.map_err(|error| error.to_string())?;
+        Ok(Capture {
+            captured,
+            _sink: sink,
+        })
+    }
+}

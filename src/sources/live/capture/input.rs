@@ -1,0 +1,116 @@
+//! How is a microphone or a line-in read? Its thread copies into a ring, and does nothing else.
+
+use std::time::Duration;
+
+use cpal::traits::{DeviceTrait, StreamTrait};
+use cpal::{BufferSize, ErrorKind, FromSample, SampleFormat, SizedSample, StreamConfig};
+use ringbuf::traits::{Consumer, Producer, Split};
+use ringbuf::{HeapCons, HeapRb};
+
+use crate::output::device::names::{self, OutputDevice};
+use crate::output::device::sound::{
+    DeviceChoice, SoundError, Way, chosen, device_error, host, list_devices, quietly, refused,
+};
+use crate::sources::live::capture::{Captured, Teller};
+use lanradio_sys::thread;
+
+/// How often the ring is emptied. Not in step with a period, so that some samples are stamped as soon as they have come.
+const LOOK: Duration = Duration::from_millis(4);
+/// A device is gone that has given nothing at so many looks: 3 s.
+const GONE_AFTER: u32 = 750;
+
+/// All inputs that a person would call so, the default one first.
+///
+/// # Errors
+/// If the system does not tell.
+pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
+    let listed = quietly(|| list_devices(&host()?, Way::In))?;
+    Ok(listed
+        .into_iter()
+        .map(|(device, _)| device)
+        .filter(names::is_device)
+        .collect())
+}
+
+/// Whether the input is there and might be opened.
+pub(crate) fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
+    quietly(|| {
+        let (device, name) = chosen(&host()?, choice, Way::In)?;
+        device
+            .default_input_config()
+            .map(drop)
+            .map_err(|error| device_error(&name, &error))
+    })
+}
+
+/// Records until nobody listens, or the device is gone.
+pub(crate) fn record(choice: &DeviceChoice, to: &Teller) -> Result<(), SoundError> {
+    let ((_stream, mut ring), rate, name) = quietly(|| {
+        let (device, name) = chosen(&host()?, choice, Way::In)?;
+        let failed = |error| device_error(&name, &error);
+        let supported = device.default_input_config().map_err(failed)?;
+        let start = |buffer_size| {
+            start_as(
+                supported.sample_format(),
+                &device,
+                StreamConfig {
+                    buffer_size,
+                    ..supported.config()
+                },
+            )
+        };
+        let rate = supported.sample_rate();
+        let started = start(BufferSize::Fixed(rate / 100))
+            .or_else(|_| start(BufferSize::Default))
+            .map_err(failed)?;
+        Ok((started, rate, name))
+    })?;
+    let (mut in_vain, mut opened) = (0, Some(Captured::Opened(rate)));
+    while in_vain < GONE_AFTER {
+        thread::rest(LOOK);
+        let samples: Vec<f32> = ring.pop_iter().flatten().collect();
+        in_vain = if samples.is_empty() { in_vain + 1 } else { 0 };
+        if in_vain == 0
+            && !(opened.take().is_none_or(|opened| to.tell(opened)) && to.samples(samples))
+        {
+            return Ok(());
+        }
+    }
+    Err(refused(&name, "gives no more sound"))
+}
+
+type Started = Result<(cpal::Stream, HeapCons<[f32; 2]>), cpal::Error>;
+
+fn start_as(format: SampleFormat, device: &cpal::Device, config: StreamConfig) -> Started {
+    match format {
+        SampleFormat::F32 => start::<f32>(device, config),
+        SampleFormat::I32 => start::<i32>(device, config),
+        SampleFormat::I24 => start::<cpal::I24>(device, config),
+        SampleFormat::I16 => start::<i16>(device, config),
+        SampleFormat::U8 => start::<u8>(device, config),
+        other => Err(cpal::Error::with_message(
+            ErrorKind::UnsupportedOperation,
+            format!("its sample format {other} is not supported"),
+        )),
+    }
+}
+
+/// Of more than two channels the first two are taken; one is heard on both sides.
+fn start<T: SizedSample>(device: &cpal::Device, config: StreamConfig) -> Started
+where
+    f32: FromSample<T>,
+{
+    let (mut ring, taken) = HeapRb::new(config.sample_rate as usize).split();
+    let channels = usize::from(config.channels.max(1));
+    let copy = move |samples: &[T], _: &_| {
+        ring.push_iter(
+            samples
+                .chunks_exact(channels)
+                .map(|frame| [frame[0], frame[1 % channels]].map(f32::from_sample_)),
+        );
+    };
+    // A dead device reports errors as fast as they are taken.
+    let stream = device.build_input_stream(config, copy, |_| thread::rest(LOOK), None)?;
+    stream.play()?;
+    Ok((stream, taken))
+}

@@ -1,0 +1,223 @@
+//! How is that recorded which this computer plays? ALSA does not list monitors, so PulseAudio and PipeWire are asked by their own tools.
+//!
+//! Programs play into a sink without a device, whose monitor is sent. People make that sink the default one, and then a listener on this
+//! computer would feed the station back into itself: so lanradio's own streams are moved off it as soon as they appear.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, Stdio};
+
+use super::{Teller, pipe};
+use crate::output::device::sound;
+use lanradio_media::SAMPLE_RATE;
+use lanradio_sys::thread;
+
+/// What the sink is called, and the input that it is.
+pub const SINK: &str = "lanradio";
+const NO_SERVER: &str =
+    "this input needs PipeWire or PulseAudio, with pactl and parec (package pulseaudio-utils)";
+
+fn tool(program: &str, args: &[&str]) -> Command {
+    let mut command = Command::new(program);
+    command
+        .args(args)
+        .env("LC_ALL", "C")
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    command
+}
+
+/// What `pactl` prints; none if it fails.
+fn pactl(args: &[&str]) -> Option<String> {
+    let output = tool("pactl", args)
+        .output()
+        .ok()
+        .filter(|output| output.status.success())?;
+    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+/// Number and name of all `sinks`, or `sources`.
+fn list(kind: &str) -> Vec<(String, String)> {
+    let row = |line: &str| {
+        let mut columns = line.split('\t').map(str::to_owned);
+        columns.next().zip(columns.next())
+    };
+    pactl(&["list", "short", kind])
+        .unwrap_or_default()
+        .lines()
+        .filter_map(row)
+        .collect()
+}
+
+/// The names of the sound server's sources; none where there is no server.
+pub fn sources() -> Vec<String> {
+    list("sources").into_iter().map(|(_, name)| name).collect()
+}
+
+/// The source of the sound server that is called so, if there is one.
+///
+/// # Errors
+/// If it is what this program `plays` on.
+pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
+    let default = |variable, command| std::env::var(variable).ok().or_else(|| pactl(&[command]));
+    let source = if name == sound::DEFAULT && plays {
+        default("PULSE_SOURCE", "get-default-source")
+    } else {
+        Some(name.to_owned())
+    };
+    let heard = source
+        .as_deref()
+        .and_then(|source| source.strip_suffix(".monitor"));
+    if plays && heard.is_some() && heard == default("PULSE_SINK", "get-default-sink").as_deref() {
+        return Err(format!(
+            "--input {name} would hear this computer's own output (--listen), as an echo that grows; --input {SINK} sends what other programs play"
+        ));
+    }
+    Ok((name != sound::DEFAULT)
+        .then(sources)
+        .into_iter()
+        .flatten()
+        .find(|source| source == name))
+}
+
+/// Records a source until nobody listens.
+pub(super) fn record(source: &str, to: &Teller) -> Result<(), String> {
+    let gone = || format!("the input {source} is gone");
+    // PipeWire would take the default one in its place.
+    let is_there = if source.strip_suffix(".monitor") == Some(SINK) {
+        make_sink()
+    } else {
+        sources().iter().any(|one| one == source)
+    };
+    if !is_there {
+        return Err(gone());
+    }
+    let (device, rate) = (
+        format!("--device={source}"),
+        format!("--rate={SAMPLE_RATE}"),
+    );
+    let args = [
+        &device,
+        &rate,
+        "--raw",
+        "--format=s16le",
+        "--channels=2",
+        "--latency-msec=10",
+        "--client-name=lanradio",
+    ];
+    let mut parec = Tool(tool("parec", &args).spawn().map_err(|_| NO_SERVER)?);
+    let samples = parec.0.stdout.take().ok_or(NO_SERVER)?;
+    // The server moves a recording whose source goes away to another one, which may be a microphone that nobody meant.
+    let (source, mut parec) = (source.to_owned(), Some(parec));
+    let _watch = watch(move || _ = parec.take_if(|_| !sources().contains(&source)))?;
+    match pipe::read_bare(samples, SAMPLE_RATE, to) {
+        Ok(false) => Ok(()),
+        _ => Err(gone()),
+    }
+}
+
+/// A program that ends when this is dropped.
+struct Tool(Child);
+
+impl Drop for Tool {
+    fn drop(&mut self) {
+        let _gone_already = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+/// Calls `on_removal` whenever a source has gone, and keeps lanradio's own streams off the sink.
+fn watch(mut on_removal: impl FnMut() + Send + 'static) -> Result<Tool, String> {
+    let mut events = Tool(
+        tool("pactl", &["subscribe"])
+            .spawn()
+            .map_err(|_| NO_SERVER)?,
+    );
+    let lines = BufReader::new(events.0.stdout.take().ok_or(NO_SERVER)?).lines();
+    thread::spawn("sound server", move || {
+        let loudspeaker = || pactl(&["get-default-sink"]).filter(|sink| sink != SINK);
+        let mut usual = loudspeaker();
+        move_own_streams(usual.as_deref());
+        for line in lines.map_while(Result::ok) {
+            if line.contains("'remove' on source #") {
+                on_removal();
+            } else if line.contains("on server") {
+                usual = loudspeaker().or(usual);
+            } else if line.contains("on sink-input") {
+                move_own_streams(usual.as_deref());
+            }
+        }
+    })
+    .map_err(|error| error.to_string())?;
+    Ok(events)
+}
+
+/// To the `usual` sink, the last real one that was the default; any other may be an HDMI socket without a loudspeaker.
+fn move_own_streams(usual: Option<&str>) {
+    let (ours, mut others): (Vec<_>, Vec<_>) = list("sinks")
+        .into_iter()
+        .partition(|(_, name)| name == SINK);
+    others.sort_by_key(|(_, name)| Some(name.as_str()) != usual);
+    let Some(on_ours) = ours.first().map(|(number, _)| format!("Sink: {number}")) else {
+        return;
+    };
+    let streams = pactl(&["list", "sink-inputs"]).unwrap_or_default();
+    for stream in streams.split("Sink Input #") {
+        let mut lines = stream.lines().map(str::trim);
+        let number = lines.next().unwrap_or_default();
+        // Through ALSA, both servers name the program in brackets.
+        if stream.contains("[lanradio]") && lines.any(|line| line == on_ours) {
+            let is_moved = others
+                .iter()
+                .any(|(other, _)| pactl(&["move-sink-input", number, other]).is_some());
+            if !is_moved && stream.contains("Mute: no") {
+                pactl(&["set-sink-input-mute", number, "1"]);
+            }
+        }
+    }
+}
+
+/// Whether the sink is there now. One that a killed sender has left is as good as a new one.
+fn make_sink() -> bool {
+    let args = [
+        "load-module",
+        "module-null-sink",
+        "sink_name=lanradio",
+        "sink_properties=device.description=lanradio",
+        "rate=48000",
+        "norewinds=1",
+    ];
+    // Old servers do not know the last one.
+    list("sinks").iter().any(|(_, name)| name == SINK)
+        || pactl(&args).or_else(|| pactl(&args[..5])).is_some()
+}
+
+/// The sink; it goes when this is dropped, and programs are back on the loudspeaker.
+pub(super) struct Sink;
+
+impl Sink {
+    pub(super) fn open() -> Result<Sink, String> {
+        if make_sink() {
+            Ok(Sink)
+        } else {
+            Err(NO_SERVER.into())
+        }
+    }
+
+    pub(super) fn monitor(&self) -> String {
+        format!("{SINK}.monitor")
+    }
+}
+
+impl Drop for Sink {
+    fn drop(&mut self) {
+        let modules = pactl(&["list", "short", "modules"]).unwrap_or_default();
+        for module in modules.lines().filter(|line| {
+            line.contains("sink_name=lanradio sink_properties=device.description=lanradio")
+        }) {
+            pactl(&[
+                "unload-module",
+                module.split('\t').next().unwrap_or_default(),
+            ]);
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Sources of sound: files, internet radio, live inputs, announcements and uploads.
+//!
+//! Files and radio share one pipeline: [`song_list`] reads their tags, `music_source` queues them, and [`encoder`] turns them
+//! into frames.
+
+pub(crate) mod announcement;
+pub mod encoder;
+pub mod files;
+pub mod live;
+pub(crate) mod music_source;
+pub mod radio;
+pub mod song_list;
+pub mod upload;

@@ -1,0 +1,200 @@
+//! What is behind an address on the internet? A file, a radio, or a playlist of them.
+//!
+//! Only the command line leads here, and a playlist only to other addresses: nobody else makes this computer fetch anything.
+
+mod connection;
+mod icy;
+mod stream;
+
+use std::collections::VecDeque;
+use std::io::Read;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::files::music_files::pipe_of;
+use super::files::playlists;
+pub use connection::UNREACHED;
+use connection::{Connection, unreached};
+use lanradio_sys::terminal::sanitize;
+pub use stream::Stream;
+
+/// Bytes of a playlist.
+const MAX_LIST_BYTES: u64 = 1 << 20;
+/// Playlists that one address may lead to, and addresses that are taken of each.
+const MAX_LISTS: usize = 8;
+const MAX_ENTRIES: usize = 1_000;
+
+/// What happens to a stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum News {
+    /// This plays from here on: title and artist.
+    Title(String, String),
+    /// It has broken off, for this reason, and was tried again so often.
+    Broken(String, u32),
+}
+
+/// Is told of that, and answers whether the stream is still wanted.
+pub type Listener = Arc<dyn Fn(News) -> bool + Send + Sync>;
+
+/// The address that a word is, if it is one of HTTP or HTTPS.
+pub fn address_of(word: &Path) -> Option<&str> {
+    let (scheme, _) = word.to_str()?.split_once("://")?;
+    word.to_str().filter(|_| {
+        ["http", "https"]
+            .iter()
+            .any(|ours| ours.eq_ignore_ascii_case(scheme))
+    })
+}
+
+/// An address as others may see it: without password and query.
+pub fn shown(address: &str) -> String {
+    let (_, host, path) = parts(address);
+    sanitize(&format!(
+        "{}{}",
+        host.rsplit('@').next().unwrap_or(host),
+        percent_encoding::percent_decode_str(path).decode_utf8_lossy()
+    ))
+}
+
+/// Scheme, authority and path.
+fn parts(address: &str) -> (&str, &str, &str) {
+    let (scheme, rest) = address.split_once("://").unwrap_or_default();
+    let rest = rest.split(['?', '#']).next().unwrap_or(rest);
+    let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    (scheme, host, path)
+}
+
+/// The address that an entry of the playlist at `base` means; none if it is of another scheme.
+fn resolve(base: &str, entry: &str) -> Option<String> {
+    let (scheme, host, path) = parts(base);
+    let folder = path.rsplit_once('/').unwrap_or_default().0;
+    match entry.as_bytes() {
+        [b'/', b'/', ..] => Some(format!("{scheme}:{entry}")),
+        [b'/', ..] => Some(format!("{scheme}://{host}{entry}")),
+        _ if entry.contains("://") => address_of(entry.as_ref()).map(str::to_owned),
+        _ => Some(format!("{scheme}://{host}{folder}/{entry}")),
+    }
+}
+
+/// The streams behind an address, in order; or why one cannot be had.
+pub struct Tuner {
+    waiting: VecDeque<String>,
+    lists: usize,
+    listener: Listener,
+}
+
+impl Tuner {
+    /// Nothing is fetched yet.
+    pub fn new(address: &str, listener: Listener) -> Tuner {
+        Tuner {
+            waiting: [address.to_owned()].into(),
+            lists: 0,
+            listener,
+        }
+    }
+
+    fn open(&mut self, address: String) -> Result<Option<Stream>, String> {
+        let mut connection = Connection::open(&address, 0, stream::STALLED, &self.listener)?;
+        let mut head = Vec::new();
+        (&mut connection.body)
+            .take(16)
+            .read_to_end(&mut head)
+            .map_err(unreached)?;
+        let Some(kind) = kind_of_list(&head, &connection) else {
+            return Ok(Some(Stream::new(
+                address,
+                connection,
+                head,
+                Arc::clone(&self.listener),
+            )));
+        };
+        connection
+            .body
+            .take(MAX_LIST_BYTES)
+            .read_to_end(&mut head)
+            .map_err(unreached)?;
+        if head.windows(7).any(|word| word == b"#EXT-X-") {
+            return Err(format!(
+                "it is HLS; let ffmpeg fetch it: {}",
+                pipe_of("ADDRESS")
+            ));
+        }
+        self.lists += 1;
+        if self.lists > MAX_LISTS {
+            return Err("its playlists only lead to further playlists".into());
+        }
+        let entries = playlists::entries(Path::new(kind), head)?
+            .into_iter()
+            .take(MAX_ENTRIES);
+        for entry in entries
+            .filter_map(|entry| {
+                resolve(&connection.address, String::from_utf8_lossy(&entry).trim())
+            })
+            .rev()
+        {
+            self.waiting.push_front(entry);
+        }
+        Ok(None)
+    }
+}
+
+impl Iterator for Tuner {
+    type Item = Result<Stream, String>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            let address = self.waiting.pop_front()?;
+            if let Some(opened) = self.open(address).transpose() {
+                return Some(opened);
+            }
+        }
+    }
+}
+
+/// A name that a playlist of this kind might have. Servers give them any media type, so their first bytes count most.
+fn kind_of_list(head: &[u8], connection: &Connection) -> Option<&'static str> {
+    let head = head
+        .strip_prefix(b"\xef\xbb\xbf")
+        .unwrap_or(head)
+        .trim_ascii_start()
+        .to_ascii_lowercase();
+    let is = |kind, ending| {
+        connection.kind.contains(kind) || parts(&connection.address).2.ends_with(ending)
+    };
+    if head.starts_with(b"[playlist]") || connection.kind.contains("scpls") {
+        Some("a.pls")
+    } else if head.starts_with(b"#extm3u")
+        || head.starts_with(b"http")
+        || is("mpegurl", ".m3u") && !connection.is_radio
+    {
+        Some("a.m3u")
+    } else {
+        is("xspf", ".xspf").then_some("a.xspf")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_playlist_leads_to_addresses_and_never_to_files() {
+        for (entry, meant) in [
+            ("a.mp3", Some("https://x/y/a.mp3")),
+            ("/etc/passwd", Some("https://x/etc/passwd")),
+            ("//z/a", Some("https://z/a")),
+            ("HTTP://z/a", Some("HTTP://z/a")),
+            ("file:///etc/passwd", None),
+        ] {
+            assert_eq!(
+                resolve("https://x/y/list.m3u?a=/b", entry).as_deref(),
+                meant
+            );
+        }
+    }
+
+    #[test]
+    fn passwords_and_tokens_are_not_shown() {
+        assert_eq!(shown("https://me:secret@x:8/a%20b?token=1"), "x:8/a b");
+    }
+}

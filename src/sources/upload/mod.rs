@@ -1,0 +1,5 @@
+//! Songs and announcements that arrive by HTTP.
+
+pub mod spool;
+pub mod uploads;
+pub(crate) mod worker;
