@@ -7,14 +7,13 @@ mod icy;
 mod stream;
 
 use std::collections::VecDeque;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
 
 use super::files::music_files::pipe_of;
 use super::files::playlists;
-pub use connection::UNREACHED;
-use connection::{Connection, unreached};
+use connection::Connection;
 use lanradio_sys::terminal::sanitize;
 pub use stream::Stream;
 
@@ -23,6 +22,64 @@ const MAX_LIST_BYTES: u64 = 1 << 20;
 /// Playlists that one address may lead to, and addresses that are taken of each.
 const MAX_LISTS: usize = 8;
 const MAX_ENTRIES: usize = 1_000;
+
+/// Why an address yields no stream.
+#[derive(Debug, thiserror::Error)]
+pub enum RadioError {
+    /// The name was not resolved, the connection failed, or the response broke off.
+    #[error("{0}; check the address and the network")]
+    Unreachable(ureq::Error),
+    /// Icecast answers 404 for a mount point while its source is disconnected.
+    #[error("nothing is on air there (404); check the address and the network")]
+    OffAir,
+    /// An HTTP status of 500 or above.
+    #[error("the server answers {0}; check the address and the network")]
+    ServerFault(u16),
+    /// An HTTP status from 400 to 499.
+    #[error("the server answers {0}; check the address in a browser")]
+    Rejected(u16),
+    /// An HTTP Live Streaming playlist.
+    #[error("it is HLS; let ffmpeg fetch it: {}", pipe_of("ADDRESS"))]
+    Hls,
+    /// The address leads to too many playlists, perhaps in a circle.
+    #[error("its playlists only lead to further playlists")]
+    TooManyPlaylists,
+    /// The parser's message about a malformed playlist.
+    #[error("{0}")]
+    BadPlaylist(String),
+}
+
+impl RadioError {
+    /// True if the same request may succeed later without the user changing anything.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            RadioError::Unreachable(_) | RadioError::OffAir | RadioError::ServerFault(_) => true,
+            RadioError::Rejected(_)
+            | RadioError::Hls
+            | RadioError::TooManyPlaylists
+            | RadioError::BadPlaylist(_) => false,
+        }
+    }
+
+    /// The failed reconnection behind a read error of a [`Stream`], if there was one.
+    pub fn behind(error: &io::Error) -> Option<&RadioError> {
+        wrapped(error)
+    }
+}
+
+impl From<io::Error> for RadioError {
+    fn from(error: io::Error) -> RadioError {
+        RadioError::Unreachable(error.into())
+    }
+}
+
+/// The error of type `E` inside one or more layers of `io::Error`.
+fn wrapped<E: std::error::Error + 'static>(error: &io::Error) -> Option<&E> {
+    let inner = error.get_ref()?;
+    inner
+        .downcast_ref()
+        .or_else(|| wrapped(inner.downcast_ref::<io::Error>()?))
+}
 
 /// What happens to a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,13 +150,10 @@ impl Tuner {
         }
     }
 
-    fn open(&mut self, address: String) -> Result<Option<Stream>, String> {
+    fn open(&mut self, address: String) -> Result<Option<Stream>, RadioError> {
         let mut connection = Connection::open(&address, 0, stream::STALLED, &self.listener)?;
         let mut head = Vec::new();
-        (&mut connection.body)
-            .take(16)
-            .read_to_end(&mut head)
-            .map_err(unreached)?;
+        (&mut connection.body).take(16).read_to_end(&mut head)?;
         let Some(kind) = kind_of_list(&head, &connection) else {
             return Ok(Some(Stream::new(
                 address,
@@ -111,19 +165,16 @@ impl Tuner {
         connection
             .body
             .take(MAX_LIST_BYTES)
-            .read_to_end(&mut head)
-            .map_err(unreached)?;
+            .read_to_end(&mut head)?;
         if head.windows(7).any(|word| word == b"#EXT-X-") {
-            return Err(format!(
-                "it is HLS; let ffmpeg fetch it: {}",
-                pipe_of("ADDRESS")
-            ));
+            return Err(RadioError::Hls);
         }
         self.lists += 1;
         if self.lists > MAX_LISTS {
-            return Err("its playlists only lead to further playlists".into());
+            return Err(RadioError::TooManyPlaylists);
         }
-        let entries = playlists::entries(Path::new(kind), head)?
+        let entries = playlists::entries(Path::new(kind), head)
+            .map_err(RadioError::BadPlaylist)?
             .into_iter()
             .take(MAX_ENTRIES);
         for entry in entries
@@ -139,7 +190,7 @@ impl Tuner {
 }
 
 impl Iterator for Tuner {
-    type Item = Result<Stream, String>;
+    type Item = Result<Stream, RadioError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         loop {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use super::{Encoded, Encoding};
-use crate::sources::radio::{self, Listener, News, Stream, Tuner};
-use lanradio_media::source::{Source, Tags};
+use crate::sources::radio::{self, Listener, News, RadioError, Stream, Tuner};
+use lanradio_media::source::{Source, SourceError, Tags};
 use lanradio_media::track_encoder::TrackEncoder;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
@@ -24,6 +24,33 @@ const RETRY: Duration = Duration::from_secs(1);
 const TOLD_AFTER: u32 = 4;
 
 type Sent = Result<(), SendError<Encoded>>;
+
+/// Why a stream was not played, or not to its end.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Radio(#[from] RadioError),
+    #[error(
+        "this is a web page; look there for the address of the stream, or of an M3U or PLS playlist"
+    )]
+    WebPage,
+    #[error(transparent)]
+    Source(#[from] SourceError),
+}
+
+impl Failure {
+    /// True if the server could not be reached, and is worth waiting for.
+    fn is_transient(&self) -> bool {
+        match self {
+            Failure::Radio(error) => error.is_transient(),
+            // The connection broke before the format was known, and could not be made again.
+            Failure::Source(SourceError::Unreadable(error)) => {
+                RadioError::behind(error).is_some_and(RadioError::is_transient)
+            }
+            Failure::WebPage | Failure::Source(_) => false,
+        }
+    }
+}
 
 struct Reception<'a> {
     track: TrackId,
@@ -106,7 +133,7 @@ pub(super) fn encode(
                 (stream.is_endless(), stream.is_radio())
             });
             let before = reception.frames;
-            let why = match stream.and_then(open) {
+            let why = match stream.map_err(Failure::from).and_then(open) {
                 Ok((source, name)) => reception.receive(source, name, kind.0)?,
                 Err(why) => Some(why),
             };
@@ -116,7 +143,7 @@ pub(super) fn encode(
         }
         // After a power cut, the router takes longer than this computer.
         let is_awaited = encoding.has_fallback && reception.frames == 0;
-        match failure.take_if(|why| is_awaited && why.ends_with(radio::UNREACHED)) {
+        match failure.take_if(|why| is_awaited && why.is_transient()) {
             Some(why) if !std::mem::replace(&mut is_told, true) => {
                 to.send(Encoded::Endless)?;
                 to.send(problem(&format!("{why}; trying again"), false))?;
@@ -129,23 +156,19 @@ pub(super) fn encode(
     }
     reception.finish()?;
     match (reception.frames, failure) {
-        (0, why) => to.send(problem(
-            why.as_deref()
-                .unwrap_or("there is no sound at this address"),
-            true,
-        ))?,
-        (_, Some(why)) => to.send(problem(&why, false))?,
+        (frames, Some(why)) => to.send(problem(&why.to_string(), frames == 0))?,
+        (0, None) => to.send(problem("there is no sound at this address", true))?,
         (_, None) => {}
     }
     to.send(Encoded::End)
 }
 
-fn open(stream: Stream) -> Result<(Source, String), String> {
+fn open(stream: Stream) -> Result<(Source, String), Failure> {
     let (name, is_page) = (stream.name(), stream.is_page());
     match Source::from_reader(Box::new(stream), &name) {
         Ok(source) => Ok((source, name)),
-        Err(_) if is_page => Err("this is a web page; look there for the address of the stream, or of an M3U or PLS playlist".into()),
-        Err(error) => Err(error.to_string()),
+        Err(_) if is_page => Err(Failure::WebPage),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -156,7 +179,7 @@ impl Reception<'_> {
         mut source: Source,
         name: String,
         is_endless: bool,
-    ) -> Result<Option<String>, SendError<Encoded>> {
+    ) -> Result<Option<Failure>, SendError<Encoded>> {
         if is_endless {
             self.to.send(Encoded::Endless)?;
         }
@@ -170,7 +193,7 @@ impl Reception<'_> {
             }
             None => match TrackEncoder::new(source, self.encoding.config) {
                 Ok(encoder) => encoder,
-                Err(error) => return Ok(Some(error.to_string())),
+                Err(error) => return Ok(Some(error.into())),
             },
         };
         let mut told = None;
@@ -193,7 +216,7 @@ impl Reception<'_> {
             }
             match encoder.next_full_packet() {
                 Ok(Some(packet)) => self.send(packet)?,
-                end => break end.err().map(|error| error.to_string()),
+                end => break end.err().map(Failure::from),
             }
         };
         self.encoder = Some(encoder);
@@ -228,7 +251,29 @@ impl Reception<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::io;
+
     use super::*;
+
+    #[test]
+    fn only_an_unreachable_server_is_waited_for_whatever_the_message_says() {
+        let refused = || RadioError::from(io::Error::from(io::ErrorKind::ConnectionRefused));
+        // As a stream reports it when its last attempt to reconnect has failed.
+        let unreadable =
+            |cause: io::Error| Failure::from(SourceError::Unreadable(io::Error::other(cause)));
+        assert!(Failure::from(refused()).is_transient());
+        assert!(unreadable(io::Error::other(refused())).is_transient());
+        for lasting in [
+            Failure::from(RadioError::Rejected(404)),
+            Failure::from(RadioError::BadPlaylist(refused().to_string())),
+            Failure::from(SourceError::Empty),
+            Failure::WebPage,
+            unreadable(io::Error::other(RadioError::Rejected(403))),
+            unreadable(io::Error::other(refused().to_string())),
+        ] {
+            assert!(!lasting.is_transient(), "{lasting:?}");
+        }
+    }
 
     #[test]
     fn the_cushion_is_gathered_again_only_when_it_has_run_out() {

@@ -1,7 +1,7 @@
 //! How is a server on the internet asked for sound? By ureq and rustls, with two things that radio needs: a limit on each single wait,
 //! and patience with Shoutcast's status line.
 
-use std::io::Read;
+use std::io::{self, Read};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -13,13 +13,11 @@ use ureq::unversioned::transport::{
 };
 use ureq::{Agent, ResponseExt};
 
-use super::Listener;
 use super::icy::{self, Icy};
+use super::{Listener, RadioError, wrapped};
 
 /// How long the name, the connection and the head of the answer may take, each.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
-/// The remedy for what may also pass by itself.
-pub const UNREACHED: &str = "check the address and the network";
 /// What people and playlists write into addresses, and requests cannot have.
 const UNWRITABLE: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'`');
 
@@ -63,7 +61,7 @@ impl Connection {
         from: u64,
         stalled: Duration,
         listener: &Listener,
-    ) -> Result<Connection, String> {
+    ) -> Result<Connection, RadioError> {
         let config = Agent::config_builder()
             .user_agent(concat!("lanradio/", env!("CARGO_PKG_VERSION")))
             .tls_config(TlsConfig::builder().root_certs(ROOTS.clone()).build())
@@ -83,7 +81,7 @@ impl Connection {
         if from > 0 {
             request = request.header("Range", format!("bytes={from}-"));
         }
-        let answer = request.call().map_err(unreached)?;
+        let answer = request.call().map_err(RadioError::Unreachable)?;
         let address = answer.get_uri().to_string();
         let (head, body) = answer.into_parts();
         let header = |name| {
@@ -91,19 +89,7 @@ impl Connection {
                 .get(name)
                 .and_then(|value| icy::text(value.as_bytes()))
         };
-        match head.status.as_u16() {
-            ..400 => {}
-            // A mount is there only while its source is.
-            404 if header("server").is_some_and(|server| server.starts_with("Icecast")) => {
-                return Err(unreached("nothing is on air there (404)"));
-            }
-            status @ ..500 => {
-                return Err(format!(
-                    "the server answers {status}; check the address in a browser"
-                ));
-            }
-            status => return Err(unreached(format!("the server answers {status}"))),
-        }
+        check_status(head.status.as_u16(), &header("server").unwrap_or_default())?;
         let kind = header("content-type").unwrap_or_default().to_lowercase();
         Ok(Connection {
             body: match header("icy-metaint").and_then(|every| every.parse().ok()) {
@@ -126,9 +112,23 @@ impl Connection {
     }
 }
 
-/// What is said of a failure that may pass by itself.
-pub(super) fn unreached(why: impl std::fmt::Display) -> String {
-    format!("{why}; {UNREACHED}")
+/// True if reading a body, or reconnecting, failed because the server sent nothing in time.
+pub(super) fn is_timeout(error: &io::Error) -> bool {
+    let cause = match RadioError::behind(error) {
+        Some(RadioError::Unreachable(cause)) => Some(cause),
+        _ => wrapped(error),
+    };
+    matches!(cause, Some(ureq::Error::Timeout(_)))
+}
+
+/// `server` is the value of the response's Server header.
+fn check_status(status: u16, server: &str) -> Result<(), RadioError> {
+    match status {
+        ..400 => Ok(()),
+        404 if server.starts_with("Icecast") => Err(RadioError::OffAir),
+        400..500 => Err(RadioError::Rejected(status)),
+        500.. => Err(RadioError::ServerFault(status)),
+    }
 }
 
 /// For how long a body may stall.
@@ -203,5 +203,62 @@ impl<In: Transport> Transport for Patient<In> {
 
     fn is_tls(&self) -> bool {
         self.inner.is_tls()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+    use std::net::{Ipv4Addr, TcpListener};
+
+    use super::*;
+
+    #[test]
+    fn server_faults_and_an_idle_icecast_mount_are_transient_and_other_refusals_are_not() {
+        for (status, server, is_transient) in [
+            (200, "", None),
+            (206, "nginx", None),
+            (404, "Icecast 2.4.4", Some(true)),
+            (404, "nginx", Some(false)),
+            (403, "Icecast 2.4.4", Some(false)),
+            (503, "nginx", Some(true)),
+        ] {
+            let error = check_status(status, server).err();
+            let found = error.as_ref().map(RadioError::is_transient);
+            assert_eq!(found, is_transient, "{status} from {server}");
+        }
+    }
+
+    /// Uses a socket, because ureq decides how the timeout is wrapped.
+    #[test]
+    fn stalled_body_is_a_timeout() {
+        let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let address = format!("http://{}/", server.local_addr().unwrap());
+        let serving = std::thread::spawn(move || {
+            let (mut client, _) = server.accept().unwrap();
+            client.read_exact(&mut [0]).unwrap();
+            let response = [&b"ICY 200 OK\r\n\r\n"[..], &[0; 4_096]].concat();
+            client.write_all(&response).unwrap();
+            client // stays open and silent until the test ends
+        });
+        let agent = Agent::with_parts(
+            Agent::config_builder().proxy(None).build(),
+            DefaultConnector::new().chain(Patience(Duration::from_millis(50))),
+            DefaultResolver::default(),
+        );
+        let mut body = agent.get(address).call().unwrap().into_body().into_reader();
+        let _client = serving.join().unwrap();
+        let error = io::copy(&mut body, &mut io::sink()).unwrap_err();
+        assert!(is_timeout(&error), "{error:?}");
+    }
+
+    #[test]
+    fn timeout_is_recognised_by_its_type_and_not_by_its_text() {
+        let reconnecting = |cause| io::Error::other(RadioError::Unreachable(cause));
+        let timeout = ureq::Error::Timeout(ureq::Timeout::Connect);
+        assert!(is_timeout(&reconnecting(timeout)));
+        let bad_address = ureq::Error::BadUri("timeout.example".into());
+        assert!(!is_timeout(&reconnecting(bad_address)));
+        assert!(!is_timeout(&io::Error::other("timeout")));
     }
 }

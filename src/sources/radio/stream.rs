@@ -4,7 +4,7 @@
 use std::io::{self, Cursor, ErrorKind, Read};
 use std::time::Duration;
 
-use super::connection::Connection;
+use super::connection::{Connection, is_timeout};
 use super::{Listener, News};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
@@ -145,9 +145,7 @@ impl Stream {
             };
             if brought >= HISTORY as u64 {
                 self.stalled = STALLED;
-            } else if why.to_string().contains("timeout")
-                && clock.now().since(self.began) < LUMP + self.stalled
-            {
+            } else if is_timeout(&why) && clock.now().since(self.began) < LUMP + self.stalled {
                 self.stalled = MOST_STALLED.min(2 * self.stalled);
             }
             // These begin with a header, and their decoder has to begin anew.
