@@ -46,16 +46,16 @@ fn measure(path: &Path) -> Result<String, String> {
     for (second, window) in windows.iter().enumerate() {
         lines.push(match window {
             Some(apart) => format!(
-                "{second:>5} s   right is {:>9.0} us behind left   (alike: {:.2})",
+                "{second:>5} s   right is {:>9.0} us behind left   (correlation: {:.2})",
                 apart.behind_us, apart.likeness
             ),
             None => format!(
-                "{second:>5} s   nothing can be said (silence, a held tone, or different sounds)"
+                "{second:>5} s   no measurement (silence, a held tone, or different sounds)"
             ),
         });
     }
     let [half, most, all] =
-        summary(&windows).ok_or("nothing can be said: is the same music on both sides?")?;
+        summary(&windows).ok_or("cannot measure a delay: check that both channels carry the same music")?;
     lines.push(format!(
         "apart: {half:.0} us (median), {most:.0} us (95 %), {all:.0} us (worst)"
     ));

@@ -31,7 +31,7 @@ fn main() -> ExitCode {
     match song.write_wav(&path) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("writing {path}: {error}");
+            eprintln!("cannot write {path}: {error}");
             ExitCode::FAILURE
         }
     }

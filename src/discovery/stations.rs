@@ -75,7 +75,7 @@ fn to_json(listing: &Listing) -> Value {
 }
 
 fn table(stations: &[Value]) -> String {
-    let mut rows = vec![["name", "group", "listening", "passphrase", "plays"].map(String::from)];
+    let mut rows = vec![["name", "group", "listeners", "passphrase", "playing"].map(String::from)];
     rows.extend(stations.iter().map(|station| {
         let text = |field: &str| station[field].as_str().unwrap_or("–");
         [

@@ -94,7 +94,7 @@ fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], A
         );
     }
     names.dedup();
-    names.try_into().map_err(|_| AppError::Refused("a bridge is between two networks: name them, as in --interface eth0 --to wlan0 (see lanradio devices)".into()))
+    names.try_into().map_err(|_| AppError::Refused("a bridge needs exactly two networks; name them, as in --interface eth0 --to wlan0 (lanradio devices lists the interfaces)".into()))
 }
 
 fn side(
@@ -190,9 +190,9 @@ fn speak(outlet: &mut Outlet, session: &mut Session) {
 
 fn in_words(carries: Option<bool>, network: &str) -> String {
     match carries {
-        Some(true) => format!("carrying the station into {network}"),
-        Some(false) => format!("standing by: {network} has a station already, or another bridge"),
-        None => format!("nothing to carry into {network}"),
+        Some(true) => format!("forwarding the station to {network}"),
+        Some(false) => format!("standing by: {network} already has a station or another bridge"),
+        None => format!("no station to forward to {network}"),
     }
 }
 

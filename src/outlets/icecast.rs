@@ -119,7 +119,7 @@ impl Mount {
             Some(403 | 409) => return Ok(State::Taken),
             _ => {
                 return Ok(State::Failed(
-                    "it does not answer as Icecast does; check the port".into(),
+                    "the server does not respond like Icecast; check the port".into(),
                 ));
             }
         }
@@ -127,7 +127,7 @@ impl Mount {
         while let Some(pages) = stream.next_pages().await {
             timeout(PATIENCE, server.write_all(&pages)).await??;
         }
-        Ok(State::Failed("this computer stood still".into()))
+        Ok(State::Failed("this computer stopped supplying audio".into()))
     }
 
     async fn connect(&self) -> io::Result<(TcpStream, Option<u16>)> {

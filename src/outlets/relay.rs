@@ -35,7 +35,7 @@ pub fn run(
         return Ok(());
     };
     if target.passphrase.is_none() {
-        session.warn(console, "standbys get the server's password, and without a passphrase anybody on this network can be one (see lanradio key)");
+        session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
     }
     let mut member = Member::start(
         &MemberConfig::passing_on(config, true),
@@ -51,7 +51,7 @@ fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
         let text =
             std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(4_096)));
         let text =
-            text.map_err(|error| format!("reading the password from {}: {error}", file.display()))?;
+            text.map_err(|error| format!("cannot read the password from {}: {error}", file.display()))?;
         return Ok(text
             .trim_start_matches('\u{FEFF}')
             .lines()
@@ -66,7 +66,7 @@ fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
                 .map_err(|error| error.to_string())
         }
         _ => Err(format!(
-            "{mount} needs a password: give it by --password-file, or in {VARIABLE}"
+            "{mount} needs a password; use --password-file or set {VARIABLE}"
         )),
     }
 }

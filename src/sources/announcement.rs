@@ -144,13 +144,13 @@ impl Announcement {
             .is_some_and(|(_, since)| now.since(since) > 2 * TAKEN_WITHIN)
         {
             return refused(
-                "the station has fallen silent, and the announcement was not heard to its end; try again",
+                "the station stopped before the announcement finished playing; try again",
             );
         }
         match voice {
             Some(voice) if voice.is_over(position) && self.speaking.is_some() => {
                 return refused(
-                    "the announcement broke off: its sound did not reach the station in time (see lanradio doctor)",
+                    "the announcement was cut off because its audio did not reach the station in time; run lanradio doctor to check the network",
                 );
             }
             Some(voice) => {
@@ -179,7 +179,7 @@ impl Announcement {
             {
                 let (leader, port) = (node.leader_name(), node.config().http_port);
                 return refused(&format!(
-                    "{leader} has not taken the announcement: update lanradio there, or open TCP port {port} in the firewall here"
+                    "{leader} did not accept the announcement; update lanradio on that computer, or open TCP port {port} in this computer's firewall"
                 ));
             }
             None => {}
@@ -221,7 +221,7 @@ impl Announcement {
                         library.begin(self.id);
                         self.speaking
                             .iter()
-                            .for_each(|_| console.note("speak now; Ctrl-C when you have finished"));
+                            .for_each(|_| console.note("speak now; press Ctrl-C when you have finished"));
                     }
                     packets
                         .map_err(AppError::Refused)?
@@ -238,7 +238,7 @@ impl Announcement {
             .is_some()
         {
             console
-                .warn("an announcement ends after ten minutes; lanradio send --input has no limit");
+                .warn("the announcement reached its limit of ten minutes; to speak for longer, use lanradio send --input");
         }
         Ok(())
     }

@@ -306,7 +306,7 @@ impl Sound {
                 }
             }
             Ok(None) => return Ok(false),
-            Err(error) => to.send(track.problem(&format!("{error}; it plays up to there")))?,
+            Err(error) => to.send(track.problem(&format!("{error}; it will play up to that point")))?,
         }
         Ok(true)
     }
@@ -333,13 +333,13 @@ pub(crate) fn open(file: &Path) -> Result<Source, String> {
     };
     let mut source = source.map_err(|error| match error {
         SourceError::Empty if is_stdin(file) => {
-            "nothing came through the pipe: look at what the program before it says".into()
+            "no data came through the pipe: check the messages of the program that writes to it".into()
         }
         error => error.to_string(),
     })?;
     match source.has_sound() {
         Ok(true) => Ok(source),
-        Ok(false) => Err("there is no sound in it".into()),
+        Ok(false) => Err("contains no audio".into()),
         Err(error) => Err(error.to_string()),
     }
 }

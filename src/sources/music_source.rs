@@ -288,7 +288,7 @@ impl MusicSource {
                     return;
                 }
                 Ok(Encoded::Endless) if self.is_urgent && self.songs.is_new => {
-                    let text = "a radio, or a file whose length is not told, cannot be handed over; play it with lanradio send".into();
+                    let text = "cannot add a radio stream or a download of unknown length to the queue; play it with lanradio send".into();
                     self.encoders[at].is_over = true;
                     self.take(
                         at,
@@ -372,8 +372,7 @@ impl MusicSource {
             .get(&track)
             .map_or("stdin".into(), |file| name(file));
         let text = format!(
-            "{file}: the encoder failed, which is a fault of lanradio (please report the lines above): the song ends with what is encoded \
-             so far"
+            "{file}: the encoder failed, so the song will end early; this is a bug in lanradio, please report it with the lines above"
         );
         let skipped = working.next.is_some();
         let problem = Encoded::Problem { text, skipped };

@@ -30,19 +30,19 @@ pub enum RadioError {
     #[error("{0}; check the address and the network")]
     Unreachable(ureq::Error),
     /// Icecast answers 404 for a mount point while its source is disconnected.
-    #[error("nothing is on air there (404); check the address and the network")]
+    #[error("the Icecast server has no stream at this address (HTTP 404); check the address and the network")]
     OffAir,
     /// An HTTP status of 500 or above.
-    #[error("the server answers {0}; check the address and the network")]
+    #[error("the server responded with HTTP {0}; check the address and the network")]
     ServerFault(u16),
     /// An HTTP status from 400 to 499.
-    #[error("the server answers {0}; check the address in a browser")]
+    #[error("the server responded with HTTP {0}; check the address in a browser")]
     Rejected(u16),
     /// An HTTP Live Streaming playlist.
-    #[error("it is HLS; let ffmpeg fetch it: {}", pipe_of("ADDRESS"))]
+    #[error("HLS streams are not supported; play this one through ffmpeg: {}", pipe_of("ADDRESS"))]
     Hls,
     /// The address leads to too many playlists, perhaps in a circle.
-    #[error("its playlists only lead to further playlists")]
+    #[error("too many nested playlists; use the address of the stream itself")]
     TooManyPlaylists,
     /// The parser's message about a malformed playlist.
     #[error("{0}")]

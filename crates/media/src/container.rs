@@ -83,9 +83,9 @@ fn unrecognised(error: SymphoniaError, head: &[u8], seekable: bool) -> SourceErr
             }
             (error.to_string(), false)
         }
-        SymphoniaError::IoError(_) => ("it ends before the sound begins".to_owned(), true),
+        SymphoniaError::IoError(_) => ("the file ends before the audio begins".to_owned(), true),
         SymphoniaError::Unsupported(text) if text.starts_with("core (probe)") => {
-            ("no known format".to_owned(), false)
+            ("unknown format".to_owned(), false)
         }
         SymphoniaError::Unsupported(text) => (text.to_owned(), text.contains("moov")),
         error => (error.to_string(), false),

@@ -230,7 +230,7 @@ impl OpusTrack {
         spec: &mut AudioSpec,
     ) -> Result<(), DecodeFailure> {
         if packet.data.is_empty() {
-            return Err("an Opus packet of 0 bytes".to_owned());
+            return Err("empty Opus packet".to_owned());
         }
         let samples = self
             .inner

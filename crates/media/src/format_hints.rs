@@ -53,14 +53,14 @@ fn describe(head: &[u8]) -> Option<&'static str> {
         (b"FRM8", "DSD"),
         (b".RMF", "RealAudio"),
         (b"#!AMR", "AMR"),
-        (b"MThd", "MIDI: notes without sound"),
+        (b"MThd", "MIDI, which holds notes but no audio"),
         (b"FLV\x01", "Flash video"),
         (b".snd", "Sun AU"),
         (b"Creative Voice File", "Creative Voice"),
         (b"ajkg", "Shorten"),
         (b"tBaK", "TAK"),
         (b"OFR ", "OptimFROG"),
-        (&[0x00, 0x00, 0x01, 0xBA], "an MPEG programme stream"),
+        (&[0x00, 0x00, 0x01, 0xBA], "an MPEG program stream"),
         (b"#EXTM3U", "a playlist"),
         (b"[playlist]", "a playlist"),
         (&[0x89, b'P', b'N', b'G'], "a PNG picture"),
@@ -86,7 +86,7 @@ fn describe_container(head: &[u8]) -> Option<&'static str> {
         return wave_codec(u16::from_le_bytes([*head.get(20)?, *head.get(21)?]));
     }
     if at(0, b"RIFF") && at(8, b"AVI ") {
-        return Some("an AVI film");
+        return Some("an AVI video");
     }
     if at(0, b"OggS") && at(28, b"Speex   ") {
         return Some("Speex");
@@ -107,7 +107,7 @@ pub(super) fn wave_codec(tag: u16) -> Option<&'static str> {
         0x0160..=0x0163 => "Windows Media, WMA",
         0x2000 => "Dolby AC-3",
         0x2001 => "DTS",
-        _ => "a WAV with a codec that lanradio does not know",
+        _ => "a WAV file with an unknown codec",
     })
 }
 
@@ -127,7 +127,7 @@ pub(super) fn describe_windows_codec(head: &[u8]) -> Option<&'static str> {
 /// A codec's name as its users know it.
 pub(super) fn codec_name(id: AudioCodecId) -> String {
     let name = match id {
-        CODEC_ID_AAC => "AAC of another kind than AAC-LC mono or stereo (such as HE-AAC or 5.1)",
+        CODEC_ID_AAC => "AAC other than mono or stereo AAC-LC (such as HE-AAC or 5.1)",
         CODEC_ID_AC3 => "Dolby AC-3",
         CODEC_ID_EAC3 => "Dolby E-AC-3",
         CODEC_ID_AC4 => "Dolby AC-4",
@@ -140,12 +140,12 @@ pub(super) fn codec_name(id: AudioCodecId) -> String {
         CODEC_ID_MONKEYS_AUDIO => "Monkey's Audio",
         CODEC_ID_TTA => "True Audio",
         CODEC_ID_OPUS => "a damaged Opus header",
-        CODEC_ID_FLAC => "FLAC of an unknown kind",
-        CODEC_ID_ALAC => "ALAC of an unknown kind",
-        CODEC_ID_VORBIS => "Vorbis of an unknown kind",
-        CODEC_ID_MP1 | CODEC_ID_MP2 | CODEC_ID_MP3 => "MPEG audio of an unknown kind",
+        CODEC_ID_FLAC => "an unknown variant of FLAC",
+        CODEC_ID_ALAC => "an unknown variant of ALAC",
+        CODEC_ID_VORBIS => "an unknown variant of Vorbis",
+        CODEC_ID_MP1 | CODEC_ID_MP2 | CODEC_ID_MP3 => "an unknown variant of MPEG audio",
         CODEC_ID_ADPCM_G722 | CODEC_ID_ADPCM_G726 | CODEC_ID_ADPCM_G726LE => "G.722 or G.726",
-        other => return format!("a codec without a name here ({other})"),
+        other => return format!("an unknown codec ({other})"),
     };
     name.to_owned()
 }

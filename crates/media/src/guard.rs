@@ -30,7 +30,7 @@ pub(super) fn guarded<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     let outer = GUARDED.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
     GUARDED.set(outer);
-    result.map_err(|_| "the decoder stumbled over it".to_owned())
+    result.map_err(|_| "the decoder crashed".to_owned())
 }
 
 #[cfg(test)]

@@ -40,7 +40,7 @@ impl LiveBuffer {
     /// Says that the rate is none of [`DEVICE_RATES`].
     pub fn new(rate: u32, may_wait: bool) -> Result<LiveBuffer, String> {
         if !DEVICE_RATES.contains(&rate) {
-            return Err(format!("a rate of {rate} Hz is not supported"));
+            return Err(format!("a sample rate of {rate} Hz is not supported"));
         }
         let filter = SincInterpolationParameters::new(128, WindowFunction::BlackmanHarris2)
             .oversampling_factor(256)

@@ -61,7 +61,7 @@ impl MpegTrack {
             }
         }
         if decoded.iter().all(Vec::is_empty) {
-            return Err("there is no whole frame in a packet".to_owned());
+            return Err("a packet contains no complete frame".to_owned());
         }
         trim(packet, &mut decoded);
         self.decoded = std::mem::replace(planes, decoded);
@@ -75,13 +75,13 @@ impl MpegTrack {
     ) -> Result<(), DecodeFailure> {
         // After a frame that cannot be read, the next one finds nothing of it: what was before would be noise.
         let reservoir = std::mem::take(&mut self.reservoir);
-        let header = frame.first_chunk().ok_or("a frame without a header")?;
+        let header = frame.first_chunk().ok_or("a frame has no header")?;
         let header = FrameHeader::parse(*header).map_err(|error| error.to_string())?;
         let start = if header.crc_protected { 6 } else { 4 };
         let parts = frame
             .get(start..)
             .and_then(|frame| frame.split_at_checked(header.side_info_len()));
-        let (side, data) = parts.ok_or("a frame that is too short")?;
+        let (side, data) = parts.ok_or("a frame is too short")?;
         // How far before this frame its data begin: nine bits in version 1, else eight.
         let is_version_1 = header.version.granules() == 2;
         let begin = match is_version_1 {

@@ -30,22 +30,22 @@ pub const MAX_COMPLEXITY: u8 = 10;
 #[derive(Debug, thiserror::Error)]
 pub enum OpusError {
     /// A bitrate outside [`BITRATE_KBPS`].
-    #[error("bitrate of {0} kbit/s: choose 6 to 510")]
+    #[error("a bitrate of {0} kbit/s is out of range: choose 6 to 510")]
     Bitrate(u32),
     /// A complexity above [`MAX_COMPLEXITY`].
-    #[error("complexity of {0}: choose 0 to 10")]
+    #[error("a complexity of {0} is out of range: choose 0 to 10")]
     Complexity(u8),
     /// A frame to encode that is not [`FRAME_VALUES`] long.
-    #[error("encoding a frame of {0} values: a frame has 1920")]
+    #[error("cannot encode a frame of {0} values: expected 1920")]
     FrameLength(usize),
     /// A packet without a byte; concealment is asked for with [`Decoder::conceal`].
-    #[error("decoding a packet of 0 bytes")]
+    #[error("cannot decode an empty packet")]
     Empty,
     /// A packet of another duration than 20 ms.
-    #[error("decoding a packet of {0} samples: a frame has 960")]
+    #[error("cannot decode a packet of {0} samples: expected 960")]
     PacketDuration(usize),
     /// An encoder of another look-ahead: the arithmetic of track lengths would be wrong.
-    #[error("libopus looks {0} samples ahead: lanradio is made for 312")]
+    #[error("libopus has a look-ahead of {0} samples, but lanradio requires 312")]
     Lookahead(i32),
     /// libopus refused.
     #[error("{action}: {cause}")]
@@ -109,7 +109,7 @@ impl Encoder {
     /// A config outside its limits, no memory, or a libopus with another look-ahead.
     pub fn new(config: EncoderConfig) -> Result<Encoder, OpusError> {
         config.check()?;
-        let make = OpusError::during("making an Opus encoder");
+        let make = OpusError::during("creating an Opus encoder");
         let mut inner = libopus::Encoder::new(
             super::SAMPLE_RATE,
             libopus::Channels::Stereo,
@@ -160,7 +160,7 @@ impl Decoder {
     pub fn new() -> Result<Decoder, OpusError> {
         libopus::Decoder::new(super::SAMPLE_RATE, libopus::Channels::Stereo)
             .map(|inner| Decoder { inner })
-            .map_err(OpusError::during("making an Opus decoder"))
+            .map_err(OpusError::during("creating an Opus decoder"))
     }
 
     /// Decodes one packet. The output may exceed ±1.

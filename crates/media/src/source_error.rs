@@ -16,7 +16,7 @@ pub enum SourceError {
     #[error("is a directory: name the files in it, as in FOLDER/*")]
     Directory,
     /// A device, a socket or a named pipe.
-    #[error("is not a regular file: to play a pipe, say `lanradio send - < PIPE`")]
+    #[error("is not a regular file: to play a pipe, run `lanradio send - < PIPE`")]
     NotAFile,
     /// The operating system refused to open or read the file's beginning.
     #[error("cannot be read: {0}")]
@@ -34,13 +34,13 @@ pub enum SourceError {
     },
     /// An MP4 on a pipe whose index comes after the sound.
     #[error(
-        "has its index (moov) at the end, which a pipe cannot jump to: play the file by its name, or move the index \
+        "has its index (moov) at the end, which cannot be reached through a pipe: pass the file by name, or move the index \
          with `ffmpeg -i IN.m4a -c copy -movflags +faststart OUT.m4a`"
     )]
     IndexAtEnd,
     /// A CAF on a pipe: its reader goes to the end first.
     #[error(
-        "is a CAF file, which cannot be played from a pipe: play the file by its name, or convert it, as in \
+        "is a CAF file, which cannot be played from a pipe: pass the file by name, or convert it, as in \
          `ffmpeg -i IN.caf OUT.flac`"
     )]
     NeedsFile,
@@ -50,16 +50,16 @@ pub enum SourceError {
     )]
     IndexMissing,
     /// A container without sound.
-    #[error("has no audio track: choose a file with sound in it")]
+    #[error("has no audio track: choose a file that contains audio")]
     NoAudioTrack,
     /// An MP4 that was sold with a lock.
     #[error(
-        "is copy-protected, so that only the shop's own programs play it: ask the shop for a copy without protection"
+        "is copy-protected (DRM) and plays only in the seller's own apps: ask the seller for an unprotected copy"
     )]
     Protected,
     /// A rate that no recording has: a damaged header.
     #[error(
-        "claims a sample rate of {0} Hz, and 1000 to 768000 can be played: its header is damaged"
+        "claims a sample rate of {0} Hz, outside the supported 1000 to 768000 Hz: its header is damaged"
     )]
     SampleRate(u32),
     /// A codec that cannot be decoded here.
@@ -69,7 +69,7 @@ pub enum SourceError {
     Codec(String),
     /// More channels than can be mixed to stereo sensibly.
     #[error(
-        "has {0} channels, and at most 8 can be mixed to stereo: convert it, as in `ffmpeg -i IN -ac 2 OUT.flac`"
+        "has {0} channels, but at most 8 can be mixed to stereo: convert it, as in `ffmpeg -i IN -ac 2 OUT.flac`"
     )]
     Channels(usize),
     /// The middle of the file cannot be decoded. Everything before was delivered.
@@ -82,7 +82,7 @@ pub enum SourceError {
     },
     /// The file holds less sound than its header promises. All of it was delivered.
     #[error(
-        "has only {at_seconds:.1} s of the {promised_seconds:.1} s that it promises, cut off or damaged: copy or \
+        "has only {at_seconds:.1} s of the {promised_seconds:.1} s stated in its header, so it is truncated or damaged: copy or \
          download it again"
     )]
     Truncated {

@@ -39,13 +39,13 @@ impl fmt::Debug for Digest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PushError {
     /// The track has its last packet already.
-    #[error("adding a packet to a finished track")]
+    #[error("cannot add a packet to a finished track")]
     Finished,
     /// An empty packet, or one over [`MAX_PAYLOAD_BYTES`].
-    #[error("adding a packet of {0} bytes: a frame has 1 to 1275")]
+    #[error("cannot add a packet of {0} bytes: expected 1 to 1275")]
     PacketLength(usize),
     /// [`MAX_FRAMES`] are there.
-    #[error("adding a packet to a track of 2^32 frames, the limit")]
+    #[error("cannot add a packet: the track has reached its limit of 2^32 frames")]
     Full,
 }
 

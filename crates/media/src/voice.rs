@@ -29,7 +29,7 @@ pub fn read(mut source: Source, levels: bool) -> Result<Vec<f32>, String> {
         // Codecs pad.
         if samples.len() > MAX_SECONDS * SECOND + SECOND / 2 {
             return Err(format!(
-                "an announcement lasts {MAX_SECONDS} s at most; shorten it, or play it between two songs with lanradio add --next"
+                "a recorded announcement can last at most {MAX_SECONDS} s; shorten it, or play it between two songs with lanradio add --next"
             ));
         }
     }

@@ -31,7 +31,7 @@ enum Failure {
     #[error(transparent)]
     Radio(#[from] RadioError),
     #[error(
-        "this is a web page; look there for the address of the stream, or of an M3U or PLS playlist"
+        "this is a web page, not a stream; look on the page for a link to the stream, or to an M3U or PLS playlist"
     )]
     WebPage,
     #[error(transparent)]
@@ -157,7 +157,7 @@ pub(super) fn encode(
     reception.finish()?;
     match (reception.frames, failure) {
         (frames, Some(why)) => to.send(problem(&why.to_string(), frames == 0))?,
-        (0, None) => to.send(problem("there is no sound at this address", true))?,
+        (0, None) => to.send(problem("no audio found at this address", true))?,
         (_, None) => {}
     }
     to.send(Encoded::End)

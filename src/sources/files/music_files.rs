@@ -48,10 +48,10 @@ pub struct MusicFiles {
 #[derive(Debug, thiserror::Error)]
 pub enum MusicError {
     /// An address that is neither HTTP nor HTTPS.
-    #[error("to play what is at an address, let ffmpeg fetch it: {}", pipe_of(.0))]
+    #[error("only http and https addresses can be played directly; play this one through ffmpeg: {}", pipe_of(.0))]
     Address(String),
     /// Only pictures, texts, and folders and playlists without music were named.
-    #[error("there is no music in {}: name a music file, or a folder of them", .0.display())]
+    #[error("there is no music in {}: name a music file, or a folder that contains music files", .0.display())]
     NoMusic(PathBuf),
     /// A folder or a playlist cannot be read.
     #[error("cannot read {}: {source}", path.display())]

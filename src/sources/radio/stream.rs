@@ -134,7 +134,7 @@ impl Stream {
         loop {
             let why = match piece {
                 Ok(piece) if !piece.is_empty() || !self.is_radio() => return Ok(piece),
-                Ok(_) => io::Error::other("the server has hung up"),
+                Ok(_) => io::Error::other("the server closed the connection"),
                 Err(error) => error,
             };
             let brought = self.position - std::mem::replace(&mut self.connected_at, self.position);
@@ -171,7 +171,7 @@ impl Stream {
             .map_err(io::Error::other)?;
         if again.kind != self.connection.kind {
             self.tries = TRIES;
-            return Err(io::Error::other("the server sends something else now"));
+            return Err(io::Error::other("the server changed the stream's content type"));
         }
         self.connection.body = again.body;
         if !self.is_endless() {

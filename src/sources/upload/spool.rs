@@ -26,13 +26,13 @@ pub struct Spool {
 #[derive(Debug, thiserror::Error)]
 pub enum SpoolError {
     /// More than one file may have.
-    #[error("a file can have {} MiB here; encode it, or cut it into parts", .0 / MIB)]
+    #[error("the file exceeds the upload limit of {} MiB; compress it, or split it into parts", .0 / MIB)]
     TooLong(u64),
     /// The disk is full, or nearly so.
-    #[error("the disk of this computer is full; make room in {}, or take another computer", .0.display())]
+    #[error("this computer's disk is full; free some space in {}, or upload to another computer", .0.display())]
     Full(PathBuf),
     /// The system says no.
-    #[error("cannot keep a file in {}: {source}", folder.display())]
+    #[error("cannot store the upload in {}: {source}", folder.display())]
     Os {
         /// Where.
         folder: PathBuf,

@@ -109,7 +109,7 @@ impl Container for Adts {
         let left = Frames::<Header>::left(input)?;
         let mut frames = Frames::<Header>::new();
         let Some(first) = frames.next(input)? else {
-            return decode_error("there is no sound behind its first bytes");
+            return decode_error("no audio frames follow the first bytes");
         };
         let playing = first.header;
         let mut track = playing.track();

@@ -50,7 +50,7 @@ impl Container for Caf {
     fn open(input: &mut Input<'_>) -> Result<Opened<Caf>> {
         let begin = input.take(FILE_HEADER_BYTES + HEADER_BYTES + DESCRIPTION_BYTES)?;
         let Some(coding) = coding(&begin) else {
-            return decode_error("its header does not say what its samples are");
+            return decode_error("the header does not specify the sample format");
         };
         for _ in 0..MAX_CHUNKS {
             let header = input.take(HEADER_BYTES)?;
@@ -71,7 +71,7 @@ impl Container for Caf {
             }
             input.skip(size)?;
         }
-        decode_error("it has a header, but no sound")
+        decode_error("the file has a header but no audio")
     }
 
     fn next_packet(&mut self, input: &mut Input<'_>, track: &mut Track) -> Result<Option<Packet>> {

@@ -75,11 +75,11 @@ impl Coding {
                     }
                     number(24)
                 }
-                _ => return unsupported_error("a WAV with a codec that lanradio does not know"),
+                _ => return unsupported_error("a WAV file with an unknown codec"),
             };
         }
         if count == 0 || format.len() < 16 {
-            return decode_error("its header names no channels");
+            return decode_error("the header specifies no channels");
         }
         let bytes = match bits {
             0 => block / count,
@@ -108,7 +108,7 @@ impl Coding {
             (7, _) => (CODEC_ID_PCM_MULAW, Some(plain(1, count))),
             (2, _) => (CODEC_ID_ADPCM_MS, packed(7, 2)),
             (0x11, _) => (CODEC_ID_ADPCM_IMA_WAV, packed(4, 1)),
-            _ => return unsupported_error(wave_codec(tag).unwrap_or("samples of an odd width")),
+            _ => return unsupported_error(wave_codec(tag).unwrap_or("unsupported sample width")),
         };
         match blocks {
             Some(blocks) => Ok(Coding {
@@ -117,7 +117,7 @@ impl Coding {
                 channels,
                 blocks,
             }),
-            None => decode_error("its header names blocks that are too short"),
+            None => decode_error("the block size in the header is too small"),
         }
     }
 
@@ -127,14 +127,14 @@ impl Coding {
     /// As [`Coding::of_wave`].
     pub(super) fn of_aiff(common: &[u8], compressed: bool) -> Result<Coding> {
         let Some((&[c0, c1, _, _, _, _, b0, b1], rest)) = common.split_first_chunk() else {
-            return decode_error("its header is too short");
+            return decode_error("the header is too short");
         };
         let (count, bits) = (u16::from_be_bytes([c0, c1]), u16::from_be_bytes([b0, b1]));
         let Some(rate) = rest.first_chunk().map(|rate| extended(*rate)) else {
-            return decode_error("its header is too short");
+            return decode_error("the header is too short");
         };
         if count == 0 {
-            return decode_error("its header names no channels");
+            return decode_error("the header specifies no channels");
         }
         let name = rest.get(10..14).filter(|_| compressed).unwrap_or(b"NONE");
         let (codec, blocks) = match (&name.to_ascii_lowercase()[..], bits.div_ceil(8)) {
@@ -151,7 +151,7 @@ impl Coding {
             (b"alaw", _) => (CODEC_ID_PCM_ALAW, plain(1, count)),
             (b"ulaw", _) => (CODEC_ID_PCM_MULAW, plain(1, count)),
             (b"ima4", _) => (CODEC_ID_ADPCM_IMA_QT, quicktime(count)),
-            _ => return unsupported_error("an AIFF with a codec that lanradio does not know"),
+            _ => return unsupported_error("an AIFF file with an unknown codec"),
         };
         let channels = Channels::Discrete(count);
         Ok(Coding {

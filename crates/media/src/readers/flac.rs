@@ -71,7 +71,7 @@ impl Container for Flac {
         loop {
             let header = input.take(4)?;
             let &[kind, a, b, c] = &header[..] else {
-                return decode_error("it ends before the sound begins");
+                return decode_error("the file ends before the audio begins");
             };
             let length = u32::from_be_bytes([0, a, b, c]) as usize;
             match kind & 0x7F {
@@ -85,7 +85,7 @@ impl Container for Flac {
             }
         }
         let Some(stream) = stream.flatten() else {
-            return decode_error("its header does not say what its samples are");
+            return decode_error("the header does not specify the sample format");
         };
         let mut params = AudioCodecParameters::new();
         params

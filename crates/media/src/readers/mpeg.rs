@@ -241,7 +241,7 @@ impl Container for Mpeg {
         };
         let start = input.position();
         let Some(Frame { header, data, .. }) = mpeg.frames.next(input)? else {
-            return decode_error("there is no sound behind its first bytes");
+            return decode_error("no audio frames follow the first bytes");
         };
         let mut params = AudioCodecParameters::new();
         params

@@ -121,7 +121,7 @@ impl Container for Riff {
         let mut chunks = Chunks::read(form, input)?;
         let tags = chunks.tags();
         let Some((position, size)) = chunks.sound else {
-            return decode_error("it has a header, but no sound");
+            return decode_error("the file has a header but no audio");
         };
         if input.position() != position {
             input.seek(position)?;
@@ -136,7 +136,7 @@ impl Container for Riff {
             });
         }
         let Some(coding) = chunks.coding else {
-            return decode_error("its header does not say what its samples are");
+            return decode_error("the header does not specify the sample format");
         };
         let info = if form == Form::Wave { WAVE } else { AIFF };
         let opened = Riff::of_samples(coding, size, info, input);
