@@ -11,10 +11,15 @@ const PORT: u16 = 9_875;
 const VERSION_1: u8 = 0x20;
 const DELETION: u8 = 0x04;
 
-/// Where a station on `group` is announced: for IPv4 in the local scope, where ffmpeg listens, and where PipeWire does.
+/// The SAP groups on which a station on `group` is announced.
+///
+/// For IPv4 these are the local scope and the global scope, where ffmpeg listens. For IPv6 it is the SAP group in the scope of `group`.
+///
+/// 224.0.0.56 is left out on purpose. PipeWire's `module-rtp-sap` listens there and plays every session that is announced, and PipeWire 1.4
+/// decodes our packets as full-scale bursts. The module has no default IPv6 group.
 pub fn destinations(group: SocketAddr) -> Vec<SocketAddr> {
     let groups = match group.ip() {
-        IpAddr::V4(_) => [[239, 255, 255, 255], [224, 2, 127, 254], [224, 0, 0, 56]]
+        IpAddr::V4(_) => [[239, 255, 255, 255], [224, 2, 127, 254]]
             .map(IpAddr::from)
             .to_vec(),
         IpAddr::V6(ip) => vec![[ip.segments()[0] & 0xff0f, 0, 0, 0, 0, 0, 2, 0x7ffe].into()],
@@ -47,4 +52,28 @@ pub fn announcement(name: &str, group: SocketAddr, ttl: u32, is_over: bool) -> V
         description.to_string().as_bytes(),
     ]
     .concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn announced_on(group: &str) -> Vec<String> {
+        let destinations = destinations(group.parse().unwrap());
+        destinations.iter().map(SocketAddr::to_string).collect()
+    }
+
+    #[test]
+    fn ipv4_station_is_not_announced_on_the_group_of_pipewire() {
+        assert_eq!(
+            announced_on("239.255.77.77:5004"),
+            ["239.255.255.255:9875", "224.2.127.254:9875"]
+        );
+    }
+
+    #[test]
+    fn ipv6_station_is_announced_only_on_the_standard_group_of_its_scope() {
+        assert_eq!(announced_on("[ff12::4c52]:5004"), ["[ff02::2:7ffe]:9875"]);
+        assert_eq!(announced_on("[ff15::4c52]:5004"), ["[ff05::2:7ffe]:9875"]);
+    }
 }
