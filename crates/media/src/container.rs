@@ -23,6 +23,10 @@ const MAX_CAF_PACKET: u64 = 4096;
 /// A source that is at most this much shorter than its header promises has ended, not been cut off.
 const TRUNCATION_SLACK_SECONDS: f64 = 0.05;
 
+// symphonia reports both of these as `Unsupported`, and only the text tells them apart. A test pins the texts to the locked version.
+const NO_FORMAT_FOUND: &str = "core (probe): no suitable format reader found";
+const NO_MP4_INDEX: &str = "isomp4: missing moov atom";
+
 /// What the container says about the track's length, in samples at the track's rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Length {
@@ -84,10 +88,8 @@ fn unrecognised(error: SymphoniaError, head: &[u8], seekable: bool) -> SourceErr
             (error.to_string(), false)
         }
         SymphoniaError::IoError(_) => ("the file ends before the audio begins".to_owned(), true),
-        SymphoniaError::Unsupported(text) if text.starts_with("core (probe)") => {
-            ("unknown format".to_owned(), false)
-        }
-        SymphoniaError::Unsupported(text) => (text.to_owned(), text.contains("moov")),
+        SymphoniaError::Unsupported(NO_FORMAT_FOUND) => ("unknown format".to_owned(), false),
+        SymphoniaError::Unsupported(text) => (text.to_owned(), text == NO_MP4_INDEX),
         error => (error.to_string(), false),
     };
     if head.starts_with(b"caff") && !seekable {
@@ -267,4 +269,27 @@ fn durations_are_samples(
 ) -> bool {
     let per_second = ticks_per_second(track);
     is_mp4(format) && per_second.is_some() && per_second == params.sample_rate
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use super::*;
+
+    #[test]
+    fn unknown_format_and_missing_index_are_recognised_in_symphonias_errors() {
+        let error_of =
+            |bytes: &[u8]| probe(Box::new(Cursor::new(bytes.to_vec())), bytes, None).err();
+        let error = error_of(&[b'x'; 4_096]);
+        assert!(
+            matches!(&error, Some(SourceError::NotAudio { what }) if what == "unknown format"),
+            "{error:?}"
+        );
+        let error = error_of(b"\0\0\0\x14ftypM4A \0\0\0\0M4A \0\0\0\x10free\0\0\0\0\0\0\0\0");
+        assert!(
+            matches!(error, Some(SourceError::IndexMissing)),
+            "{error:?}"
+        );
+    }
 }
