@@ -1,5 +1,8 @@
-//! How far apart do two rooms sound? `cargo run --release --example apart -- RECORDING` says it of a stereo recording (WAV, FLAC, Ogg …) that
-//! has one of them on the left and the other on the right.
+//! Measures the delay between two rooms in a stereo recording.
+//!
+//!     cargo run --release --example apart -- RECORDING
+//!
+//! The recording (WAV, FLAC, Ogg …) has one room on the left channel and the other on the right.
 
 #![allow(
     clippy::print_stdout,

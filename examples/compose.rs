@@ -1,11 +1,11 @@
-//! What does the demo play? Music that this program composes, so that it is ours, small, and free of rights.
+//! Generates the demo music, so that it is small and free of third-party rights.
 //!
 //!     cargo run --release --example compose -- OUT.wav
 //!
-//! Thirty seconds, stereo, 48 kHz, 16 bit: a slow progression in D major, with a pad, a bass, a plucked arpeggio that
-//! echoes from side to side, a melody of bells and soft percussion. Everything is sine waves, seeded noise and envelopes,
-//! so that the same program makes the same file (to rounding in the platform's `sin`). Left and right differ all the time
-//! (swapped or mixed channels would be heard), and each bar has its own harmony (a skip would be heard, too).
+//! The piece is thirty seconds of 48 kHz 16-bit stereo: a slow progression in D major, with a pad, a bass, a plucked arpeggio that echoes
+//! from side to side, a bell melody and soft percussion. It uses only sine waves, seeded noise and envelopes, so every run produces the
+//! same file (apart from rounding in the platform's `sin`). The channels always differ, so that swapped or mixed channels are audible, and
+//! each bar has its own harmony, so that a skip is audible.
 
 use std::f32::consts::TAU;
 use std::fs::File;

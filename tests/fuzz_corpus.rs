@@ -1,5 +1,6 @@
-//! Do the fuzzers start from everything that the parsers can say? The committed corpus reaches every way to be refused and
-//! packets that are accepted. Made anew with `cargo test --test fuzz_corpus -- --ignored`.
+//! Checks that the committed fuzz corpus reaches every rejection reason and every kind of accepted input.
+//!
+//! Regenerate the corpus with `cargo test --test fuzz_corpus -- --ignored`.
 
 #[path = "../fuzz/fuzz_targets/station.rs"]
 mod station;

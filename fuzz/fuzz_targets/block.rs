@@ -1,4 +1,6 @@
-//! Whatever an answer to a copy may be: read or refused, and never more packets than it has room for.
+//! Fuzz target for blocks of copied frames.
+//!
+//! A block is parsed or rejected, and never yields more packets than its bytes can hold.
 #![no_main]
 
 use lanradio::wire::block::Block;

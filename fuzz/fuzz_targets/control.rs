@@ -1,4 +1,6 @@
-//! Whatever comes to the control port: parsed or refused, and what is parsed is written back to the same message.
+//! Fuzz target for datagrams on the control port.
+//!
+//! A datagram is parsed or rejected, and a parsed message survives a round trip.
 #![no_main]
 
 use lanradio::wire::control::Message;

@@ -1,4 +1,6 @@
-//! Whatever is said on the directory's group: parsed or refused, and it leads a name to none but its own groups.
+//! Fuzz target for notices on the directory group.
+//!
+//! A notice is parsed or rejected, and can map a station name only to one of that name's own groups.
 #![no_main]
 
 use lanradio::station::directory::Directory;

@@ -1,5 +1,7 @@
-//! A listener and foreign senders that do what they like: numbers that jump, times that run backwards, pauses, goodbyes, several
-//! sources at once. It never panics or hangs, hands out no block that was not filled, and counts every one.
+//! Fuzz target for playout of RTP streams from other programs.
+//!
+//! The senders jump in sequence number, run backwards in time, pause, say goodbye and overlap. The listener never panics or hangs, outputs
+//! no unfilled block, and counts every block.
 #![no_main]
 
 use std::net::{IpAddr, Ipv4Addr};

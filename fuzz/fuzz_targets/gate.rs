@@ -1,4 +1,6 @@
-//! Whatever somebody without the key sends, from a member's address, or does to a member's datagram: nothing gets in, and nothing is answered.
+//! Fuzz target for the gate that authenticates datagrams.
+//!
+//! A sender without the key uses a member's address or alters a member's datagram. Nothing is accepted, and nothing is answered.
 #![no_main]
 
 use std::cell::RefCell;

@@ -1,5 +1,6 @@
-//! Whatever comes by HTTP: submissions to a leader, plans and blocks of frames to an heir. Taken or refused; what is taken is
-//! played, covered and led on with, and the lists and the memory stay bounded.
+//! Fuzz target for HTTP bodies: submissions to a leader, and plans and frame blocks for its successor.
+//!
+//! Each is accepted or rejected. The node then plays, covers and leads with what it accepted, and its lists and memory stay bounded.
 #![no_main]
 
 mod station;

@@ -1,4 +1,6 @@
-//! Whatever comes by multicast DNS: nothing panics or loops, and an answer is one small packet.
+//! Fuzz target for multicast DNS packets.
+//!
+//! The responder never panics or loops, and each answer is one small packet.
 #![no_main]
 
 use std::sync::LazyLock;

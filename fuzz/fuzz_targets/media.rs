@@ -1,5 +1,6 @@
-//! Whatever comes to the media port: parsed or refused, and what is parsed as ours is written back to the same packet. What is
-//! not ours may be another program's.
+//! Fuzz target for datagrams on the media port.
+//!
+//! A datagram is parsed or rejected, and a lanradio packet survives a round trip. Other datagrams are also tried as another program's RTP.
 #![no_main]
 
 use lanradio::wire::foreign::ForeignPacket;

@@ -1,5 +1,6 @@
-//! Whatever comes to the port for MPD's clients: lines are found, however they are cut, commands read or refused in one line, and songs
-//! found or not.
+//! Fuzz target for input from MPD clients.
+//!
+//! Lines are found however the input is split, each command is parsed or rejected with a one-line error, and song filters can be evaluated.
 #![no_main]
 
 use lanradio::wire::mpd::{Command, Conversation, Tags, Turn};

@@ -1,6 +1,7 @@
-//! A real node on a hostile network: a leader, an heir or a listener that waits, with a partner that is honest and may die, and
-//! somebody who sends whatever he likes in the station's name. It never panics, what it puts out and remembers is bounded, and as
-//! long as it leads it sends.
+//! Fuzz target for a complete node on a hostile network.
+//!
+//! The node is a leader, a successor or a waiting listener. It has an honest partner that may die, and a third party sends arbitrary
+//! messages in the station's name. The node never panics, its output and memory are bounded, and it keeps sending while it leads.
 #![no_main]
 
 mod station;

@@ -1,4 +1,6 @@
-//! Whatever is said to be a plan: read or refused, and one that is read answers every question.
+//! Fuzz target for serialised plans.
+//!
+//! A plan is parsed or rejected, and a parsed plan answers every query.
 #![no_main]
 
 use lanradio::station::Frames;

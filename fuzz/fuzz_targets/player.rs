@@ -1,6 +1,7 @@
-//! A real listener on a hostile network: packets and heartbeats of one station in any order and with any twist, others in
-//! between, and pauses. It never panics, and whatever comes, no index is decided twice or out of order, every block is counted, and a
-//! buffer that adapts keeps its limits.
+//! Fuzz target for a listener's player on a hostile network.
+//!
+//! One station's packets and heartbeats arrive in any order and with any alteration, mixed with other stations' traffic and with pauses.
+//! The player never panics, decides no frame twice or out of order, counts every block, and keeps an adaptive buffer within its limits.
 #![no_main]
 
 use std::time::Duration;

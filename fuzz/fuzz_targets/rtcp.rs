@@ -1,4 +1,6 @@
-//! Whatever comes to the RTCP port: read or refused, and no more goodbyes than a datagram has room for.
+//! Fuzz target for datagrams on the RTCP port.
+//!
+//! A datagram is parsed or rejected, and never yields more goodbyes than its bytes can hold.
 #![no_main]
 
 use lanradio::wire::rtcp;

@@ -1,4 +1,6 @@
-//! Whatever somebody without the key does to a signed request: it is refused.
+//! Fuzz target for signed HTTP requests.
+//!
+//! Any change made without the key causes the request to be rejected.
 #![no_main]
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

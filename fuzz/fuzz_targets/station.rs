@@ -1,5 +1,6 @@
-//! Two computers of one station, as the commands drive them, and somebody who sends in its name: what both targets and the corpus test
-//! drive.
+//! A two-node station and a third party that sends in its name, shared by the `node` and `http` targets and the corpus test.
+//!
+//! The nodes are driven in the same way as by the commands.
 #![allow(dead_code, reason = "each target drives its part of it")]
 
 use std::collections::{BTreeMap, VecDeque};

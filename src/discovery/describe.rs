@@ -1,4 +1,4 @@
-//! `lanradio sdp`: asks who is on air, and writes the session description.
+//! The `lanradio sdp` command, which queries the leader and writes the station's session description.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

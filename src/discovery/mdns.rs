@@ -1,4 +1,6 @@
-//! How do phones and apps find this computer? A responder on the servers' thread answers their questions, once a second at most.
+//! Multicast DNS responder, through which phones and apps find this computer.
+//!
+//! It runs on the servers' thread and multicasts an answer at most once a second.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};

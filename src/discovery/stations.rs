@@ -1,4 +1,4 @@
-//! `lanradio stations`: what is on air on this network?
+//! The `lanradio stations` command, which lists the stations on air on the network.
 
 use serde_json::{Value, json};
 

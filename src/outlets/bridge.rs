@@ -1,7 +1,7 @@
-//! `lanradio bridge`: carries a station from whichever of two networks has it into the other one.
+//! The `lanradio bridge` command, which forwards a station between two networks.
 //!
-//! Each side has a thread, on which it is a member of what it hears (`engine::inlet`), and a leader for what the other side hears
-//! (`station::outlet`). With a passphrase, each has a gate of its own.
+//! The station may be on either network. Each side has its own thread, which is a member of the station that it hears (`engine::inlet`) and
+//! acts as the leader for the station that the other side hears (`station::outlet`). With a passphrase, each side has its own gate.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
-//! How is the station sent to an Icecast server? As the endless body of a `PUT`, without chunks, which Icecast 2.4 does not read.
+//! Icecast source client.
+//!
+//! The station is sent as the endless body of a `PUT` request. The body is not chunked, because Icecast 2.4 cannot read chunks.
 
 use std::fmt;
 use std::io;

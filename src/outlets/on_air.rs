@@ -1,7 +1,7 @@
-//! How does the station become an endless Ogg Opus stream, for HTTP and for Icecast? Its packets go in as they are, when they are heard.
+//! The station as an endless Ogg Opus stream, for HTTP clients and for Icecast.
 //!
-//! There is no burst of past seconds: so whoever connects again, to whichever node, hears nothing twice. Pauses are filled with silence,
-//! since players and servers give up on a stream that stands still.
+//! Packets are copied unchanged at the time they are played. A new connection gets no burst of past audio, so a client that reconnects, to
+//! any node, hears nothing twice. Pauses are filled with silence, because players and servers drop a stream that stalls.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! `lanradio relay`: takes part as a standby without a loudspeaker, and sends the station to an Icecast server.
+//! The `lanradio relay` command: a standby without audio output that streams the station to an Icecast server.
 
 use std::io::Read;
 use std::path::Path;

@@ -1,5 +1,6 @@
-//! How does a recording or a microphone become an announcement? A thread encodes the voice, and the leader is asked for it until it is
-//! in the plan.
+//! Spoken announcements, from a recording or a microphone.
+//!
+//! The voice is encoded locally (a microphone on its own thread). The request to play it is repeated until it appears in the leader's plan.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

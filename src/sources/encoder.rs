@@ -1,11 +1,11 @@
-//! Who turns files into frames while others are on air? Threads of their own, ahead of real time.
+//! Encoder threads, which turn files into frames ahead of real time.
 //!
-//! Each makes one sound. Files that follow each other are encoded as if they were one, so that there is no gap between them: when a file
-//! has been read, its encoder asks what comes next, and only then is the track at its end. What each of two tracks needs to sound right
-//! without the other comes with them (see `station::apart`); so does what leads from the last one of a loop into the first one.
+//! Each thread encodes one continuous sound. Consecutive files are encoded as if they were one, so that there is no gap between them: at
+//! the end of a file the encoder asks what comes next, and only then finishes the track. It also produces the frames that two adjacent
+//! tracks need if one is played without the other (see `station::apart`), and the frames that join the last track of a loop to the first.
 //!
-//! Packets are handed over one by one through a bounded channel: a full channel is what slows an encoder down, so that whoever keeps the
-//! tracks decides how far ahead it may run.
+//! Packets pass through a bounded channel one at a time. A full channel blocks the encoder, so the owner of the tracks decides how far
+//! ahead it runs.
 
 mod radio;
 

@@ -1,7 +1,7 @@
-//! How does what a user wants to send become part of the programme?
+//! The source that adds a user's files to the queue and schedules their encoding.
 //!
-//! All songs are listed at once, and encoded one by one: what plays soon, and half an hour after it, at an easy pace as soon as there is no
-//! hurry. So a list may be as long as it likes. What is given to be handed over is encoded at once.
+//! All songs are listed at once but encoded one by one, up to half an hour ahead of playback, and at a low pace once enough is ready. A
+//! playlist can therefore be of any length. Songs that are to be handed over to another node are encoded immediately.
 
 mod listing;
 mod pace;

@@ -1,6 +1,7 @@
-//! What is behind an address on the internet? A file, a radio, or a playlist of them.
+//! Resolution of an HTTP address into streams: a file, a radio station, or a playlist of them.
 //!
-//! Only the command line leads here, and a playlist only to other addresses: nobody else makes this computer fetch anything.
+//! Addresses come only from the command line, and a remote playlist can lead only to other addresses, never to local files. Nobody else can
+//! make this computer fetch anything.
 
 mod connection;
 mod icy;

@@ -1,6 +1,7 @@
-//! Which songs are in the files that somebody wants to send? A thread looks, one file after the other: a disk may be slow, or asleep.
+//! Background scan of the files to send, for their titles and lengths.
 //!
-//! So the queue shows all songs soon, though most of them are encoded much later.
+//! A separate thread opens the files one by one, because a disk may be slow or spun down. The queue thus shows every song early, although
+//! most are encoded much later.
 
 use std::path::{Path, PathBuf};
 

@@ -1,9 +1,10 @@
-//! Which AAC is it? AAC-LC of one or two channels is what symphonia 0.6 decodes; its relatives are recognised, and named, here.
+//! Detection of AAC profiles.
 //!
-//! HE-AAC needs the care: it is AAC-LC of half the rate with a sketch of the treble (SBR) beside it, and a decoder that
-//! overlooks the sketch plays it, dull, as if nothing were wrong. Its configuration may announce it openly, or after what an
-//! old decoder reads, or not at all: in a stream without configuration (ADTS), and in an MP4 or Matroska file that was made of
-//! one, only the frames themselves show it.
+//! symphonia 0.6 decodes only mono and stereo AAC-LC. This module recognises and names the other profiles.
+//!
+//! HE-AAC needs care. It is AAC-LC at half the sample rate plus side data for the treble (SBR), and a decoder that ignores the side data
+//! plays it muffled without reporting an error. The configuration may signal SBR explicitly, in an extension that old decoders do not read,
+//! or not at all. In ADTS, which has no configuration, and in MP4 or Matroska files made from ADTS, only the frames reveal it.
 
 use symphonia::core::audio::Channels;
 use symphonia::core::codecs::audio::AudioCodecParameters;

@@ -1,10 +1,10 @@
-//! How far apart do two loudspeakers sound? Measured in one recording that has the one on the left and the other on the right.
+//! Measurement of the delay between two loudspeakers from one stereo recording.
 //!
-//! What anybody can do who wants to know whether two rooms are in step: two microphones, or two line outputs, into one stereo
-//! recorder, which has one clock. [`Apart::of`] compares the sides second by second. The peak of the correlation says how far
-//! the right one is behind; music is thinned out and searched widely first, then closely, then between samples by a parabola. Its
-//! differences are compared, not its samples: bass is loud and says little about time. Where several delays explain a second as
-//! well (a held tone, silence, another room's sound), nothing is said about it.
+//! Anyone can check that two rooms are in sync by feeding two microphones or line outputs into one stereo recorder, which has a single
+//! clock. [`Apart::of`] compares the channels second by second, and the peak of their cross-correlation gives the delay of the right
+//! channel. The search runs over a wide range on decimated audio, then over a narrow range at the full rate, and ends with parabolic
+//! interpolation between samples. It correlates the differences of successive samples, because bass is loud but carries little timing
+//! information. A second for which several delays fit equally well (a held tone, silence, another room's sound) yields no result.
 
 use super::SAMPLE_RATE;
 

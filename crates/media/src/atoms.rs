@@ -1,6 +1,6 @@
-//! Where is what in an MP4 or QuickTime file? Such a file is a tree of boxes; each says how it is called and how long it is.
+//! Navigation in the box tree of MP4 and QuickTime files.
 //!
-//! Nothing here fails: what cannot be read is not there.
+//! Each box begins with its length and name. Nothing here returns an error: a box that cannot be read is treated as absent.
 
 use std::io::{Read, Seek, SeekFrom};
 

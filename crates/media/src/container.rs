@@ -1,4 +1,4 @@
-//! Which track of which container is to be played, and how long does it claim to be?
+//! Container detection, the choice of the audio track, and its declared length.
 
 use symphonia::core::codecs::CodecParameters;
 use symphonia::core::codecs::audio::AudioCodecParameters;

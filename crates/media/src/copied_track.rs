@@ -1,10 +1,9 @@
-//! Where do the frames of a track live that another node encodes?
+//! Storage for a track that another node encodes.
 //!
-//! They come in any order: heard on air one by one, fetched a second at a time. Each second is a block; while it has holes its
-//! packets are held one by one, and when it is full they are put together, so that a copied track takes no more memory than
-//! an encoded one; their hash is taken then, 32 bytes for a second of music, so that checking an hour of it hashes hashes only, and
-//! takes no time from what plays meanwhile. How far a standby could go on is asked ten times a second: the runs of frames without
-//! a hole answer that, however long the track is.
+//! Frames arrive in any order: singly from the broadcast, or fetched a second at a time. Each second is a block. An incomplete block holds
+//! its packets separately; a complete one is packed, so that a copied track takes no more memory than an encoded one. The block's 32-byte
+//! hash is computed at that point, so verifying an hour of music hashes only hashes and does not delay playback. A standby asks ten times a
+//! second how far it could continue. The list of gapless runs answers that quickly for a track of any length.
 
 use std::collections::BTreeMap;
 

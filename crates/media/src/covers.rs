@@ -1,8 +1,7 @@
-//! Where are the covers of the songs that a node holds?
+//! Storage for the artwork of the songs that a node holds.
 //!
-//! Beside the music, and within the same budget, of which they may take a quarter: that is enough for songs of the usual length, and where
-//! songs are short and pictures large, the music comes first. A whole picture is handed out as it is, so that a hundred people who look at
-//! it cost no copy.
+//! Artwork shares the music's memory budget and may use a quarter of it. That is enough for songs of normal length; with short songs and
+//! large pictures, the music has priority. A complete picture is shared, not copied, however many clients request it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
-//! How do a container's packets become planes of samples? Through symphonia, Opus through libopus, MP3 through rusty_mp3,
-//! and Vorbis through lewton.
+//! Decoding of a container's packets into planar samples.
 //!
-//! The most common kind of WAV is unpacked here: symphonia's PCM decoder goes sample by sample through a closure, which
-//! costs a tenth of what libopus needs for the same sound.
+//! Opus is decoded by libopus, MP3 by rusty_mp3, Vorbis by lewton, and other codecs by symphonia. The most common WAV format is unpacked
+//! here, because symphonia's PCM decoder calls a closure for each sample, which costs a tenth of the time that libopus needs for the same
+//! audio.
 
 use opus as libopus;
 use symphonia::core::audio::{AudioSpec, Channels};

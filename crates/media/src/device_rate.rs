@@ -1,8 +1,8 @@
-//! How does a block at 48 kHz become samples of a device's own rate, a little faster or slower?
+//! Resampler from 48 kHz to a sound device's rate, with drift correction.
 //!
-//! One windowed-sinc resampler does both: conversion to the device's rate and the drift of its clock (133 dB, 0.36 % of a
-//! core). It takes one block at a time and gives what that makes, so it adds its own delay of 64 input samples (1.3 ms) and no more.
-//! The rate changes along a ramp within the block: a step would be heard.
+//! One windowed-sinc resampler both converts the rate and follows the device's clock (133 dB, 0.36 % of a core). It processes one block at
+//! a time and returns all of the output, so it adds only its own delay of 64 input samples (1.3 ms). A change of ratio is ramped over the
+//! block, because a step would be audible.
 
 use rubato::audioadapter_buffers::direct::InterleavedSlice;
 use rubato::{

@@ -1,7 +1,8 @@
-//! How do one to eight channels become two? Mono on both sides, stereo as it is, surround by ITU-R BS.775.
+//! Downmix of one to eight channels to stereo.
 //!
-//! Centre and surrounds are added at −3 dB, the low-frequency channel is dropped (BS.775-3, annex 4), and the sum is
-//! divided by the largest sum of coefficients of a side, so that it cannot clip.
+//! Mono goes to both sides, stereo is unchanged, and surround follows ITU-R BS.775: the centre and surround channels are added at −3 dB and
+//! the low-frequency channel is dropped (BS.775-3, annex 4). The result is divided by the larger side's sum of coefficients, so that it
+//! cannot clip.
 
 use std::f32::consts::FRAC_1_SQRT_2;
 

@@ -1,8 +1,8 @@
-//! Which part of an MP4's track is meant to be heard? Its edit list says, and symphonia 0.6 reads that and passes everything on.
+//! MP4 edit lists, which select the part of a track that is meant to be played.
 //!
-//! What comes before is the encoder's run-up: 1,024 samples or more of AAC, a gap in an album that has none, and 128 ms at
-//! 8 kHz. Read from files only, since a pipe cannot be read twice; nothing here fails: without a readable list a track is
-//! heard as it is stored.
+//! symphonia 0.6 parses the list but does not apply it. The part to skip is the encoder's priming: 1,024 or more samples of AAC (128 ms at
+//! 8 kHz), which would put a gap into a gapless album. Edit lists are read only from files, because a pipe cannot be read twice. Nothing
+//! here returns an error: without a readable list, the track plays as stored.
 
 use std::io::{Read, Seek};
 

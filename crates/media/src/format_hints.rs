@@ -1,4 +1,4 @@
-//! What is this file, if it is not something we can play? The names behind "unsupported", for error texts only.
+//! Names of unsupported file formats and codecs, for error messages.
 
 use std::io::Read;
 

@@ -1,8 +1,8 @@
-//! What if a decoder panics on a damaged file? Then that file is damaged; the station and its other files play on.
+//! Containment of decoder panics, so that a damaged file does not stop the station.
 //!
-//! symphonia is careful but large, and what it reads comes from anywhere. A panic inside a guarded call becomes an error, and
-//! is not printed: its text would tell a listener nothing that the file's own line does not say. Memory stays sound, as
-//! symphonia has no unsafe code to speak of; the value that was being worked on may be of no more use.
+//! symphonia is careful but large, and its input is untrusted. A panic inside a guarded call becomes an error and is not printed, because
+//! its text would add nothing to the warning about the file. Memory stays sound, as symphonia has almost no unsafe code, but the value that
+//! was being worked on may be unusable afterwards.
 #![allow(
     clippy::missing_const_for_thread_local,
     reason = "it is const; clippy 1.96 does not see that where thread-locals are emulated, as with MinGW"

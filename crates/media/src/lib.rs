@@ -1,10 +1,13 @@
-//! How does a file become packets, and packets sound? CPU work only: no sockets, no threads, no clock.
+//! Audio decoding, tags, Opus coding and track storage, without sockets, threads or clocks.
 //!
-//! [`source`] decodes a file or pipe to 48 kHz stereo: `readers` take it apart into packets, `decoder` makes samples of them, and [`tags`]
-//! says what it is called and how it looks ([`picture`]). [`track_encoder`] turns that into Opus packets, [`library`] keeps them, with those
-//! that were copied from others ([`track`], [`copied_track`]) and with `covers`, [`opus`] holds the encoder and the decoder with the settings every node shares. Files are read
-//! only through `Source::open` or a reader that the caller hands in. [`apart`] measures in a recording how far two players are from
-//! each other. `loudness` levels tracks, `live` paces sound that is only being made, and `mixer` lays a `voice` over either.
+//! [`source`] decodes a file or pipe to 48 kHz stereo: `readers` split it into packets, `decoder` turns those into samples, and [`tags`]
+//! reads the titles and the artwork ([`picture`]). Files are read only through `Source::open` or a reader that the caller supplies.
+//!
+//! [`track_encoder`] encodes a source as Opus packets, with the settings in [`opus`] that every node shares. [`library`] stores them
+//! ([`track`]), along with tracks copied from other nodes ([`copied_track`]) and artwork (`covers`).
+//!
+//! `loudness` normalises tracks, `live` paces live input, and `mixer` lays a `voice` over either. [`apart`] measures the delay between two
+//! players in a recording.
 
 pub mod apart;
 pub mod copied_track;

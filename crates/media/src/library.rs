@@ -1,7 +1,7 @@
-//! Where are the encoded frames of a node? What it encoded itself, and what it copied from others, within one budget.
+//! A node's store of encoded frames, both its own and copied ones, within one memory budget.
 //!
-//! It drops nothing by itself: which track is needed least is for the node to say (`station::node`, `dispensable`). A copy that does not
-//! fit is not made, and that is said.
+//! The library never evicts anything by itself: the node decides which track is needed least (`dispensable` in `station::node`). A copy
+//! that does not fit is refused, and the caller is informed.
 
 mod released;
 

@@ -1,5 +1,6 @@
-//! How do samples that come at the pace of a sound card become frames at the pace of the station? Through a short queue, and a resampler
-//! that [`pace`] steers.
+//! Conversion of live samples from the sound card's clock to the station's.
+//!
+//! Samples pass through a short queue and a resampler that [`pace`] controls.
 
 pub mod pace;
 

@@ -1,7 +1,7 @@
-//! How do tracks come to be equally loud? By one gain for each, from its tags or from a measurement by EBU R 128.
+//! Loudness normalisation, with one gain per track from its tags or an EBU R 128 measurement.
 //!
-//! The gain is in the frames, so that every player has it. It never lifts a peak above the ceiling: a peak that was not foreseen lowers the
-//! gain just before it. What cannot be read ahead is measured as it goes by, and its gain follows slowly.
+//! The gain is applied before encoding, so it reaches every player. It never lifts a peak above the ceiling: the gain is lowered just
+//! before an unexpected peak. A source that cannot be read ahead is measured as it plays, and its gain adapts slowly.
 
 use ebur128::{EbuR128, Mode};
 

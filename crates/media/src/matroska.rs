@@ -1,4 +1,6 @@
-//! What is a Matroska or WebM file called? Video sites write it beside the tags, where symphonia 0.6 reads it and keeps it.
+//! Reader for the segment title of Matroska and WebM files.
+//!
+//! Video sites store the title outside the tags, where symphonia 0.6 parses it but does not expose it.
 
 /// The elements on the way to it (RFC 9559, section 5.1).
 const HEADER: u32 = 0x1A45_DFA3;

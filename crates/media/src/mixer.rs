@@ -1,7 +1,7 @@
-//! How does a recipe become a packet? Music and voice are decoded, added up, and encoded again (see `station::mix`).
+//! Mixer for announcements: decodes music and voice, adds them, and encodes the sum (see `station::mix`).
 //!
-//! The music must not move by a sample where mixed frames meet its own. A decoder lags by the look-ahead, and so would the next one: each
-//! frame is therefore made of the end of its own decoded block and the beginning of the next one.
+//! The music must not shift by a single sample where mixed frames meet unmixed ones. Decoded audio lags by the encoder's look-ahead, and
+//! encoding it again would double that lag. Each frame is therefore built from the end of its own decoded block and the start of the next.
 
 use std::cell::RefCell;
 

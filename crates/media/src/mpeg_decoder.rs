@@ -1,7 +1,7 @@
-//! How does a frame of MPEG audio become samples? MP3 through rusty_mp3, layers 1 and 2 through symphonia.
+//! MPEG audio decoder: rusty_mp3 for MP3, and symphonia for layers 1 and 2.
 //!
-//! symphonia 0.6 refuses an MP3 whose left and right side change their block length at different times, as recorders write them, and
-//! makes full-scale noise of blocks that are long and short at once. rusty_mp3 decodes both.
+//! symphonia 0.6 rejects MP3 files whose channels switch block length at different times, as recorders write them, and decodes mixed blocks
+//! as full-scale noise. rusty_mp3 handles both.
 
 use std::f32::consts::FRAC_1_SQRT_2;
 

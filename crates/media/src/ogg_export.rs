@@ -1,4 +1,4 @@
-//! How does a track become a file that every player takes? An Ogg Opus file (RFC 7845): two headers, then the packets as they are.
+//! Ogg Opus writer (RFC 7845), which makes a track playable in any player: two headers, then the unchanged packets.
 
 use ogg::writing::{PacketWriteEndInfo, PacketWriter};
 

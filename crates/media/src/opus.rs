@@ -1,8 +1,9 @@
-//! Which Opus do we speak? One kind only: 48 kHz, stereo, 20 ms, inter-frame prediction disabled. (We understand the others.)
+//! Opus encoder and decoder with the settings that every node shares.
 //!
-//! With prediction disabled a decoder is exact again within four packets of a hole or a join instead of forty (the cost
-//! is 0.06 dB at 128 kbit/s), so a lost packet costs one frame and eight frames of pre-roll are exact. In-band FEC stays
-//! off: it never carries anything for music and drives libopus into hybrid mode.
+//! lanradio always encodes 48 kHz stereo in 20 ms frames with inter-frame prediction disabled, but can decode other Opus streams. Without
+//! prediction, a decoder is exact again within four packets of a gap or a join instead of forty, at a cost of 0.06 dB at 128 kbit/s. A lost
+//! packet therefore costs one frame, and eight frames of pre-roll are exact. In-band FEC stays off, because it carries nothing for music
+//! and forces libopus into hybrid mode.
 
 use opus as libopus;
 

@@ -1,7 +1,7 @@
-//! What are QuickTime and CAF files called? Their titles are where symphonia 0.6 does not look.
+//! Reader for the QuickTime and CAF tags that symphonia 0.6 skips.
 //!
-//! In QuickTime, and in MP4s that were made like it, a title lies in the user data by itself, under a key with a long name, or in a list
-//! whose box lacks four bytes; CAF has a chunk of its own. Read from files only, since a pipe cannot be read twice.
+//! In QuickTime files, and in MP4 files written the same way, a title may be directly in the user data, under a long key, or in a list
+//! whose box lacks four bytes. CAF has its own chunk for tags. These are read only from files, because a pipe cannot be read twice.
 
 use std::io::{Read, Seek, SeekFrom};
 

@@ -1,6 +1,6 @@
-//! Is this a picture that can be shown? What is in a tag may be anything, whatever it says of itself: the first bytes tell.
+//! Validation of artwork by its first bytes, since the type declared in a tag cannot be trusted.
 //!
-//! Browsers and phones show JPEG, PNG and WebP. SVG never passes: it may contain scripts.
+//! JPEG, PNG and WebP are accepted, because browsers and phones display them. SVG is never accepted, because it can contain scripts.
 
 use std::sync::Arc;
 

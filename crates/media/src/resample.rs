@@ -1,11 +1,11 @@
-//! How does a track of any rate become exactly as long, and exactly as high, at 48 kHz?
+//! Resampler from any rate to 48 kHz that preserves length and pitch exactly.
 //!
-//! One windowed-sinc resampler runs over the whole track. Its delay is cut off at the front and its tail is flushed at
-//! the end, so that n samples at r Hz become round(n · 48000 / r), and sample 0 stays at time 0. The delay is a whole
-//! number of input samples but rarely of output samples, so as many zeros go in first as make it one.
+//! One windowed-sinc resampler runs over the whole track. Its delay is trimmed at the start and its tail is flushed at the end, so n
+//! samples at r Hz become round(n · 48000 / r) samples and sample 0 stays at time 0. The delay is a whole number of input samples but
+//! rarely of output samples, so the input is padded with zeros until it is both.
 //!
-//! Between usual rates the output falls on few places between two input samples (44.1 kHz: 160). Then the filter is
-//! computed for exactly these places, and nothing has to be interpolated: as good, and less than half the CPU time.
+//! For common rates, output samples fall on only a few positions between two input samples (160 for 44.1 kHz). The filter is then computed
+//! for exactly those positions, which avoids interpolation and gives the same quality in less than half the CPU time.
 
 use rubato::audioadapter_buffers::direct::SequentialSliceOfVecs;
 use rubato::{

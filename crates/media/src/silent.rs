@@ -1,5 +1,7 @@
-//! Why does a reader find no sound in a file that has some? The codec may have a number only, or the shop that sold an MP4 has locked it
-//! for its own programs: its sound entry is called `drms` or `enca` then (ISO/IEC 14496-12, 8.12).
+//! Diagnosis of a file in which the reader finds no audio track although it has one.
+//!
+//! The codec may be identified only by a number, or an MP4 may be protected by DRM, in which case its sample entry is called `drms` or
+//! `enca` (ISO/IEC 14496-12, 8.12).
 
 use std::fs::File;
 use std::io::{Read, Seek};

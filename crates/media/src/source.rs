@@ -1,9 +1,8 @@
-//! What sound is in this file? Any file or pipe becomes interleaved 48 kHz stereo.
+//! Decoding of any file or pipe to interleaved 48 kHz stereo.
 //!
-//! The first packet is decoded while the source is opened: several containers know rate and channels only then, and
-//! what looks like audio by its first bytes alone (random bytes with an MP3 sync word in them) is refused at once
-//! instead of in the middle of the programme. After that everything that can be decoded is delivered first; an error
-//! comes once, after the last sample before it.
+//! The first packet is decoded when the source is opened. Several containers reveal their rate and channels only then, and data that merely
+//! starts like audio (random bytes with an MP3 sync word) is rejected at once instead of in the middle of the queue. After that, everything
+//! that can be decoded is delivered, and an error is returned once, after the last good sample.
 
 mod opening;
 mod survey;

@@ -1,6 +1,6 @@
-//! Why can a file not be played, and what can its owner do about it?
+//! Errors for files that cannot be played.
 //!
-//! One line each, with the remedy, and without the file's name: the caller knows how it was called and puts it in front.
+//! Each message is one line and includes a remedy. It omits the file name, which the caller puts in front.
 
 use std::io;
 

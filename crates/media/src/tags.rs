@@ -1,6 +1,6 @@
-//! What is the track called, and how does it look? Title, artists, album and cover from the file's tags, made safe to show.
+//! Title, artists, album and artwork from a file's tags, sanitised for display.
 //!
-//! A file may have several tags, and a tag several artists: the best tag that names any counts, and all that it names are shown.
+//! A file may have several tags, and a tag several artists. The best tag that names any artist is used, and all of its artists are shown.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! What do these bytes say? Titles come in UTF-8, in UTF-16 with and without a mark, and in whatever a computer of 1999 spoke.
+//! Detection of the text encoding in tags: UTF-8, UTF-16 with or without a byte order mark, or a legacy code page.
 //!
-//! What a tag says of its encoding is often not so: "Latin-1" stands for the code page of whoever wrote it, Cyrillic or Japanese,
-//! or for UTF-8. So single bytes are looked at, with all the texts of one tag together, because one word says little.
+//! The declared encoding is often wrong: "Latin-1" may be UTF-8, or the author's own code page, such as a Cyrillic or Japanese one. The
+//! encoding is therefore guessed from the bytes, using all texts of a tag together, because one word is too little to go by.
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{

@@ -1,9 +1,8 @@
-//! Where do the packets of one track live while it grows, and how is a copy of it checked?
+//! Storage for the packets of a growing track, with hashes to verify copies.
 //!
-//! In blocks of 50 packets (one second): one allocation per block plus its offsets, so that a minute of music at
-//! 128 kbit/s costs less than 1 MiB where a `Vec` per packet would pay an allocation and its slack 3,000 times. A block
-//! that is full never changes again; its BLAKE3 hash lets a copy be checked second by second while the track still
-//! grows, and the hash over the block hashes names the whole track at its end.
+//! Packets are stored in blocks of 50 (one second), with one allocation per block plus its offsets. A minute at 128 kbit/s takes less than
+//! 1 MiB, whereas a `Vec` per packet would add the overhead of 3,000 allocations. A full block never changes. Its BLAKE3 hash lets a copy
+//! be verified second by second while the track grows, and the hash of all block hashes identifies the finished track.
 
 use std::collections::VecDeque;
 use std::fmt;

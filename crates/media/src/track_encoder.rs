@@ -1,12 +1,12 @@
-//! How does a source become packets, and how many? The rule that every node's arithmetic of track lengths rests on.
+//! Encoding of a source as Opus packets, and the rule by which every node computes track lengths.
 //!
-//! Fewer than 960 samples make 1 packet: a second would hold nothing but the look-ahead's last 6.5 ms of a sound that is
-//! over. Else N samples make ceil((N + 312) / 960): the decoder's output lags 312 samples behind, and the packets go on
-//! until the last sample came out. No samples, no packet.
+//! N samples make ceil((N + 312) / 960) packets: the decoder's output lags by 312 samples, and packets continue until the last sample has
+//! come out. No samples make no packet. Fewer than 960 samples make one, because a second packet would hold only the last 6.5 ms of
+//! look-ahead.
 //!
-//! Sources that follow each other are encoded as one sound, so that nothing is heard of where they meet: the end of one and the
-//! beginning of the next share a packet, which is the first one of the next track. Should both not play one after the other
-//! after all, [`Apart`] has what each of them needs to sound right without the other.
+//! Consecutive sources are encoded as one sound, so that the join is inaudible. The end of one source and the start of the next share a
+//! packet, which is the first packet of the next track. If the two tracks end up not playing consecutively, [`Apart`] holds the frames that
+//! each needs to sound right alone.
 
 mod stretch;
 

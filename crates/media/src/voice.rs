@@ -1,4 +1,4 @@
-//! How does something that was said become the track of an announcement? As loud as the music, with soft edges, after a chime by choice.
+//! Encoding of speech as an announcement track: as loud as the music, faded in and out, with an optional chime first.
 
 use std::f32::consts::TAU;
 

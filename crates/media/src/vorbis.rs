@@ -1,8 +1,8 @@
-//! How does a packet of Vorbis become samples? Through lewton.
+//! Vorbis decoder, based on lewton.
 //!
-//! symphonia 0.6 makes noise of it where channels are coupled in another way than the two of most stereo: of surround sound, and of
-//! stereo whose sides were encoded each by itself. But it reads the headers first: lewton takes the sizes in a damaged one for true, and
-//! asks for terabytes.
+//! symphonia 0.6 produces noise unless the channels are coupled as in ordinary stereo, which affects surround sound and stereo with
+//! independently coded channels. It still parses the headers first, because lewton trusts the sizes in a damaged header and tries to
+//! allocate terabytes.
 
 use lewton::audio::{PreviousWindowRight, read_audio_packet_generic};
 use lewton::header::{IdentHeader, SetupHeader, read_header_ident, read_header_setup};

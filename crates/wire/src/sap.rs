@@ -1,7 +1,7 @@
-//! How does a station get into the lists of VLC and PipeWire? By the Session Announcement Protocol (RFC 2974).
+//! Station announcements by the Session Announcement Protocol (SAP, RFC 2974), for players such as VLC.
 //!
-//! They know a session by its origin and hash. Both come from the station here, not from the node: every leader sends the same bytes, so
-//! neither a takeover nor the next morning is a second entry.
+//! Players identify a session by its origin and hash. Both are derived from the station, not from the node, so every leader sends the same
+//! bytes and neither a takeover nor a restart on another day creates a second entry.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 

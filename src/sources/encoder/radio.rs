@@ -1,6 +1,7 @@
-//! How does what is at an address become a track? One track, whatever the playlists, connections and titles behind it.
+//! Encoding of an HTTP address as a single track, across playlists, reconnections and title changes.
 //!
-//! The entries of a playlist play in order, which also makes them each other's spares. A radio that has once played is tried for ever.
+//! The entries of a playlist play in order, so each entry is also a fallback for the one before it. A radio stream that has played once is
+//! retried forever.
 
 use std::sync::Arc;
 use std::time::Duration;

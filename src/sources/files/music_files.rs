@@ -1,7 +1,7 @@
-//! Which music do people mean by the words that they type: files, folders, playlists?
+//! Expansion of command-line arguments (files, folders and playlists) into a list of music files.
 //!
-//! What is named is played, unless its name says that it is something else (`send *` in the folder of an album names its cover, too). Of a
-//! folder only music is played, in the order in which people read it: track 2 before track 10, the first disc before the second.
+//! A file that is named explicitly is played unless its extension shows that it is not music: `send *` in an album's folder also names the
+//! artwork. From a folder only music files are taken, in natural order: track 2 before track 10, and disc 1 before disc 2.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

@@ -1,5 +1,7 @@
-//! Which file is this, so that it is known again when its sender is restarted? Its place on this machine, its size, and when it was
-//! changed last. (Its content would say it better, and takes as long to read as to encode.)
+//! Fingerprints by which a file is recognised after its sender restarts.
+//!
+//! A fingerprint covers the machine, the path, the size and the modification time. A hash of the content would be more reliable, but
+//! reading a file takes as long as encoding it.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,6 @@
-//! Which files does a playlist name? As it names them: M3U, PLS and XSPF, in any encoding.
+//! Parsers for M3U, PLS and XSPF playlists in any text encoding.
+//!
+//! Entries are returned as written; the caller resolves them.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! How do the songs that were found come into the queue? As far as it has places.
+//! Transfer of scanned songs into the queue, as far as the queue has room.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! How much is encoded in a turn when there is no hurry? A fixed multiple of the time that has passed.
+//! Rate limit for background encoding: a fixed multiple of the elapsed time.
 
 use std::time::Duration;
 

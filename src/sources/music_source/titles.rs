@@ -1,4 +1,6 @@
-//! When is the title of a radio shown? It arrives with its sound, seconds before that is heard.
+//! Timing of radio titles.
+//!
+//! A title arrives with its audio, seconds before that audio is played, and is held back until then.
 
 use super::{Member, MusicSource, Title};
 

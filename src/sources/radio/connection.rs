@@ -1,5 +1,6 @@
-//! How is a server on the internet asked for sound? By ureq and rustls, with two things that radio needs: a limit on each single wait,
-//! and patience with Shoutcast's status line.
+//! HTTP and HTTPS connections to audio servers, using ureq and rustls.
+//!
+//! Radio needs two additions: a timeout on each individual read, and support for Shoutcast's non-standard status line.
 
 use std::io::{self, Read};
 use std::sync::{Arc, LazyLock};

@@ -1,4 +1,6 @@
-//! How does a radio say what plays? After every so many bytes of sound comes a length in sixteens, and `StreamTitle='…';`.
+//! Reader for ICY metadata, the song titles embedded in a radio stream.
+//!
+//! At a fixed interval of audio bytes the server inserts a length byte, in units of 16 bytes, followed by `StreamTitle='…';`.
 
 use std::io::{self, Read};
 

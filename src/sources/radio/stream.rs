@@ -1,5 +1,7 @@
-//! How do many connections become one stream? A file goes on at the byte where it broke off. A radio begins each connection with its last
-//! seconds: what of them has come before is found in the history and left out, so the decoder notices nothing.
+//! A byte stream that continues across reconnections.
+//!
+//! A file resumes at the byte where it broke off. A radio server starts each connection with its last few seconds; the bytes that were
+//! already received are found in a history buffer and skipped, so the decoder sees no break.
 
 use std::io::{self, Cursor, ErrorKind, Read};
 use std::time::Duration;

@@ -1,5 +1,6 @@
-//! Where is music that somebody hands over until it is encoded? In a temporary file, which Linux and Windows remove however this
-//! program ends.
+//! Temporary files that hold uploads until they are encoded.
+//!
+//! Linux and Windows remove these files however the program exits.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};

@@ -1,4 +1,6 @@
-//! What becomes of music that somebody sends to this node? Whoever waits for that is told in a few words, as soon as each is known.
+//! A received upload and the status updates for its sender.
+//!
+//! Each update is sent as soon as it is known.
 
 use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};

@@ -1,7 +1,8 @@
-//! What becomes of a song that somebody has sent to this node by HTTP? It is added as `lanradio add` does that: by a node of its own, which
-//! founds a station if there is none, and leaves as soon as another one holds all of the song.
+//! Adding uploaded songs and announcements to the station.
 //!
-//! So whatever is in the file, the node that plays has nothing to do with it. One song at a time: decoding takes a whole core.
+//! An upload is added in the same way as with `lanradio add`: by a temporary node, which founds a station if there is none and leaves once
+//! another node holds the whole song. This keeps the file's contents away from the node that is playing. Songs are processed one at a time,
+//! because decoding takes a whole core.
 
 use std::time::Duration;
 

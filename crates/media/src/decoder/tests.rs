@@ -1,4 +1,4 @@
-//! Is an Opus file heard as its makers meant it? Small Ogg files, written here byte by byte (RFC 3533, RFC 7845).
+//! Tests of Opus decoding, on small Ogg files that are built byte by byte (RFC 3533, RFC 7845).
 
 use std::io::Cursor;
 

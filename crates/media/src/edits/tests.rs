@@ -1,3 +1,5 @@
+//! Tests of MP4 edit lists.
+
 use super::*;
 use std::io::Cursor;
 

@@ -1,4 +1,4 @@
-//! How do programs of the first release use a library? They encode one track at a time, and play tracks in the order in which these came.
+//! The library methods of the first release, which encode one track at a time and play tracks in order of arrival.
 
 use super::Library;
 use crate::track::Digest;

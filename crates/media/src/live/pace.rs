@@ -1,10 +1,10 @@
-//! Which samples of a live source belong into the frame that is due? Those of a constant age.
+//! Pacing of a live source, which keeps the age of the samples in each frame constant.
 //!
-//! Samples never arrive before they were made, so the earliest arrivals of the last seconds tell the source's clock, whatever the jitter.
-//! A PI controller holds the age against drift; what is far off is mended by a jump.
+//! Samples never arrive before they were produced, so the earliest arrivals of the last few seconds reveal the source's clock despite
+//! jitter. A PI controller holds the age against drift, and a large error is corrected by a jump.
 //!
-//! Some programs (librespot, ffmpeg without `-re`) have no clock, and write as fast as they are read. They are known by running ahead of
-//! real time. Nothing of theirs is dropped: they are made to wait.
+//! Some programs (librespot, or ffmpeg without `-re`) have no clock and write as fast as they are read. They are recognised by running
+//! ahead of real time, and are made to wait so that none of their samples is dropped.
 
 use std::collections::VecDeque;
 use std::time::Duration;

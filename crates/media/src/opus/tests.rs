@@ -1,3 +1,5 @@
+//! Tests of the Opus encoder and decoder.
+
 use super::*;
 
 /// Two voices, different left and right, never periodic in a frame.

@@ -1,7 +1,7 @@
-//! What is AAC without a container? Frames as a radio sends them (ADTS), each with what a decoder needs before it.
+//! Reader for ADTS: AAC frames without a container, each with its own header, as radio stations send them.
 //!
-//! symphonia's reader takes two bytes that look like a frame for one, and stops for good where they are none: in the picture of a tag
-//! between two songs, or at a second song of another rate.
+//! symphonia's reader takes any two bytes that look like a sync word for a frame, and stops permanently if they are not one. That happens
+//! in the artwork of a tag between two songs, and at a second song with a different sample rate.
 
 use symphonia::core::codecs::audio::AudioCodecParameters;
 use symphonia::core::codecs::audio::well_known::CODEC_ID_AAC;

@@ -1,8 +1,7 @@
-//! What sound is in a CAF? Where all samples are equally long, nothing but its first chunk has to be known.
+//! Reader for CAF files with a constant sample size, which need only the first chunk to be decoded.
 //!
-//! symphonia's reader looks at the end of a file first. It refuses one that was cut off, a pipe, and a recording whose length nobody
-//! came to write; and it knows neither 8 bits nor the channels of A-law. What is compressed in packets of many lengths, and what has
-//! more channels than two, is left to it.
+//! symphonia's reader seeks to the end first, so it rejects truncated files, pipes, and recordings whose length was never written. It also
+//! supports neither 8-bit samples nor the channels of A-law. Files with variable-size packets or more than two channels are left to it.
 
 use symphonia::core::errors::{Result, decode_error};
 use symphonia::core::formats::probe::{ProbeDataMatchSpec, ProbeFormatData};

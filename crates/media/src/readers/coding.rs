@@ -1,4 +1,4 @@
-//! What are the samples of a WAV or an AIFF? Their headers say it in different words.
+//! Sample formats of WAV and AIFF files, parsed from their different headers.
 
 use symphonia::core::audio::{Channels, Position};
 use symphonia::core::codecs::audio::AudioCodecId;

@@ -1,7 +1,7 @@
-//! What are the samples of a QuickTime film? Its entry for a track has boxes that say so, which symphonia 0.6 passes over.
+//! Correction of sample formats in QuickTime (MOV) files, from boxes that symphonia 0.6 skips.
 //!
-//! It takes all PCM of 24 and more bits for little-endian, which is full-scale noise where it is not, and finds no codec for ALAC. So a
-//! file's tracks are put right here. A pipe cannot be read twice: there they are as symphonia takes them.
+//! symphonia treats all PCM of 24 bits or more as little-endian, which turns big-endian audio into full-scale noise, and finds no codec for
+//! ALAC. The tracks of a file are corrected here. Those of a pipe are not, because a pipe cannot be read twice.
 
 use std::io::{Read, Seek, SeekFrom};
 

@@ -1,8 +1,8 @@
-//! Where does a frame of FLAC end? Where its checksum says so.
+//! FLAC reader that finds the end of each frame by its checksum.
 //!
-//! So nothing depends on what else a file holds: a tag after the sound (Exact Audio Copy writes one), a header with block sizes of 0
-//! (an old encoder), another song. symphonia loses the last frame before a tag, and refuses such headers. A frame that does not
-//! agree with its checksum is not decoded: it would be noise.
+//! It is therefore unaffected by whatever else the file holds: a tag after the audio (Exact Audio Copy writes one), a header with block
+//! sizes of 0 (from an old encoder), or another song. symphonia loses the last frame before a tag and rejects such headers. A frame with a
+//! wrong checksum is not decoded, because it would be noise.
 
 use std::io;
 

@@ -1,6 +1,6 @@
-//! Where does the next frame begin, in a file that is a row of them? MPEG audio and AAC come so: joined, cut, with tags in their middle.
+//! Frame synchronisation for MPEG audio and ADTS, whose files may be joined, cut, or have tags in the middle.
 //!
-//! Every frame says how long it is, so a file is read from frame to frame, and after anything else from the first place on where two
+//! Each frame states its length, so the reader steps from frame to frame. After any other data it resumes at the first position where two
 //! frames follow each other.
 
 use std::io;

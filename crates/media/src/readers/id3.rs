@@ -1,8 +1,7 @@
-//! What do ID3 tags say? Title, artists, album and pictures, from tags of any version and of any program, at a file's beginning and in its last 128
-//! bytes; in WAV and AIFF they are a chunk.
+//! Tolerant reader for ID3 tags of any version: title, artists, album and artwork.
 //!
-//! symphonia reads them too, but takes texts for what they claim to be; others give a whole tag up for one field that is wrong.
-//! Here a field that cannot be read is left out, and the rest is read.
+//! Tags are found at the start of a file, in its last 128 bytes, and as a chunk in WAV and AIFF. symphonia also reads them, but trusts the
+//! declared text encoding; other libraries discard a whole tag for one bad field. This reader skips a bad field and keeps the rest.
 
 use std::borrow::Cow;
 use std::io;

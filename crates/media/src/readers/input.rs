@@ -1,6 +1,6 @@
-//! What comes next in a stream? To be looked at before it is used, so that a reader can see where a frame ends.
+//! Look-ahead buffer that lets a reader find the end of a frame before consuming it.
 //!
-//! Never more is read than was asked for: a live pipe is heard while it flows.
+//! It never reads more than was requested, so a live pipe plays while it is being written.
 
 use std::io::{self, Read, Seek, SeekFrom};
 

@@ -1,8 +1,8 @@
-//! Who takes a file apart into packets? symphonia, and for what people's files keep the rules of least, readers of our own.
+//! Format readers: our own for the formats that are most often malformed, and symphonia's for the rest.
 //!
-//! A [`Container`] of ours holds one track and is read from its beginning to its end. [`Reader`] makes of it what symphonia's
-//! probe knows, so that all formats are found the same way: by how they begin, behind tags and behind rubbish. They read on
-//! where symphonia's readers stop: at sizes that are wrong, at a second song in the same file, at tags after the sound.
+//! A [`Container`] holds one track and is read from start to end. [`Reader`] adapts it to symphonia's probe, so that all formats are
+//! detected in the same way: by their first bytes, after any tags or junk. Our readers continue where symphonia's stop: at wrong sizes, at
+//! a second song in the same file, and at tags after the audio.
 
 mod adts;
 mod caf;

@@ -1,10 +1,10 @@
-//! How long is an MP3? It goes on to its last frame, whatever the first one counts.
+//! MPEG audio reader that continues to the last frame, whatever length the first frame declares.
 //!
-//! A "Xing" header in the first frame counts the first part of a joined file only. So it is an estimate of the length, and a promise
-//! only where bytes are missing. symphonia stops there, and at a change from mono to stereo.
+//! In a joined file, the "Xing" header in the first frame counts only the first part. The count is therefore an estimate, and is treated as
+//! exact only if bytes are missing. symphonia stops at that count, and at a change from mono to stereo.
 //!
-//! An encoder's run-up and padding are cut off where the header of LAME names them: the one at the beginning, the other where the
-//! part ends, which is where no frame follows, or one with the next part's header.
+//! Encoder delay and padding are removed if a LAME header specifies them: the delay at the start of a part, and the padding at its end. A
+//! part ends where no frame follows, or where the next frame holds the header of another part.
 
 use std::collections::VecDeque;
 

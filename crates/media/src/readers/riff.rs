@@ -1,8 +1,8 @@
-//! What sound is in a WAV or an AIFF? Both are a row of chunks: one says what the samples are, one holds them, some hold titles.
+//! Reader for WAV and AIFF files, which consist of chunks for the sample format, the samples and the tags.
 //!
-//! The sizes cannot be relied on. A program that writes into a pipe does not know them, and a recorder that lost its power never
-//! came to write them; many are a few bytes off. So the size of the whole is not read at all, and that of the sound counts
-//! only as far as it can be true. symphonia refuses such files.
+//! The declared sizes are unreliable. A program that writes to a pipe does not know them, a recorder that lost power never wrote them, and
+//! many are off by a few bytes. The size of the whole file is therefore ignored, and the size of the audio is used only if it is plausible.
+//! symphonia rejects such files.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! What is settled before a source gives its first sample? Whether it can be decoded at all, and which part of it is to be heard.
+//! Checks before a source's first sample: whether it can be decoded, and which part of it is to be played.
 
 use super::{Source, SourceError, State, Step};
 use crate::aac::FirstFrames;

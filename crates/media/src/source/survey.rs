@@ -1,4 +1,6 @@
-//! How loud is a file, before its first frame is encoded? To decode all of it twice would cost a fifth more, so spots of it are measured.
+//! Loudness estimate for a file, made before its first frame is encoded.
+//!
+//! Only excerpts are measured, because decoding the whole file twice would cost a fifth more.
 
 use super::{Source, Step};
 use crate::SAMPLE_RATE;

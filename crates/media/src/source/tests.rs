@@ -1,3 +1,5 @@
+//! Tests of opening and decoding sources, and helpers that build test files.
+
 use super::*;
 
 /// The header of a PCM WAV that promises `frames` frames.

@@ -1,3 +1,5 @@
+//! Tests of track storage and its hashes.
+
 use super::*;
 
 fn packet(i: u64) -> Vec<u8> {

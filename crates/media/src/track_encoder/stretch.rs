@@ -1,7 +1,7 @@
-//! How does a sound become a little longer or shorter, so that it ends where another one goes on?
+//! Slight stretching of a sound, so that it ends exactly where another one continues.
 //!
-//! By playing it so little faster or slower that nobody hears it: the place in the sound that is heard moves away from the usual
-//! one slowly, and without a jolt at either end. Between two samples the sound is what a windowed sinc says.
+//! The speed changes too little to be heard: the read position drifts slowly from its normal place, with no jump at either end. Values
+//! between samples come from windowed-sinc interpolation.
 
 use std::f64::consts::PI;
 

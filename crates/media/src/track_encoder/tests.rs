@@ -1,3 +1,5 @@
+//! Tests of track encoding and packet counts.
+
 use std::io::{Cursor, Read};
 
 use super::super::opus::Decoder;
