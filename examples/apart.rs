@@ -57,8 +57,8 @@ fn measure(path: &Path) -> Result<String, String> {
             ),
         });
     }
-    let [half, most, all] =
-        summary(&windows).ok_or("cannot measure a delay: check that both channels carry the same music")?;
+    let [half, most, all] = summary(&windows)
+        .ok_or("cannot measure a delay: check that both channels carry the same music")?;
     lines.push(format!(
         "apart: {half:.0} us (median), {most:.0} us (95 %), {all:.0} us (worst)"
     ));

@@ -90,7 +90,10 @@ pub(crate) fn ask(
                 session.send_notice(&Notice::Query); // perhaps another station is meant
             }
             if let Err(error) = session.send_control(&hello) {
-                console.warn(&format!("cannot query the station on {}: {error}", session.interface()));
+                console.warn(&format!(
+                    "cannot query the station on {}: {error}",
+                    session.interface()
+                ));
             }
         }
         session

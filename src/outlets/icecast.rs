@@ -129,7 +129,9 @@ impl Mount {
         while let Some(pages) = stream.next_pages().await {
             timeout(PATIENCE, server.write_all(&pages)).await??;
         }
-        Ok(State::Failed("this computer stopped supplying audio".into()))
+        Ok(State::Failed(
+            "this computer stopped supplying audio".into(),
+        ))
     }
 
     async fn connect(&self) -> io::Result<(TcpStream, Option<u16>)> {

@@ -50,8 +50,9 @@ fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
     if let Some(file) = file {
         let text =
             std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(4_096)));
-        let text =
-            text.map_err(|error| format!("cannot read the password from {}: {error}", file.display()))?;
+        let text = text.map_err(|error| {
+            format!("cannot read the password from {}: {error}", file.display())
+        })?;
         return Ok(text
             .trim_start_matches('\u{FEFF}')
             .lines()

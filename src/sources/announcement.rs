@@ -220,9 +220,9 @@ impl Announcement {
                 Ok(packets) => {
                     if !library.has(self.id) {
                         library.begin(self.id);
-                        self.speaking
-                            .iter()
-                            .for_each(|_| console.note("speak now; press Ctrl-C when you have finished"));
+                        self.speaking.iter().for_each(|_| {
+                            console.note("speak now; press Ctrl-C when you have finished")
+                        });
                     }
                     packets
                         .map_err(AppError::Refused)?

@@ -306,7 +306,9 @@ impl Sound {
                 }
             }
             Ok(None) => return Ok(false),
-            Err(error) => to.send(track.problem(&format!("{error}; it will play up to that point")))?,
+            Err(error) => {
+                to.send(track.problem(&format!("{error}; it will play up to that point")))?
+            }
         }
         Ok(true)
     }
@@ -333,7 +335,8 @@ pub(crate) fn open(file: &Path) -> Result<Source, String> {
     };
     let mut source = source.map_err(|error| match error {
         SourceError::Empty if is_stdin(file) => {
-            "no data came through the pipe: check the messages of the program that writes to it".into()
+            "no data came through the pipe: check the messages of the program that writes to it"
+                .into()
         }
         error => error.to_string(),
     })?;

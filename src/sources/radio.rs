@@ -31,7 +31,9 @@ pub enum RadioError {
     #[error("{0}; check the address and the network")]
     Unreachable(ureq::Error),
     /// Icecast answers 404 for a mount point while its source is disconnected.
-    #[error("the Icecast server has no stream at this address (HTTP 404); check the address and the network")]
+    #[error(
+        "the Icecast server has no stream at this address (HTTP 404); check the address and the network"
+    )]
     OffAir,
     /// An HTTP status of 500 or above.
     #[error("the server responded with HTTP {0}; check the address and the network")]
@@ -40,7 +42,10 @@ pub enum RadioError {
     #[error("the server responded with HTTP {0}; check the address in a browser")]
     Rejected(u16),
     /// An HTTP Live Streaming playlist.
-    #[error("HLS streams are not supported; play this one through ffmpeg: {}", pipe_of("ADDRESS"))]
+    #[error(
+        "HLS streams are not supported; play this one through ffmpeg: {}",
+        pipe_of("ADDRESS")
+    )]
     Hls,
     /// The address leads to too many playlists, perhaps in a circle.
     #[error("too many nested playlists; use the address of the stream itself")]

@@ -173,7 +173,9 @@ impl Stream {
             .map_err(io::Error::other)?;
         if again.kind != self.connection.kind {
             self.tries = TRIES;
-            return Err(io::Error::other("the server changed the stream's content type"));
+            return Err(io::Error::other(
+                "the server changed the stream's content type",
+            ));
         }
         self.connection.body = again.body;
         if !self.is_endless() {
