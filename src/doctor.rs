@@ -38,9 +38,9 @@ pub fn run(
     let mut is_playing_here = false;
     match Session::begin(config, target, Join::ALL, console) {
         Ok(mut session) => {
-            findings.ok("membership", format!("the group {} is joined on {}", session.group, session.interface()));
+            findings.ok("membership", format!("joined the group {} on {}", session.group, session.interface()));
             computer::buffers(&session, &mut findings);
-            console.note(&format!("looking at the network for {duration:?}"));
+            console.note(&format!("testing the network for {duration:?}"));
             let sounding = sounding::take(&mut session, duration)?;
             is_playing_here = sounding.has_listener_at(session.sockets.local_addr().ip());
             network::judge(&sounding, &session, &mut findings);
@@ -49,7 +49,7 @@ pub fn run(
         Err(AppError::Sockets(error)) => findings.problem(
             "membership",
             error.to_string(),
-            "try another --interface or --group; if there is no buffer space, raise net.ipv4.igmp_max_memberships with sysctl",
+            "try another --interface or --group; if the error is \"No buffer space available\", raise net.ipv4.igmp_max_memberships with sysctl",
         ),
         Err(error) => return Err(error),
     }

@@ -25,25 +25,25 @@ pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 const EXAMPLES: &str = "\
 Examples:
   lanradio send song.flac      play a song to everybody on this network
-  lanradio listen              hear it on the other computers
+  lanradio listen              play it on each of the other computers
 ";
 const SEND_EXAMPLES: &str = "\
 Examples:
   lanradio send first.mp3 second.flac      two songs, one after the other
-  lanradio send --loop Music/              all music in a folder, over and over
+  lanradio send --loop Music/              all music in a folder, on repeat
   lanradio send https://ADDRESS            internet radio
   lanradio send --input default            the microphone
 ";
 const ADD_EXAMPLES: &str = "\
 Examples:
-  lanradio add song.mp3                    after all that is in the queue
-  lanradio add --next song.mp3             after the song that plays now
+  lanradio add song.mp3                    at the end of the queue
+  lanradio add --next song.mp3             after the current song
 ";
 const VOLUME_EXAMPLES: &str = "\
 Examples:
-  lanradio volume                          how loud it is in each room
+  lanradio volume                          show the volume of each room
   lanradio volume kitchen 40               or +10, -10, mute, unmute
-  lanradio volume -10                      less loud everywhere
+  lanradio volume -10                      turn all rooms down
 ";
 const LISTEN_EXAMPLES: &str = "\
 Examples:
@@ -54,14 +54,14 @@ Examples:
 ";
 const STATUS_EXAMPLES: &str = "\
 Examples:
-  lanradio status                          what plays, who listens, and how well
-  lanradio status -v                       with all figures
+  lanradio status                          the current song, the listeners and their health
+  lanradio status -v                       with all statistics
   lanradio status --json | jq .playing     for scripts
 ";
 const KEY_EXAMPLES: &str = "\
 Examples:
-  lanradio key                             on the first computer: six words
-  lanradio key enter                       on each other one: type them
+  lanradio key                             on the first computer: create a six-word passphrase
+  lanradio key enter                       on every other computer: enter that passphrase
 ";
 
 const SDP_EXAMPLES: &str = "\
@@ -84,84 +84,84 @@ pub struct Cli {
 pub enum Command {
     /// Play music to everybody on this network.
     ///
-    /// If something is on air already, your music plays after it.
+    /// If something is already on air, your music is queued after it.
     #[command(before_help = SEND_EXAMPLES)]
     Send(SendArgs),
-    /// Add music to what plays, and be done.
+    /// Add music to the queue, then exit.
     ///
-    /// Ends when another computer has copied it. If nothing plays, it begins at those who listen.
+    /// Exits once another computer has copied the music. If nothing is on air, the waiting listeners start playing it.
     #[command(before_help = ADD_EXAMPLES)]
     Add(AddArgs),
-    /// Hear what is on air, in step with the others.
+    /// Play what is on air, in sync with the other rooms.
     ///
-    /// Waits for music and plays it until you press Ctrl-C. If the sender drops out, this computer can take over. Opus over RTP from ffmpeg
-    /// or GStreamer is played, too.
+    /// Waits for music and plays it until you press Ctrl-C. If the sender drops out, this computer can take over. Also plays Opus over RTP
+    /// from ffmpeg or GStreamer.
     #[command(before_help = LISTEN_EXAMPLES)]
     Listen(ListenArgs),
-    /// Say something over the music, in every room.
+    /// Play an announcement over the music, in every room.
     #[command(before_help = sounds::ANNOUNCE_EXAMPLES)]
     Announce(AnnounceArgs),
-    /// Show what plays, who listens, and how well.
+    /// Show the current song, the listeners and their health.
     ///
-    /// A ! marks listeners that hear gaps or no sound at all. The figures below them say why; -v shows the figures of every listener. They
-    /// count pieces of 20 ms since that listener was started. Repaired: lost on the way but replaced in time, so nobody heard it. Late:
-    /// came too late to be played; a longer --buffer helps. Lost: never came; check Wi-Fi, cables and switches. Gaps: heard as silence.
+    /// A ! marks listeners that hear gaps or no sound at all. The statistics below them show why; -v shows them for every listener. They
+    /// count 20 ms frames since that listener started. Repaired: lost in transit but replaced in time, so the loss was inaudible. Late:
+    /// arrived too late to play; a longer --buffer helps. Lost: never arrived; check Wi-Fi, cables and switches. Gaps: heard as silence.
     #[command(before_help = STATUS_EXAMPLES)]
     Status(StatusArgs),
     /// Stop the music for everybody.
     Stop(PlainArgs),
-    /// List the songs that play and come, by number.
+    /// List the current and upcoming songs, with their numbers.
     Queue(ListArgs),
     /// Skip to the next song.
     Next(PlainArgs),
-    /// Go back to the song before.
+    /// Go back to the previous song.
     #[command(visible_alias = "previous")]
     Prev(PlainArgs),
     /// Pause the music for everybody.
     Pause(PlainArgs),
-    /// Go on after a pause, or play a song of the queue.
+    /// Resume after a pause, or play a song from the queue.
     Play(PlayArgs),
-    /// Pause the music, or go on.
+    /// Pause or resume the music.
     Toggle(PlainArgs),
-    /// Go to another place in the song: 1:30, +30 or -10 (seconds).
+    /// Jump to a position in the current song: 1:30, +30 or -10 (seconds).
     Seek(SeekArgs),
-    /// Take songs out of the queue.
+    /// Remove songs from the queue.
     Remove(RemoveArgs),
-    /// Move a song to another place in the queue.
+    /// Move a song to another position in the queue.
     Move(MoveArgs),
-    /// Show how loud it is in each room, or change it.
+    /// Show or change the volume of each room.
     #[command(before_help = VOLUME_EXAMPLES)]
     Volume(VolumeArgs),
-    /// Show the address of the page that controls the music, as a code for phones.
+    /// Show the address of the web page that controls the music, as a QR code.
     Qr(PlainArgs),
-    /// Empty the queue; the song that plays is played to its end.
+    /// Empty the queue; the current song plays to its end.
     Clear(PlainArgs),
-    /// Put the songs that come into a random order.
+    /// Shuffle the upcoming songs.
     Shuffle(PlainArgs),
-    /// Play the queue or the song again and again.
+    /// Repeat the queue or the current song.
     Repeat(RepeatArgs),
-    /// Print an SDP file, with which VLC, ffplay and other players can listen.
+    /// Print an SDP file that lets VLC, ffplay and other players tune in.
     #[command(before_help = SDP_EXAMPLES)]
     Sdp(SdpArgs),
     /// Send the station to an Icecast server, for listeners anywhere.
     ///
-    /// If this computer drops out, another one goes on with it. Ctrl-C ends it.
+    /// If this computer drops out, another one takes over the relay. Ctrl-C ends the relay.
     Relay(RelayArgs),
-    /// Carry the station into a second network.
+    /// Forward the station to a second network.
     Bridge(BridgeArgs),
-    /// List sound devices and networks; a star marks the default ones.
+    /// List sound devices and networks; a star marks the defaults.
     Devices(DevicesArgs),
     /// List the stations that are on air on this network.
     Stations(ListArgs),
-    /// Keep strangers out: make a passphrase, show it, or enter it.
+    /// Create, show or enter the passphrase that keeps strangers out.
     ///
-    /// Every command uses it from then on. Others can still listen, and do nothing else. The words are from the Electronic Frontier
+    /// Every command then uses the passphrase. Computers without it can only listen. The words come from the Electronic Frontier
     /// Foundation's list (eff.org/dice, CC BY 3.0 US).
     #[command(before_help = KEY_EXAMPLES)]
     Key(KeyArgs),
-    /// Find out why there is no sound, or why it has gaps.
+    /// Find out why there is no sound, or why the sound has gaps.
     ///
-    /// Looks at this computer, and at the ways to each other one that runs lanradio. Exit code 0 if all is well.
+    /// Checks this computer, and its connection to every other computer that runs lanradio. Exits with code 0 if it finds no problem.
     Doctor(DoctorArgs),
     /// Stop showing a listener as missing.
     Dismiss(DismissArgs),
@@ -170,7 +170,7 @@ pub enum Command {
 /// `lanradio send`.
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// Music files, folders, playlists (M3U, PLS, XSPF) or addresses, played in order; - plays what comes through a pipe.
+    /// Music files, folders, playlists (M3U, PLS, XSPF) or URLs, played in order; - reads from standard input.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Start over when everything has been played.
@@ -179,10 +179,10 @@ pub struct SendArgs {
     /// Play the songs in random order.
     #[arg(long, env = "LANRADIO_SHUFFLE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub shuffle: bool,
-    /// Play this instead of music whose sender has left.
+    /// Replace music whose sender has left.
     ///
-    /// When a sender is stopped with Ctrl-C or drops out, the other computers play its music to the end. With --replace your music takes its
-    /// place within seconds, whoever sent it. Music whose `send` is still running stays.
+    /// When a sender is stopped with Ctrl-C or drops out, the other computers play its music to the end. With --replace, your music replaces
+    /// that music within seconds, whoever sent it. Music whose `send` is still running is kept.
     #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace: bool,
     /// What comes before the queue, and after it.
@@ -191,7 +191,7 @@ pub struct SendArgs {
     /// How it is encoded.
     #[command(flatten)]
     pub encoder: EncoderArgs,
-    /// Play on this computer, too: on its default sound device, in step with the others.
+    /// Also play on this computer's default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub listen: bool,
     /// What people control it by.
@@ -205,10 +205,10 @@ pub struct SendArgs {
 /// How music is encoded.
 #[derive(Debug, Args)]
 pub struct EncoderArgs {
-    /// Sound quality in kbit/s, 6 to 510.
+    /// Opus bitrate in kbit/s, 6 to 510; higher sounds better.
     #[arg(long, env = "LANRADIO_BITRATE", value_name = "KBPS", default_value = "128", value_parser = values::bitrate)]
     pub bitrate: u32,
-    /// How hard this computer works for that quality, 0 to 10; less suits a slow one.
+    /// Encoder effort, 0 to 10; use a lower value on a slow computer.
     #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = 10, value_parser = clap::value_parser!(u8).range(0..=10))]
     pub complexity: u8,
     /// Whether all is made equally loud.
@@ -222,10 +222,10 @@ pub struct AddArgs {
     /// Music files, folders or playlists (M3U, PLS).
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Play it after the song that plays now.
+    /// Insert the music after the current song.
     #[arg(long, env = "LANRADIO_NEXT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub next: bool,
-    /// Play it in the place of this song, which comes after it: its number in lanradio queue.
+    /// Insert the music at position N, as numbered by `lanradio queue`.
     #[arg(long, env = "LANRADIO_AT", value_name = "N")]
     pub at: Option<usize>,
     /// How it is encoded.
@@ -239,16 +239,16 @@ pub struct AddArgs {
 /// `lanradio listen`.
 #[derive(Debug, Args)]
 pub struct ListenArgs {
-    /// Where the sound goes: a sound device (its name or the beginning of it, see lanradio devices), a WAV file, - for a pipe (s16le, 48 kHz,
-    /// stereo), or null for nowhere.
+    /// Where to play: a sound device (its name or the start of its name, see `lanradio devices`), a WAV file, - for standard output (s16le,
+    /// 48 kHz, stereo), or null to discard the sound.
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME|null|file:PATH.wav|-", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,
-    /// How loud, 0 to 200 per cent; 100 leaves the sound as it is. Without it, as loud as the last time.
+    /// Volume, 0 to 200 percent; 100 leaves the level unchanged. Without this flag, the last volume is restored.
     #[arg(long, env = "LANRADIO_VOLUME", value_name = "PERCENT", default_value = "100", value_parser = values::volume)]
     pub volume: u16,
-    /// Play this much later than the others, or earlier (-20ms) to make up for a slow amplifier.
+    /// Play this much later than the other rooms, or earlier (-20ms) to compensate for an amplifier's latency.
     ///
-    /// Up to 5s later. Earlier only as far as the buffer allows: 40ms of it have to remain.
+    /// The maximum is 5s. A negative delay must leave at least 40ms of the buffer.
     #[arg(long, env = "LANRADIO_DELAY", value_name = "DURATION", value_parser = values::delay_us, allow_hyphen_values = true)]
     pub delay: Option<i64>,
     /// Exit when the music ends, instead of waiting for more.
@@ -257,7 +257,7 @@ pub struct ListenArgs {
     /// Never take over when the sender drops out, and keep no copy of the music.
     #[arg(long, env = "LANRADIO_NO_STANDBY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub no_standby: bool,
-    /// Who takes over when the sender drops out: the computer with the highest number.
+    /// Takeover priority: when the sender drops out, the computer with the highest number takes over.
     #[arg(
         long,
         env = "LANRADIO_PRIORITY",
@@ -301,7 +301,7 @@ pub struct SdpArgs {
 /// `lanradio status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// Exit with code 4 unless at least so many listen and have sound: for cron.
+    /// Exit with code 4 unless at least N listeners have sound (for cron jobs).
     #[arg(long, env = "LANRADIO_EXPECT", value_name = "N")]
     pub expect: Option<usize>,
     /// Print JSON, for scripts.
@@ -334,7 +334,7 @@ pub struct ListArgs {
 /// `lanradio play`.
 #[derive(Debug, Args)]
 pub struct PlayArgs {
-    /// The number of a song in lanradio queue; without one, the music goes on where it was paused.
+    /// The song's number in `lanradio queue`; omit it to resume after a pause.
     #[arg(value_name = "N")]
     pub song: Option<usize>,
     /// What all commands share.
@@ -345,7 +345,7 @@ pub struct PlayArgs {
 /// `lanradio seek`.
 #[derive(Debug, Args)]
 pub struct SeekArgs {
-    /// Minutes and seconds from the beginning of the song, or seconds forwards (+30) or back (-10).
+    /// Minutes and seconds from the start of the song (1:30), or seconds forwards (+30) or back (-10).
     #[arg(value_name = "[+|-]TIME", value_parser = values::seek, allow_hyphen_values = true)]
     pub to: SeekTo,
     /// What all commands share.
@@ -356,7 +356,7 @@ pub struct SeekArgs {
 /// `lanradio remove`.
 #[derive(Debug, Args)]
 pub struct RemoveArgs {
-    /// The numbers of the songs in lanradio queue.
+    /// The songs' numbers in `lanradio queue`.
     #[arg(value_name = "N", required = true)]
     pub songs: Vec<usize>,
     /// What all commands share.
@@ -367,10 +367,10 @@ pub struct RemoveArgs {
 /// `lanradio move`.
 #[derive(Debug, Args)]
 pub struct MoveArgs {
-    /// The number of the song in lanradio queue.
+    /// The song's number in `lanradio queue`.
     #[arg(value_name = "N")]
     pub song: usize,
-    /// The number that it is to have.
+    /// The song's new number.
     #[arg(value_name = "TO")]
     pub to: usize,
     /// What all commands share.
@@ -381,7 +381,7 @@ pub struct MoveArgs {
 /// `lanradio volume`.
 #[derive(Debug, Args)]
 pub struct VolumeArgs {
-    /// The name of a room's computer, and a volume: per cent, +N, -N, mute or unmute. Without a name, all rooms.
+    /// A room (the name of its computer) and a volume: a percentage, +N, -N, mute or unmute. Omit the room to change all rooms.
     #[arg(value_name = "ROOM|VOLUME", num_args = 0..=2, allow_negative_numbers = true)]
     pub words: Vec<String>,
     /// What all commands share.
@@ -392,7 +392,7 @@ pub struct VolumeArgs {
 /// `lanradio repeat`.
 #[derive(Debug, Args)]
 pub struct RepeatArgs {
-    /// What is played again.
+    /// What to repeat.
     #[arg(value_name = "WHAT")]
     pub what: RepeatWhat,
     /// What all commands share.
@@ -400,14 +400,14 @@ pub struct RepeatArgs {
     pub common: CommonArgs,
 }
 
-/// What is played again.
+/// What to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum RepeatWhat {
     /// Nothing.
     Off,
     /// The queue.
     All,
-    /// The song that plays.
+    /// The current song.
     One,
 }
 

@@ -225,7 +225,7 @@ fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, 
         && passphrase.is_none()
     {
         return Err(AppError::Refused(
-            "--control key needs a passphrase; lanradio key makes one".into(),
+            "--control key needs a passphrase; create one with `lanradio key`".into(),
         ));
     }
     Ok(Target {
@@ -271,7 +271,7 @@ fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<PathBuf>, 
     }
     if files.len() > MAX_FALLBACK {
         console.warn(&format!(
-            "the fallback plays the first {MAX_FALLBACK} of {} songs",
+            "the fallback plays only the first {MAX_FALLBACK} of {} songs",
             files.len()
         ));
         files.truncate(MAX_FALLBACK);
@@ -329,7 +329,7 @@ fn config_of(
             count => format!(" and {count} more"),
         };
         console.note(&format!(
-            "not music files, so left out: {}{more}",
+            "skipping files that are not music: {}{more}",
             names.join(", ")
         ));
     }

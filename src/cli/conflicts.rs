@@ -56,10 +56,10 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
             match files.iter().filter(|file| is_stdout(file)).count() {
                 0 => Ok(()),
                 1 if terminal::stdin_is_terminal() => usage(
-                    "- plays music from a pipe, and standard input is a terminal; write PROGRAM | lanradio send -",
+                    "'-' reads music from a pipe, but standard input is a terminal; use PROGRAM | lanradio send -",
                 ),
                 1 => Ok(()),
-                _ => usage("a pipe can be played only once; write - only once"),
+                _ => usage("standard input can be read only once; give '-' only once"),
             }
         }
         Command::Listen(args) => {
@@ -97,29 +97,29 @@ pub(super) fn check_sources(
     let text = match command {
         Command::Send(SendArgs { files, order, .. }) => match (&order.input, &order.live) {
             (None, None) if files.is_empty() && order.fallback.is_none() => {
-                "a <FILE> is required, or --input, --live or --fallback. Name files or folders, as in: lanradio send Music/"
+                "a <FILE> is required, or --input, --live or --fallback. Name files or folders, for example: lanradio send Music/"
             }
             (Some(_), Some(_)) if source("input") == source("live") => {
-                "--input and --live cannot be used together; start one lanradio send for each"
+                "--input and --live cannot be used together; start a separate `lanradio send` for each"
             }
             (_, live) if is_pipe(live) && files.iter().any(|file| file == Path::new("-")) => {
-                "a pipe can be played only once; write - only once"
+                "standard input can be read only once; give '-' only once"
             }
             (_, live) if is_pipe(live) && terminal::stdin_is_terminal() => {
-                "standard input is a terminal; write PROGRAM | lanradio send --live -"
+                "standard input is a terminal; use PROGRAM | lanradio send --live -"
             }
             _ if is_pipe(&order.fallback) => {
-                "a pipe cannot be played again and again; give --fallback a folder"
+                "a pipe cannot be repeated; give --fallback a folder"
             }
             _ => return Ok(()),
         },
         Command::Announce(args) => match &args.file {
             None if args.input.is_none() => "name a recording (FILE), or speak with --input",
             Some(_) if source("input") == Source::Typed => {
-                "an announcement is a FILE or an --input, not both"
+                "give either a FILE or --input, not both"
             }
             file if is_pipe(file) && terminal::stdin_is_terminal() => {
-                "standard input is a terminal; write PROGRAM | lanradio announce -"
+                "standard input is a terminal; use PROGRAM | lanradio announce -"
             }
             _ => return Ok(()),
         },
@@ -153,7 +153,7 @@ pub(super) fn check_buffer(
         {
             return refuse(
                 matches.subcommand_name().unwrap_or_default(),
-                "--buffer auto is for listen; send sets one buffer for everybody: write a duration from 40ms to 5s",
+                "--buffer auto works only with listen; send sets one buffer for all listeners, so give a duration from 40ms to 5s",
             );
         }
         Command::Listen(args) => args,
@@ -165,7 +165,7 @@ pub(super) fn check_buffer(
         return refuse(
             "listen",
             &format!(
-                "--delay can be as early as 40ms short of the buffer: with --buffer {buffer:?}, that is -{:?}",
+                "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is -{:?}",
                 buffer.saturating_sub(LEAST_WAIT)
             ),
         );
@@ -177,7 +177,7 @@ pub(super) fn check_buffer(
             true => Ok(()),
             false => refuse(
                 "listen",
-                &format!("--min-buffer {min:?} is longer than --max-buffer {max:?}; give both"),
+                &format!("--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"),
             ),
         };
     }

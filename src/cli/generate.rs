@@ -13,7 +13,7 @@ const COMPLETIONS: [(Shell, &str, &str); 3] = [
     (Shell::Zsh, "zsh/vendor-completions", "_lanradio"),
 ];
 
-const FILES: &str = "Every flag can be set by its name in /etc/lanradio.conf or ~/.config/lanradio.conf, as in: name = Kitchen";
+const FILES: &str = "Every flag can also be set in /etc/lanradio.conf or ~/.config/lanradio.conf, for example: name = Kitchen";
 
 /// Writes them into `share`, laid out as `/usr/share` is.
 ///

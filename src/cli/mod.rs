@@ -42,7 +42,7 @@ pub fn main() -> ExitCode {
     {
         return match generate::write(&cli, share.as_ref()) {
             Ok(()) => ExitCode::SUCCESS,
-            Err(error) => fail(format!("writing to {}: {error}", share.display()), FAILED),
+            Err(error) => fail(format!("cannot write to {}: {error}", share.display()), FAILED),
         };
     }
     if let Some(answer) = typed::answer(&words, &cli) {

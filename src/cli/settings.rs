@@ -150,7 +150,7 @@ fn split(line: &str) -> (&str, Option<&str>) {
 fn command_named<'a>(name: &str, cli: &'a Command) -> Result<&'a Command, String> {
     cli.find_subcommand(name.to_lowercase()).ok_or_else(|| {
         let remedy = meant(name, cli.get_subcommands().map(Command::get_name));
-        let remedy = remedy.unwrap_or("a heading names one, as in [listen]".into());
+        let remedy = remedy.unwrap_or("a section heading must name a command, such as [listen]".into());
         format!("there is no command '{}'; {remedy}", cut(name, SHOWN))
     })
 }
@@ -167,7 +167,7 @@ fn flag_named<'a>(
     let Some(flag) = all().find(is_it) else {
         let remedy = meant(name, all().filter_map(Arg::get_long));
         let remedy =
-            remedy.unwrap_or("settings are named like flags, see lanradio help listen".into());
+            remedy.unwrap_or("settings are named like flags (see `lanradio help listen`)".into());
         return Err(format!(
             "there is no setting '{}'; {remedy}",
             cut(key, SHOWN)
@@ -175,7 +175,7 @@ fn flag_named<'a>(
     };
     section.map_or(Ok(flag), |command| {
         let elsewhere =
-            || format!("{command} has no setting '{key}'; write it above the first heading");
+            || format!("{command} has no setting '{key}'; move it above the first section heading");
         command.get_arguments().find(is_it).ok_or_else(elsewhere)
     })
 }
@@ -207,9 +207,9 @@ fn checked<'a>(flag: &Arg, key: &str, value: Option<&'a str>) -> Result<&'a str,
                 .map(|one| one.get_name().to_owned())
                 .collect();
             let remedy = match std::error::Error::source(&error) {
-                _ if !flag.get_action().takes_values() => "write yes or no".into(),
+                _ if !flag.get_action().takes_values() => "use yes or no".into(),
                 Some(why) => why.to_string(),
-                None => format!("write {}", names.join(" or ")),
+                None => format!("use {}", names.join(" or ")),
             };
             Err(format!("{key} cannot be '{}': {remedy}", cut(value, SHOWN)))
         }
@@ -306,8 +306,8 @@ mod tests {
             ("[send]\nvolume = 5", "line 2: send has no setting 'volume'"),
             ("volume", "volume needs a value"),
             ("volume = 900", "200"),
-            ("loop = maybe", "loop cannot be 'maybe': write yes or no"),
-            ("color = red", "write auto or always or never"),
+            ("loop = maybe", "loop cannot be 'maybe': use yes or no"),
+            ("color = red", "use auto or always or never"),
         ] {
             let error = value(&[text], "sdp", "ttl").unwrap_err();
             assert!(

@@ -14,7 +14,7 @@ const MAX_BYTES: u64 = 1 << 20;
 
 /// A file that is there cannot be read.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot read {}: {source}; mend it, or remove it", path.display())]
+#[error("cannot read {}: {source}; fix or remove the file", path.display())]
 pub(super) struct Unreadable {
     path: PathBuf,
     source: io::Error,
@@ -37,7 +37,7 @@ pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
 fn text_of(path: &Path) -> io::Result<String> {
     let file = fs::metadata(path)?;
     if !file.is_file() || file.len() > MAX_BYTES {
-        return Err(io::Error::other("it is not a short text file"));
+        return Err(io::Error::other("it is too large, or not a text file"));
     }
     Ok(as_text(&fs::read(path)?))
 }

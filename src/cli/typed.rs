@@ -120,7 +120,7 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
         return Some(how_to_send(words) + "\n");
     }
     let mut text = match is_flag(word) {
-        true => format!("'{shown}' has to come with a command. The commands are:\n"),
+        true => format!("'{shown}' needs a command. The commands are:\n"),
         false => format!("there is no command '{shown}'. The commands are:\n"),
     };
     for command in cli
@@ -149,10 +149,10 @@ pub(super) fn meant(error: &Error) -> Option<&'static str> {
     let (sends, listens) = (is_of("lanradio send"), is_of("lanradio listen"));
     match (error.kind(), sends) {
         (ErrorKind::UnknownArgument, true) if OF_LISTENERS.contains(&arg) => {
-            Some("Each computer that listens has its own, as in: lanradio listen --volume 50")
+            Some("Set this flag on each listener, for example: lanradio listen --volume 50")
         }
         (ErrorKind::UnknownArgument, false) if listens && !is_flag(OsStr::new(arg)) => {
-            Some("There is nothing to name: lanradio listen finds the music by itself.")
+            Some("`lanradio listen` takes no arguments: it finds the music by itself.")
         }
         _ => None,
     }
@@ -183,7 +183,7 @@ fn how_to_send(music: &[OsString]) -> String {
         .map(|word| quoted(&sanitize(&word.to_string_lossy())));
     let words: Vec<_> = words.collect();
     format!(
-        "to play this to everybody on the network: lanradio send {}",
+        "to play this to everybody on the network, run: lanradio send {}",
         words.join(" ")
     )
 }

@@ -25,7 +25,7 @@ const DEFAULT_PORT: u16 = 5004;
 pub fn output(text: OsString) -> Result<OutputConfig, String> {
     match text.as_encoded_bytes() {
         b"default" => Ok(OutputConfig::Device(DeviceChoice::Default)),
-        b"" => Err("nothing is given; write default, null, file:PATH.wav or -".into()),
+        b"" => Err("the value is empty; use default, null, file:PATH.wav or -".into()),
         b"null" => Ok(OutputConfig::Null),
         b"-" => Ok(OutputConfig::Stdout),
         b"file:" => Err("file: needs a path, such as file:heard.wav".into()),
@@ -35,11 +35,11 @@ pub fn output(text: OsString) -> Result<OutputConfig, String> {
             // People write the path alone, too, and no device is called so.
             None if ends_in(&text, &["wav"]) => Ok(OutputConfig::File(text.into())),
             None if ends_in(&text, OTHER_RECORDINGS) => {
-                Err("recordings are WAV files; write -o heard.wav, and convert that".into())
+                Err("lanradio records only WAV files; use -o heard.wav and convert the file afterwards".into())
             }
             None => match text.into_string() {
                 Ok(name) => Ok(OutputConfig::Device(DeviceChoice::Named(name))),
-                Err(_) => Err("no device has such a name (see lanradio devices)".into()),
+                Err(_) => Err("a device name must be valid UTF-8 (see `lanradio devices`)".into()),
             },
         },
     }
@@ -73,14 +73,14 @@ pub fn room_volume(words: &[String]) -> Result<(Option<&str>, Option<VolumeChang
         [word] => Ok(match volume_change(word) {
             Some(change) => (None, Some(change)),
             None if number(word).is_some() => {
-                return Err(format!("'{word}' is no volume; write 0 to {MAX_VOLUME}"));
+                return Err(format!("'{word}' is not a volume; use 0 to {MAX_VOLUME}"));
             }
             None => (Some(word), None),
         }),
         [room, word, ..] => match volume_change(word) {
             Some(change) => Ok((Some(room), Some(change))),
             None => Err(format!(
-                "'{word}' is no volume; write it like 40, +10, -10, mute or unmute"
+                "'{word}' is not a volume; use a value such as 40, +10, -10, mute or unmute"
             )),
         },
     }
@@ -111,7 +111,7 @@ pub fn seek(text: &str) -> Result<SeekTo, String> {
     let later = text.strip_prefix('+').map(|time| (Some(1), time));
     let earlier = text.strip_prefix(['-', '−']).map(|time| (Some(-1), time));
     let (sign, time) = later.or(earlier).unwrap_or((None, text));
-    let wrong = || format!("'{text}' is no place in a song; write it like 1:30, +30 or -10");
+    let wrong = || format!("'{text}' is not a position in a song; use a value such as 1:30, +30 or -10");
     let ms = match time.contains(':') {
         true => clock_ms(time).ok_or_else(wrong)?,
         false => duration_in(time, "s").map_err(|_| wrong())?.as_millis() as u64,
@@ -135,7 +135,7 @@ fn clock_ms(text: &str) -> Option<u64> {
 
 /// Parses a duration: `250ms`, `1.5 s`, `2min`; a number alone counts `unit`s.
 fn duration_in(text: &str, unit: &str) -> Result<Duration, String> {
-    let wrong = || format!("'{text}' is not a time; write it like 250ms or 1.5s");
+    let wrong = || format!("'{text}' is not a duration; use a value such as 250ms or 1.5s");
     let (number, written) = number(text).ok_or_else(wrong)?;
     let written = if written.is_empty() { unit } else { &written };
     let seconds = match written {
@@ -217,7 +217,7 @@ pub fn buffer_limit(text: &str) -> Result<Duration, String> {
 /// # Errors
 /// For anything else.
 pub fn volume(text: &str) -> Result<u16, String> {
-    let wrong = || format!("'{text}' is not a volume; write 0 to 200 per cent, such as 50%");
+    let wrong = || format!("'{text}' is not a volume; use 0 to 200 percent, such as 50%");
     let percent = match number(text).ok_or_else(wrong)? {
         (part, unit) if unit.is_empty() && text.contains(['.', ',']) && part <= 1.0 => part * 100.0,
         (percent, unit) if matches!(unit.as_str(), "" | "%" | "percent") => percent,
@@ -234,7 +234,7 @@ pub fn volume(text: &str) -> Result<u16, String> {
 /// # Errors
 /// For anything else.
 pub fn bitrate(text: &str) -> Result<u32, String> {
-    let wrong = || format!("'{text}' is not a bitrate; write 6 to 510 kbit/s, such as 128");
+    let wrong = || format!("'{text}' is not a bitrate; use 6 to 510 kbit/s, such as 128");
     match number(text).ok_or_else(wrong)? {
         (kbps, unit)
             if matches!(unit.as_str(), "" | "k" | "kbps" | "kbit/s")
@@ -260,20 +260,20 @@ pub fn group(text: &str) -> Result<SocketAddr, String> {
         (_, Ok(address)) => SocketAddr::new(address, DEFAULT_PORT),
         _ => {
             return Err(format!(
-                "'{text}' is not an address; write it like 239.1.2.3 or {DEFAULT_GROUP}"
+                "'{text}' is not an address; use a value such as 239.1.2.3 or {DEFAULT_GROUP}"
             ));
         }
     };
     let link_scope_needs_zone = matches!(group.ip(), IpAddr::V6(ip) if is_interface_local(ip));
     if !group.ip().is_multicast() || link_scope_needs_zone {
         return Err(format!(
-            "{} is not a multicast address for a network; choose one that begins with 239, such as 239.1.2.3",
+            "{} is not a multicast address that reaches other computers; choose one that begins with 239, such as 239.1.2.3",
             group.ip()
         ));
     }
     if !(1024..=65532).contains(&group.port()) || group.port() % 2 == 1 {
         return Err(format!(
-            "a station cannot have port {}; choose an even number from 1024 to 65532, such as {DEFAULT_PORT}",
+            "a station cannot use port {}; choose an even number from 1024 to 65532, such as {DEFAULT_PORT}",
             group.port()
         ));
     }
@@ -290,7 +290,7 @@ fn is_interface_local(address: Ipv6Addr) -> bool {
 /// # Errors
 /// Without a number, with an unknown unit, or less than a megabyte.
 pub fn size(text: &str) -> Result<u64, String> {
-    let wrong = || format!("'{text}' is not a size; write it like 512MiB or 1GB");
+    let wrong = || format!("'{text}' is not a size; use a value such as 512MiB or 1GB");
     let (number, unit) = number(text).ok_or_else(wrong)?;
     let factor = match unit.as_str() {
         "kib" | "k" => 1u64 << 10,
@@ -317,7 +317,7 @@ pub fn size(text: &str) -> Result<u64, String> {
 pub fn name(text: &str) -> Result<String, String> {
     if text.is_empty() || text.len() > MAX_NAME_BYTES {
         return Err(format!(
-            "a name has to have 1 to {MAX_NAME_BYTES} bytes; this one has {}",
+            "a name must be 1 to {MAX_NAME_BYTES} bytes long; this one is {}",
             text.len()
         ));
     }
@@ -343,7 +343,7 @@ pub fn server(text: &str) -> Result<ServerAt, String> {
         _ if matches!(&*word, "on" | "yes" | "true" | "1") => Ok(ServerAt::OwnPort),
         Ok(addr) => Ok(ServerAt::Address(addr)),
         Err(_) => Err(format!(
-            "'{text}' is not an address with a port; write it like 0.0.0.0:8080, or on, or off"
+            "'{text}' is not an address with a port; use on, off or a value such as 0.0.0.0:8080"
         )),
     }
 }
@@ -357,7 +357,7 @@ pub fn http_name(text: &str) -> Result<String, String> {
     match !text.is_empty() && text.chars().all(is_name) {
         true => Ok(text.trim_end_matches('.').into()),
         false => Err(format!(
-            "'{text}' is not a name of a computer; write it like radio.example.org"
+            "'{text}' is not a host name; use a value such as radio.example.org"
         )),
     }
 }

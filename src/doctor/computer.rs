@@ -39,23 +39,23 @@ pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Resu
                     "plug the cable in, or join the Wi-Fi",
                 ),
                 _ if is_chosen => {
-                    findings.ok(CHECK, format!("{name} is used, as --interface says"))
+                    findings.ok(CHECK, format!("{name} is used, as set by --interface"))
                 }
                 _ if choice.interface.loopback => findings.problem(
                     CHECK,
                     "there is no network: lanradio reaches only this computer",
-                    "connect it to the network of the others, or choose one with --interface",
+                    "connect this computer to the same network as the others, or choose an interface with --interface",
                 ),
                 _ => findings.ok(
                     CHECK,
-                    format!("{name} is used: the system's route leads there, or no other would do"),
+                    format!("{name} is used: the system routes the group there, or no other interface is suitable"),
                 ),
             }
         }
         Err(error) => findings.problem(
             CHECK,
             error.to_string(),
-            "write the right one into lanradio.conf: interface = NAME",
+            "set the correct interface in lanradio.conf: interface = NAME",
         ),
     }
     let used = choice.ok().map(|choice| choice.interface.index);
@@ -68,8 +68,8 @@ pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Resu
             Some(why) => findings.ok(CHECK, format!("{name} is not used: {why}")),
             None => findings.note(
                 CHECK,
-                format!("{other} would do, and is not used"),
-                &format!("if the others are there: --interface {name}"),
+                format!("{other} is suitable, but is not used"),
+                &format!("if the other computers are on that network, use --interface {name}"),
             ),
         }
     }
@@ -82,10 +82,10 @@ pub(super) fn buffers(session: &Session, findings: &mut Findings) {
         RECEIVE_BUFFER_BYTES >> 10,
     );
     match got >= asked {
-        true => findings.ok("buffers", format!("receive buffers have {got} KiB")),
+        true => findings.ok("buffers", format!("receive buffers are {got} KiB")),
         false => findings.note(
             "buffers",
-            format!("the kernel gives receive buffers of {got} KiB, not {asked}: enough, unless this computer stalls or is flooded"),
+            format!("the kernel limits receive buffers to {got} KiB instead of {asked}; that is enough unless this computer stalls or is flooded"),
             &format!("on Linux: sudo sysctl net.core.rmem_max={RECEIVE_BUFFER_BYTES}"),
         ),
     }
@@ -98,7 +98,7 @@ pub(super) fn sound(
 ) -> Result<(), AppError> {
     const CHECK: &str = "sound";
     let (OutputConfig::Device(choice), Some(name)) = (output.clone(), output.name()) else {
-        findings.ok(CHECK, "no sound device is wanted here");
+        findings.ok(CHECK, "no sound device is needed with this --output");
         return Ok(());
     };
     let (tell, told) = crossbeam_channel::bounded(1);
@@ -108,20 +108,20 @@ pub(super) fn sound(
     let device = format!("the sound device {name}");
     match told.recv_timeout(SOUND_TIMEOUT) {
         Ok(Ok((_, true))) => findings.problem(CHECK, format!("{device} is muted, or turned all the way down"), "turn it up in the sound settings, or with alsamixer"),
-        Ok(Ok((48_000, _))) => findings.ok(CHECK, format!("{device} is there, at 48000 Hz")),
+        Ok(Ok((48_000, _))) => findings.ok(CHECK, format!("{device} is available, at 48000 Hz")),
         Ok(Ok((hz, _))) => findings.note(
             CHECK,
-            format!("{device} has a rate of {hz} Hz, so the music is converted"),
+            format!("{device} runs at {hz} Hz, so the music is resampled"),
             "if it sounds dull, set it to 48000 Hz in the sound settings",
         ),
-        Ok(Err(error)) if error.is_busy() && is_playing_here => findings.note(CHECK, error.to_string(), "that may be lanradio listen; if it has no sound, close other players"),
+        Ok(Err(error)) if error.is_busy() && is_playing_here => findings.note(CHECK, error.to_string(), "that program may be `lanradio listen`; if the listener has no sound, close other players"),
         Ok(Err(error)) if error.is_busy() => findings.problem(CHECK, error.to_string(), "close that program, or choose another device with --output"),
         Ok(Err(error)) => findings.problem(
             CHECK,
             error.to_string(),
-            "plug it in, or choose one of lanradio devices with --output; where nothing is to be heard, --output null",
+            "plug it in, or choose another device with --output (see `lanradio devices`); if this computer needs no sound, use --output null",
         ),
-        Err(_) => findings.problem(CHECK, format!("{device} does not answer"), "restart the sound server, or this computer"),
+        Err(_) => findings.problem(CHECK, format!("{device} does not respond"), "restart the sound server, or this computer"),
     }
     if RoomMemory::of_user(name)
         .recall()
@@ -130,7 +130,7 @@ pub(super) fn sound(
         findings.problem(
             CHECK,
             "this room is muted in lanradio",
-            "turn it up on the page, or with lanradio volume ROOM 50",
+            "turn it up on the web page, or with `lanradio volume ROOM 50`",
         );
     }
     Ok(())
@@ -144,9 +144,9 @@ pub(super) fn clock(findings: &mut Findings) {
         false => findings.problem(
             "clock",
             format!(
-                "{says}: music and passphrase work all the same, but the times in logs are wrong"
+                "{says}: the music and the passphrase still work, but the times in logs are wrong"
             ),
-            "set it, or switch on network time (timedatectl set-ntp true)",
+            "set the clock, or turn on network time (timedatectl set-ntp true)",
         ),
     }
 }
@@ -154,11 +154,11 @@ pub(super) fn clock(findings: &mut Findings) {
 pub(super) fn disk(findings: &mut Findings) {
     const CHECK: &str = "disk";
     match Spool::new(Some(SONG_BYTES), SONG_BYTES) {
-        Ok(_) => findings.ok(CHECK, "the disk has room for songs from phones"),
+        Ok(_) => findings.ok(CHECK, "the disk has room for uploaded songs"),
         Err(error) => findings.problem(
             CHECK,
-            format!("no song can be added here: {error}"),
-            "delete files there, or set TMPDIR to another folder",
+            format!("songs cannot be uploaded to this computer: {error}"),
+            "free some disk space, or set TMPDIR to another folder",
         ),
     }
     let state = files::state_folder().unwrap_or_default();
@@ -170,10 +170,10 @@ pub(super) fn disk(findings: &mut Findings) {
         findings.problem(
             CHECK,
             format!(
-                "the disk of {} is full: volumes are not remembered",
+                "the disk that holds {} is full, so volume settings cannot be saved",
                 state.display()
             ),
-            "delete files there",
+            "free some space on that disk",
         );
     }
 }

@@ -71,7 +71,7 @@ fn networks(
         let mut about = addresses.join(", ");
         if let Some(why) = interface.why_skipped(group).filter(|_| !is_default) {
             let separator = if about.is_empty() { "" } else { "; " };
-            let _ = write!(about, "{separator}only if you choose it: {why}");
+            let _ = write!(about, "{separator}used only if you choose it: {why}");
         }
         (is_default, interface.name.clone(), about)
     };
@@ -151,7 +151,7 @@ mod tests {
         let lines: Vec<&str> = text.lines().collect();
         assert!(lines[0].starts_with("  lo ") && lines[0].contains("this computer only"));
         assert_eq!(lines[1], "* eth0     192.0.2.2");
-        assert!(lines[2].contains("docker0") && lines[2].contains("only if you choose it"));
+        assert!(lines[2].contains("docker0") && lines[2].contains("used only if you choose it"));
         assert!(lines[3].contains("point-to-point") && lines[4].contains("switched off"));
     }
 }

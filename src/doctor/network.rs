@@ -28,8 +28,8 @@ const APART: Duration = Duration::from_secs(60);
 const TCP_TIMEOUT: Duration = Duration::from_secs(1);
 const TCP_TRIES: usize = 3;
 
-const SWITCH: &str = "on the access point, switch off client isolation and multicast filters; on a switch with IGMP snooping, switch on the querier";
-const WEAK: &str = "on Wi-Fi: move nearer, use 5 GHz, switch off power saving, or take a cable; on a wire: try another cable";
+const SWITCH: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
+const WEAK: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
 pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findings) {
     if session.sockets.interface().link(session.group.ip()) != Link::There {
@@ -39,7 +39,7 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
     if !session.hears_itself {
         findings.problem(
             "firewall",
-            "this computer does not hear what it sends to the group: a firewall here drops it",
+            "this computer does not receive its own multicast packets: its firewall drops them",
             &let_in("udp", session),
         );
     }
@@ -48,7 +48,7 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
     }
     if sounding.nodes.is_empty() && session.strangers.untold.is_empty() {
         let start = format!(
-            "run lanradio listen or lanradio doctor on another one. If it runs already: see to its firewall; {SWITCH}"
+            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall; {SWITCH}"
         );
         let tell = if session.sockets.interface().loopback {
             Findings::note
@@ -58,7 +58,7 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
         tell(
             findings,
             "others",
-            "no other computer answers: none runs lanradio, or the network swallows multicast",
+            "no other computer answers: either none is running lanradio, or the network drops multicast",
             &session.other_stations().unwrap_or(start),
         );
     }
@@ -83,8 +83,8 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
         if node.has_left(sounding.ended) {
             findings.note(
                 "others",
-                format!("{} has left meanwhile", other.who),
-                "if it should not have, run the doctor again",
+                format!("{} left during the test", other.who),
+                "if that is unexpected, run `lanradio doctor` again",
             );
         } else if !other.is_of_first_release(findings) {
             other.ways(findings);
@@ -99,14 +99,14 @@ fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) {
     if sounding.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface) {
         findings.ok(
             "querier",
-            "there is a querier: switches are kept up to date on who listens",
+            "there is a querier, so switches keep track of which computers listen",
         );
     } else if !interface.loopback {
         let text = match sounding.querier {
-            Some(_) => "no querier was heard; one asks about every two minutes",
-            None => "whether there is a querier, only root on Linux can tell",
+            Some(_) => "no querier was heard; a querier sends a query only about every two minutes",
+            None => "cannot check for a querier: that needs root on Linux",
         };
-        let remedy = "if music stops after some minutes, make sure with sudo -E lanradio doctor --duration 130s, and switch on the router's IGMP querier";
+        let remedy = "if the music stops after a few minutes, check with `sudo -E lanradio doctor --duration 130s`, and turn on the router's IGMP querier";
         findings.note("querier", text, remedy);
     }
 }
@@ -116,11 +116,11 @@ fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
     if sent < ENOUGH {
         return;
     }
-    let text = format!("{arrived} of {sent} packets of music have come by multicast");
+    let text = format!("{arrived} of {sent} audio packets arrived by multicast");
     match loss_percent(sent, arrived) {
         _ if arrived == 0 => {
             let text = format!(
-                "the sender is heard, and no music: a firewall drops UDP port {}",
+                "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}",
                 session.group.port()
             );
             findings.problem("firewall", text, &let_in("udp", session));
@@ -154,21 +154,21 @@ impl Other<'_> {
                 findings.problem(
                     "version",
                     format!(
-                        "{who} runs an older version of lanradio, which the doctor cannot examine"
+                        "{who} runs an older version of lanradio, which `doctor` cannot test"
                     ),
-                    "update it",
+                    "update lanradio on that computer",
                 );
                 return true;
             }
             Some(_) => {}
             None => {
                 let text = format!(
-                    "{who} does not answer on TCP port {port}: a firewall keeps its music from being copied"
+                    "{who} does not answer on TCP port {port}: a firewall prevents other computers from copying its music"
                 );
                 findings.problem(
                     "firewall",
                     text,
-                    &format!("there, {}", let_in("tcp", self.session)),
+                    &format!("on that computer, {}", let_in("tcp", self.session)),
                 );
             }
         }
@@ -180,18 +180,18 @@ impl Other<'_> {
         let firewall = let_in("udp", self.session);
         if self.node.pong.is_none() {
             let text = format!(
-                "{who} is heard here, and hears nothing of this computer, by multicast or unicast"
+                "packets from {who} arrive here, but it receives nothing from this computer, by multicast or unicast"
             );
-            return findings.problem("firewall", text, &format!("there, {firewall}"));
+            return findings.problem("firewall", text, &format!("on that computer, {firewall}"));
         }
         let ways = [
-            (inbound.multicast, "multicast", "from", "here"),
-            (outbound.multicast, "multicast", "to", "there"),
-            (inbound.unicast, "unicast", "from", "here"),
-            (outbound.unicast, "unicast", "to", "there"),
+            (inbound.multicast, "multicast", "from", "on this computer"),
+            (outbound.multicast, "multicast", "to", "on that computer"),
+            (inbound.unicast, "unicast", "from", "on this computer"),
+            (outbound.unicast, "unicast", "to", "on that computer"),
         ];
         for (_, way, direction, end) in ways.iter().filter(|(works, ..)| !works) {
-            let remedy = format!("{end}, {firewall}. If there is none: {SWITCH}");
+            let remedy = format!("{end}, {firewall}. If it has no firewall: {SWITCH}");
             findings.problem(
                 way,
                 format!("{way} {direction} {who} does not arrive"),
@@ -201,7 +201,7 @@ impl Other<'_> {
         if ways.iter().all(|(works, ..)| *works) {
             findings.ok(
                 "others",
-                format!("{who} is reached both ways, by multicast and unicast"),
+                format!("{who} is reachable in both directions, by multicast and unicast"),
             );
         }
     }
@@ -229,14 +229,14 @@ impl Other<'_> {
             return;
         };
         if let Some(loss) = loss {
-            let text = format!("to {who} and back, the loss is {loss:.0} %");
+            let text = format!("round-trip loss to {who} is {loss:.0} %");
             match loss > 2.0 * BAD_LOSS {
                 true => findings.problem("loss", text, WEAK),
                 false => findings.ok("loss", text),
             }
         }
         let text = format!(
-            "to {who} and back, the delay is {}, with a jitter of {}",
+            "round-trip delay to {who} is {}, with a jitter of {}",
             of_ms(median),
             of_ms(jitter)
         );
@@ -263,7 +263,7 @@ impl Other<'_> {
             findings.problem(
                 "version",
                 format!(
-                    "{who} runs version {} of lanradio, this computer {version}",
+                    "{who} runs version {} of lanradio, but this computer runs {version}",
                     pong.version
                 ),
                 "update the older one",
@@ -278,8 +278,8 @@ impl Other<'_> {
             };
             findings.note(
                 "clock",
-                format!("the clock of {who} differs by {by}; the music does not mind"),
-                "for right times in logs, switch on network time on both",
+                format!("the clock of {who} differs by {by}; this does not affect the music"),
+                "for correct times in logs, turn on network time (NTP) on both computers",
             );
         }
     }
@@ -293,7 +293,7 @@ fn loss_percent(sent: usize, arrived: usize) -> f64 {
 fn let_in(protocol: &str, session: &Session) -> String {
     let (first, last) = (session.group.port(), ports::last(session.group.port()));
     format!(
-        "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, and \
-         reload it; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio in private networks, and make this one private"
+        "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, then \
+         reload firewalld; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio on private networks, and mark this network as private"
     )
 }

@@ -52,51 +52,51 @@ pub fn run(
         (Action::Next, Some(second)) => return Ok(second + "\n"),
         (Action::Password(of), second) => {
             if matches!(of, Password::Api | Password::Mpd) {
-                console.note("this password travels in clear, and whoever overhears it can control the music");
+                console.note("this password is sent unencrypted, and anyone who intercepts it can control the music");
             }
             return Ok(cached(&Phrases { first, second })?.first.password(of) + "\n");
         }
         (Action::Switch | Action::Retire, None) => {
             return Err(AppError::Refused(
-                "there is no second passphrase here; lanradio key next makes one".into(),
+                "this computer has no second passphrase; create one with `lanradio key next`".into(),
             ));
         }
         (Action::Show, _) => (
             key_file::draw()?,
             None,
-            "Type it into lanradio key enter on the other computers, and start lanradio anew on each",
+            "Enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
         ),
         (Action::Enter, _) => (
             typed(console)?,
             None,
-            "If lanradio runs here without one, start it anew",
+            "If lanradio is already running here without a passphrase, restart it",
         ),
         (Action::Next, None) => (
             first,
             Some(key_file::draw()?),
-            "Type it into lanradio key enter-next on the other computers",
+            "Enter it on the other computers with `lanradio key enter-next`",
         ),
         (Action::EnterNext, _) => (
             first,
             Some(typed(console)?),
-            "When all computers have it, run lanradio key switch on each",
+            "When all computers have it, run `lanradio key switch` on each",
         ),
         (Action::Switch, Some(second)) => (
             second,
             Some(first),
-            "When all computers use the one below, run lanradio key retire on each",
+            "When all computers use the passphrase below, run `lanradio key retire` on each",
         ),
         (Action::Retire, Some(_)) => (
             first,
             None,
-            "The other one counts no more, nor do its passwords",
+            "The retired passphrase and its passwords are no longer accepted",
         ),
     };
     let phrases = Phrases { first, second };
     key_file::write(&path, &phrases)?;
     cached(&phrases)?;
     console.note(&format!(
-        "the passphrase is kept in {}. {then}",
+        "the passphrase is stored in {}. {then}",
         path.display()
     ));
     Ok(match action {
@@ -109,7 +109,7 @@ pub fn run(
 fn typed(console: &mut dyn Console) -> Result<String, AppError> {
     let phrase = key_file::ask(true)?;
     if !key_file::is_drawn(&phrase) {
-        console.warn("these are not six words of lanradio key: is one mistyped? A passphrase of your own works, but may be guessed");
+        console.warn("this is not a six-word passphrase from `lanradio key`; check for typing errors. A passphrase of your own works, but may be easier to guess");
     }
     Ok(phrase)
 }

@@ -34,22 +34,22 @@ pub struct Phrases {
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The file cannot be read.
-    #[error("cannot read the passphrase in {}: {}; name another --key-file, or type it into lanradio key enter", .0.display(), .1)]
+    #[error("cannot read the passphrase in {}: {}; choose another file with --key-file, or run `lanradio key enter`", .0.display(), .1)]
     Read(PathBuf, io::Error),
     /// It is no key file.
-    #[error("{} is no key file: that has a passphrase in one line, and perhaps a second one below (see lanradio help key)", .0.display())]
+    #[error("{} is not a key file: expected a passphrase on the first line, and optionally another on the second (see `lanradio help key`)", .0.display())]
     Malformed(PathBuf),
     /// It cannot be written.
-    #[error("cannot keep the passphrase in {}: {}; choose another place with --key-file", .0.display(), .1)]
+    #[error("cannot save the passphrase in {}: {}; choose another file with --key-file", .0.display(), .1)]
     Write(PathBuf, io::Error),
     /// This user has no folder for settings.
-    #[error("this user has no home for a passphrase; choose a place with --key-file")]
+    #[error("this user has no home folder in which to store a passphrase; choose a file with --key-file")]
     NoHome,
     /// Nothing was typed.
-    #[error("no passphrase was typed; lanradio key shows it on a computer that has it")]
+    #[error("no passphrase was entered; to see it, run `lanradio key` on a computer that has it")]
     NotTyped,
     /// Argon2 has failed.
-    #[error("making a key of the passphrase: {0}")]
+    #[error("cannot derive a key from the passphrase: {0}")]
     Derive(argon2::Error),
     /// The system gives no thread.
     #[error(transparent)]

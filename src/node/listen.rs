@@ -17,7 +17,7 @@ use lanradio_sys::sockets::Join;
 use lanradio_wire::{FrameIndex, StationId};
 
 /// What to do about a device that is not there.
-const NO_DEVICE: &str = "another one: --output, lanradio devices";
+const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
 
 /// What `listen` was asked to do.
 #[derive(Clone, Debug)]

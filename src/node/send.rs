@@ -28,7 +28,7 @@ use lanradio_sys::sockets::Join;
 use lanradio_sys::{host, system};
 
 /// What to do about a device that is not there: a sender knows only the default one.
-const NO_DEVICE: &str = "to only send, start without --listen; for another device, run lanradio listen --output NAME beside it";
+const NO_DEVICE: &str = "to send without playing here, omit --listen; to use another device, also run `lanradio listen --output NAME`";
 
 /// What `send` was asked to do.
 #[derive(Clone, Debug)]

@@ -44,7 +44,7 @@ pub struct WavFile {
 #[derive(Debug, thiserror::Error)]
 pub enum WavError {
     /// The folder is not there.
-    #[error("creating {path}: the folder {folder} does not exist (create it first)")]
+    #[error("cannot create {path}: the folder {folder} does not exist (create it first)")]
     NoFolder {
         /// The file.
         path: PathBuf,
@@ -52,7 +52,7 @@ pub enum WavError {
         folder: PathBuf,
     },
     /// A folder, FIFO or device has this name; its header could not be kept valid.
-    #[error("creating {path}: {what} has this name (choose another; for a pipe, use --output - )")]
+    #[error("cannot create {path}: {what} already has this name (choose another name; for a pipe, use --output - )")]
     NotAFile {
         /// The file.
         path: PathBuf,
@@ -60,7 +60,7 @@ pub enum WavError {
         what: &'static str,
     },
     /// The system refused it.
-    #[error("creating {path}: {source}")]
+    #[error("cannot create {path}: {source}")]
     Create {
         /// The file.
         path: PathBuf,
@@ -69,7 +69,7 @@ pub enum WavError {
     },
     /// A block could not be written. The file is valid up to the block before.
     #[error(
-        "writing {path}: {source}; the recording goes on after {seconds:.2} s as soon as that is mended"
+        "cannot write {path}: {source}; the recording holds {seconds:.2} s, and resumes as soon as this is fixed"
     )]
     Write {
         /// The file.
@@ -447,7 +447,7 @@ pub(crate) mod tests {
                 .to_string()
         };
         assert!(error(&folder.path("no/a.wav")).contains("does not exist"));
-        assert!(error(&folder.path("")).contains("a folder has this name"));
+        assert!(error(&folder.path("")).contains("a folder already has this name"));
         #[cfg(unix)]
         {
             assert!(error(Path::new("/dev/null")).contains("a FIFO or device"));
@@ -495,7 +495,7 @@ pub(crate) mod tests {
         wav.write_block(&block(1)).unwrap();
         let error = wav.write_block(&block(2)).unwrap_err().to_string();
         assert!(
-            error.contains("a.wav") && error.contains("goes on after 0.04 s"),
+            error.contains("a.wav") && error.contains("holds 0.04 s"),
             "{error}"
         );
         assert_eq!(samples(&path), [block(0), block(1)].concat());

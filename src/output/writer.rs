@@ -55,7 +55,7 @@ pub enum OutputConfig {
 }
 
 /// What is said of a recording that a disk was too slow for.
-const HOLE: &str = "a part of the recording is missing: the disk took nothing for half a minute (is it busy, or away?)";
+const HOLE: &str = "part of the recording is missing: the disk accepted no data for 30 seconds (is it busy or disconnected?)";
 
 type Block = Box<[i16; FRAME_VALUES]>;
 
@@ -249,11 +249,11 @@ impl Output {
             let was_missing = std::mem::replace(&mut self.missing_told, *state != "opened");
             match (*state, reason) {
                 ("waiting", reason) => console.warn(&format!(
-                    "no sound: {}; it plays as soon as that is mended ({remedy})",
+                    "no sound: {}; playback starts as soon as this is fixed ({remedy})",
                     reason.as_deref().unwrap_or(name)
                 )),
                 ("lost", _) => console.warn(&format!(
-                    "no sound: the sound device {name} is gone; the music plays again as soon as it is back"
+                    "no sound: the sound device {name} is gone; playback resumes as soon as the device is back"
                 )),
                 _ if was_missing => console.note(&format!("there is sound again, on {name}")),
                 _ => console.detail(&format!("playing on {name}")),
@@ -274,7 +274,7 @@ impl Output {
         }
         let output_latency = self.output_latency();
         let text = format!(
-            "this sound device needs {} ms, more than the buffer allows: it plays {} ms after the others (send --buffer {}ms prevents that)",
+            "this sound device has a latency of {} ms, more than the buffer allows, so it plays {} ms after the others (to prevent that, use send --buffer {}ms)",
             output_latency.as_millis(),
             behind.as_millis(),
             (output_latency + LEAST_WAIT)

@@ -84,10 +84,10 @@ pub struct Route {
 #[derive(Debug, thiserror::Error)]
 pub enum InterfaceError {
     /// The kernel does not tell.
-    #[error("listing the network interfaces: {0}")]
+    #[error("cannot list the network interfaces: {0}")]
     List(#[source] io::Error),
     /// Neither a name nor an address of this machine.
-    #[error("no network interface has the name or address `{wanted}`; there are: {available}")]
+    #[error("no network interface has the name or address `{wanted}`; available interfaces: {available}")]
     Unknown {
         /// What the user asked for.
         wanted: String,
@@ -115,7 +115,7 @@ pub enum InterfaceError {
         /// The group.
         group: IpAddr,
     },
-    /// It has no address of the group's family.
+    /// It has no address of the group's IP version.
     #[error(
         "interface {name} has no {family} address, which the group {group} needs; give it one, or choose another \
          --interface or --group"
@@ -180,10 +180,10 @@ impl Interface {
             ),
             (self.is_virtual(), "leads to containers or virtual machines"),
             (!self.up, "switched off"),
-            (!self.multicast, "cannot send to groups"),
+            (!self.multicast, "does not support multicast"),
             (
                 self.source_for(group).is_none(),
-                "has no address of the group's family",
+                "has no address of the group's IP version",
             ),
         ];
         let first = reasons.into_iter().find(|(applies, _)| *applies);

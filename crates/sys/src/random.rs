@@ -4,7 +4,7 @@
 /// The system gave no random bytes.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "drawing random bytes from the system: {0} (is getrandom(2) or /dev/urandom forbidden here?)"
+    "cannot get random bytes from the system: {0} (is access to getrandom(2) or /dev/urandom blocked?)"
 )]
 pub struct RandomError(#[from] getrandom::Error);
 

@@ -24,7 +24,7 @@ pub struct Signals {
 
 /// The handlers could not be set.
 #[derive(Debug, thiserror::Error)]
-#[error("setting the handlers of signals: {0}")]
+#[error("cannot install the signal handlers: {0}")]
 pub struct SignalError(#[from] io::Error);
 
 impl Signals {

@@ -129,14 +129,14 @@ impl SocketConfig {
 pub enum SocketError {
     /// The port is held by a program that does not share it.
     #[error(
-        "address in use: another program holds {address} without sharing; stop it or choose another --group"
+        "address in use: another program has exclusive use of {address}; stop that program or choose another --group"
     )]
     InUse {
         /// Group and port.
         address: SocketAddr,
     },
     /// No socket, or an option was refused.
-    #[error("opening a UDP socket for {address}: {source}")]
+    #[error("cannot open a UDP socket for {address}: {source}")]
     Open {
         /// What for.
         address: SocketAddr,
@@ -144,7 +144,7 @@ pub enum SocketError {
         source: io::Error,
     },
     /// The address is not ours (any more), or not allowed.
-    #[error("binding a UDP socket to {address}: {source} (see --interface and --group)")]
+    #[error("cannot bind a UDP socket to {address}: {source} (see --interface and --group)")]
     Bind {
         /// What to.
         address: SocketAddr,
@@ -153,7 +153,7 @@ pub enum SocketError {
     },
     /// The interface cannot do multicast, or is gone.
     #[error(
-        "joining {group} on {interface}: {source} (does it support multicast? see --interface)"
+        "cannot join {group} on {interface}: {source} (does the interface support multicast? see --interface)"
     )]
     Join {
         /// The group.

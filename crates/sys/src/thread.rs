@@ -7,7 +7,7 @@ use super::system::signals;
 
 /// The system refused a thread.
 #[derive(Debug, thiserror::Error)]
-#[error("starting the thread `{name}`: {source} (too many processes? see `ulimit -u`)")]
+#[error("cannot start the thread `{name}`: {source} (too many processes? see `ulimit -u`)")]
 pub struct ThreadError {
     name: String,
     source: io::Error,

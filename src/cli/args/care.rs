@@ -14,7 +14,7 @@ use lanradio_wire::keys::Password;
 /// `lanradio key`.
 #[derive(Debug, Args)]
 pub struct KeyArgs {
-    /// What to do. The passphrase itself is never an argument: other users could see it.
+    /// What to do. The passphrase is never given as an argument, because other users could see it.
     #[arg(value_name = "WHAT", default_value = "show")]
     pub what: KeyWhat,
     /// What all commands share.
@@ -25,25 +25,25 @@ pub struct KeyArgs {
 /// What `key` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum KeyWhat {
-    /// Print the passphrase; make one if there is none.
+    /// Print the passphrase; create one if there is none.
     Show,
-    /// Type the passphrase of the other computers.
+    /// Enter the passphrase that the other computers use.
     Enter,
-    /// Print the password for browsers.
+    /// Print the password for the web page.
     Page,
-    /// Print the password for apps for MPD.
+    /// Print the password for MPD clients.
     Mpd,
     /// Print the password for scripts.
     Api,
     /// Print the password for Prometheus.
     Metrics,
-    /// To change the passphrase, first: make a second one, which is accepted, too.
+    /// Step 1 of changing the passphrase: create a second one, which is also accepted.
     Next,
-    /// Then, on the other computers: type that one.
+    /// Step 2, on the other computers: enter the second passphrase.
     EnterNext,
-    /// Then, on all: use the second one, and still accept the old one.
+    /// Step 3, on every computer: use the second passphrase, but still accept the old one.
     Switch,
-    /// Last, on all: drop the old one.
+    /// Step 4, on every computer: stop accepting the old passphrase.
     Retire,
 }
 
@@ -70,10 +70,10 @@ pub struct DoctorArgs {
     /// Print JSON, for scripts.
     #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub json: bool,
-    /// The sound device to look at; null on a computer that only sends.
+    /// The sound device to check; use null on a computer that only sends.
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME|null", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,
-    /// For how long the network is looked at, 2s to 10min.
+    /// How long to test the network, 2s to 10min.
     #[arg(long, env = "LANRADIO_DURATION", value_name = "DURATION", default_value = "10s", value_parser = duration)]
     pub duration: Duration,
     /// What all commands share.
@@ -84,13 +84,13 @@ pub struct DoctorArgs {
 fn duration(text: &str) -> Result<Duration, String> {
     let duration = values::duration(text)?;
     ((2..=600).contains(&duration.as_secs()).then_some(duration))
-        .ok_or_else(|| "write a time from 2s to 10min".into())
+        .ok_or_else(|| "use a duration from 2s to 10min".into())
 }
 
 /// `lanradio dismiss`.
 #[derive(Debug, Args)]
 pub struct DismissArgs {
-    /// The name of a listener that lanradio status shows as missing; without one, all of them.
+    /// A listener that `lanradio status` shows as missing; omit it to dismiss all of them.
     #[arg(value_name = "ROOM")]
     pub room: Option<String>,
     /// What all commands share.

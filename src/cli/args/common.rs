@@ -11,19 +11,19 @@ use lanradio_wire::election::MAX_QUORUM;
 /// Flags of every command.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
-    /// Time between sending and hearing, 40ms to 5s. A longer buffer copes with a worse network.
+    /// Delay between sending and playback, 40ms to 5s. A longer buffer copes with a worse network.
     ///
-    /// `send` sets it for everybody (default 500ms). `listen` can use another one, but is then out of step with the others; `--buffer auto`
-    /// keeps it as short as the network allows.
+    /// `send` sets the buffer for everybody (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
+    /// `listen --buffer auto` keeps the buffer as short as the network allows.
     #[arg(short, long, env = "LANRADIO_BUFFER", value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
-    /// Which station, if there are several: a name of your choice (see lanradio stations).
+    /// The station's name, if there are several stations (see `lanradio stations`).
     #[arg(short, long, env = "LANRADIO_STATION", value_name = "NAME", value_parser = values::station)]
     pub station: Option<String>,
-    /// The same by number: a multicast address that begins with 239, with an even port.
+    /// Select the station by multicast group: an address that begins with 239, and an even port.
     #[arg(short, long, env = "LANRADIO_GROUP", value_name = "ADDR[:PORT]", default_value = values::DEFAULT_GROUP, value_parser = values::group)]
     pub group: SocketAddr,
-    /// The file with the station's passphrase (default: that of lanradio key, if there is one).
+    /// The file that holds the station's passphrase (default: the file written by `lanradio key`, if it exists).
     #[arg(
         long,
         env = "LANRADIO_KEY_FILE",
@@ -31,28 +31,28 @@ pub struct CommonArgs {
         hide_short_help = true
     )]
     pub key_file: Option<PathBuf>,
-    /// Ask for the passphrase at the terminal, and do not keep it.
+    /// Prompt for the passphrase, and do not save it.
     #[arg(long, env = "LANRADIO_ASK_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub ask_key: bool,
-    /// Use no passphrase, though this computer has one: for an open station.
+    /// Ignore this computer's passphrase, to use an open station.
     #[arg(long, env = "LANRADIO_NO_KEY", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub no_key: bool,
-    /// Which network, if there are several: by name or address (see lanradio devices).
+    /// The network interface to use, by name or address (see `lanradio devices`).
     #[arg(short, long, env = "LANRADIO_INTERFACE", value_name = "NAME|ADDR")]
     pub interface: Option<String>,
-    /// How far the music travels: 1 is this network only; add 1 for each router on the way.
+    /// Multicast TTL: 1 stays on this network; add 1 for each router on the way.
     #[arg(long, env = "LANRADIO_TTL", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ttl: u8,
     /// The name that others see for this computer (default: its host name).
     #[arg(short, long, env = "LANRADIO_NAME", value_name = "NAME", value_parser = values::name)]
     pub name: Option<String>,
-    /// Play only while this many computers are connected (default 1).
+    /// Play only while at least this many computers are connected (default 1).
     ///
-    /// With 1, the music goes on wherever a computer is left. With more than half of all computers, it goes on at one side at most when the
-    /// network is cut in two. The first sender sets it for everybody.
+    /// With 1, the music continues on any computer that is left. With more than half of all computers, at most one side keeps playing if the
+    /// network splits in two. The first sender sets the quorum for everybody.
     #[arg(long, env = "LANRADIO_QUORUM", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)), hide_short_help = true)]
     pub quorum: Option<u16>,
-    /// Address and port at which this computer answers the others over HTTP (default: one of the station's ports).
+    /// Address and port on which this computer serves HTTP to the other computers (default: one of the station's ports).
     #[arg(
         long,
         env = "LANRADIO_HTTP",
@@ -60,16 +60,16 @@ pub struct CommonArgs {
         hide_short_help = true
     )]
     pub http: Option<SocketAddr>,
-    /// Log events to this file, for scripts: a line of JSON for each; - is standard output.
+    /// Log events to this file, one JSON object per line; - is standard output.
     #[arg(long, env = "LANRADIO_EVENTS", value_name = "PATH")]
     pub events: Option<PathBuf>,
-    /// Show more, with figures.
+    /// Show more detail, including statistics.
     #[arg(short, long, env = "LANRADIO_VERBOSE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub verbose: bool,
     /// Show only warnings and errors.
     #[arg(short, long, env = "LANRADIO_QUIET", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub quiet: bool,
-    /// Use colours.
+    /// When to use colours.
     #[arg(
         long,
         env = "LANRADIO_COLOR",

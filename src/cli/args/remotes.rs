@@ -8,19 +8,19 @@ use crate::control::remotes::ServerAt;
 /// By what people control the music, besides these commands.
 #[derive(Debug, Args)]
 pub struct RemoteArgs {
-    /// Where browsers find the page that controls the music (default: port 7777, or the next free one); off for nowhere.
+    /// Address of the web page that controls the music (default: port 7777, or the next free port); off disables the page.
     #[arg(long, env = "LANRADIO_PAGE", value_name = "ADDR:PORT|off", value_parser = values::server, hide_short_help = true)]
     pub page: Option<ServerAt>,
-    /// A name of this computer by which browsers may ask for the page, if it has one of the internet's.
+    /// Also serve the web page under this domain name.
     #[arg(long, env = "LANRADIO_HTTP_NAME", value_name = "NAME", value_parser = values::http_name, value_delimiter = ',', hide_short_help = true)]
     pub http_name: Vec<String>,
-    /// The most that anybody can turn up the sound here, from any computer.
+    /// The highest volume that anybody can set for this room, from any computer.
     #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
     pub max_volume: u16,
-    /// Who may control the music here from phones and other computers; guests only add songs (default: key if there is a passphrase, else everyone).
+    /// Who may control the music here from phones and other computers; guests can only add songs (default: key if there is a passphrase, otherwise everyone).
     #[arg(long, env = "LANRADIO_CONTROL", value_name = "WHO", value_parser = ["everyone", "guests", "key"], hide_short_help = true)]
     pub control: Option<String>,
-    /// Let apps for MPD control the music, such as M.A.L.P. on a phone (default: on port 6600).
+    /// Let MPD clients, such as M.A.L.P. on a phone, control the music (default port: 6600).
     #[arg(long, env = "LANRADIO_MPD", value_name = "ADDR:PORT", value_parser = values::server, num_args = 0..=1, require_equals = true, default_missing_value = "on")]
     pub mpd: Option<ServerAt>,
 }

@@ -11,23 +11,24 @@ use crate::cli::values;
 pub(super) const ANNOUNCE_EXAMPLES: &str = "\
 Examples:
   lanradio announce --chime closing.mp3    a recording of up to a minute
-  lanradio announce --input                speak, and press Ctrl-C
+  lanradio announce --input                speak, then press Ctrl-C
   espeak-ng --stdout 'Lunch!' | lanradio announce -
 ";
 
 /// What `send` has before the queue, and after it.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
-    /// Send a microphone or a line-in (see lanradio devices); the input lanradio is what this computer plays. The queue waits meanwhile.
+    /// Send live sound from a microphone or line-in (see `lanradio devices`); the input "lanradio" is whatever this computer plays. The queue
+    /// pauses meanwhile.
     #[arg(long, env = "LANRADIO_INPUT", value_name = "default|NAME|lanradio", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
-    /// The same from a program that never ends, through - or a named pipe: WAV and other formats, or bare s16le stereo.
+    /// Send live sound from another program, through standard input (-) or a named pipe: WAV and other formats, or raw stereo PCM.
     #[arg(long, env = "LANRADIO_LIVE", value_name = "-|PIPE")]
     pub live: Option<PathBuf>,
-    /// The rate of bare samples in that pipe.
+    /// Sample rate of raw PCM in the --live pipe.
     #[arg(long, env = "LANRADIO_LIVE_RATE", value_name = "HZ", default_value_t = 44_100, value_parser = clap::value_parser!(u32).range(8_000..=384_000), hide_short_help = true)]
     pub live_rate: u32,
-    /// Music that plays, round and round, whenever there is nothing else.
+    /// Music to play on repeat whenever there is nothing else.
     #[arg(long, env = "LANRADIO_FALLBACK", value_name = "FOLDER")]
     pub fallback: Option<PathBuf>,
 }
@@ -35,7 +36,7 @@ pub struct OrderArgs {
 /// Whether all is made equally loud.
 #[derive(Debug, Args)]
 pub struct LoudnessArgs {
-    /// Leave what is sent or uploaded here as loud as it is, instead of making all equally loud.
+    /// Do not normalise the loudness of music that is sent from or uploaded to this computer.
     #[arg(long, env = "LANRADIO_NO_LOUDNESS", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
     pub no_loudness: bool,
 }
@@ -43,13 +44,13 @@ pub struct LoudnessArgs {
 /// `lanradio announce`.
 #[derive(Debug, Args)]
 pub struct AnnounceArgs {
-    /// A recording; - takes it from a pipe.
+    /// The recording to play; - reads from standard input.
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
-    /// Speak into this microphone instead, until Ctrl-C (see lanradio devices).
+    /// Speak into this microphone instead, until Ctrl-C (see `lanradio devices`).
     #[arg(long, env = "LANRADIO_INPUT", value_name = "default|NAME", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
-    /// Sound a chime first.
+    /// Play a chime first.
     #[arg(long, env = "LANRADIO_CHIME", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub chime: bool,
     /// How it is encoded.
@@ -63,10 +64,11 @@ pub struct AnnounceArgs {
 /// `lanradio relay`.
 #[derive(Debug, Args)]
 pub struct RelayArgs {
-    /// The server. Its password is asked for, or is in LANRADIO_ICECAST_PASSWORD; USER:PASSWORD@ works, too, but other users can see it.
+    /// The Icecast server. lanradio prompts for the password, or reads it from LANRADIO_ICECAST_PASSWORD. USER:PASSWORD@ also works, but other
+    /// users of this computer can see it.
     #[arg(value_name = "icecast://USER@HOST:PORT/MOUNT")]
     pub server: String,
-    /// A file whose first line is the password.
+    /// Read the password from the first line of this file.
     #[arg(long, env = "LANRADIO_PASSWORD_FILE", value_name = "PATH")]
     pub password_file: Option<PathBuf>,
     /// What all commands share.
@@ -77,10 +79,10 @@ pub struct RelayArgs {
 /// `lanradio bridge`.
 #[derive(Debug, Args)]
 pub struct BridgeArgs {
-    /// The station's group, as for --group.
+    /// The station's multicast group, as for --group.
     #[arg(value_name = "GROUP", value_parser = values::group)]
     pub carried: Option<SocketAddr>,
-    /// The second network; --interface is the first. A computer that has just two needs neither.
+    /// The interface of the second network; --interface names the first. A computer with exactly two networks needs neither flag.
     #[arg(long, env = "LANRADIO_TO", value_name = "NAME|ADDR")]
     pub to: Option<String>,
     /// What all commands share.

@@ -66,7 +66,7 @@ impl DeviceMemory {
         };
         let failed = |path: &Path, error: std::io::Error| {
             format!(
-                "remembering the sound device in {}: {error}",
+                "saving the sound device's clock rate in {}: {error}",
                 path.display()
             )
         };

@@ -28,7 +28,7 @@ pub struct DeviceList(pub Vec<OutputDevice>);
 pub enum NameError {
     /// More than one device is called so.
     #[error(
-        "several sound devices begin with `{wanted}`: {matching}; write more of the name (see lanradio devices)"
+        "several sound devices begin with `{wanted}`: {matching}; give more of the name (see `lanradio devices`)"
     )]
     Several {
         /// What was asked for.
@@ -38,7 +38,7 @@ pub enum NameError {
     },
     /// No device is called so.
     #[error(
-        "no sound device begins with `{wanted}`; there are: {available} (see lanradio devices)"
+        "no sound device begins with `{wanted}`; available devices: {available} (see `lanradio devices`)"
     )]
     NoneSuch {
         /// What was asked for.

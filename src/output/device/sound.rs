@@ -210,7 +210,7 @@ pub(crate) fn list_devices(
 /// Whether the device is there and might be opened now. Nothing is played.
 ///
 /// # Errors
-/// If it is not there, is busy, or cannot be used.
+/// If it is not available, is busy, or cannot be used.
 pub fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
     rate(choice).map(drop)
 }
@@ -243,7 +243,7 @@ pub fn rate(choice: &DeviceChoice) -> Result<u32, SoundError> {
 /// With a `budget`, it gets a buffer that is short enough for sound to pass in that time.
 ///
 /// # Errors
-/// If it is not there, is busy, or cannot be used.
+/// If it is not available, is busy, or cannot be used.
 pub fn open(
     choice: &DeviceChoice,
     asked_hz: Option<u32>,
@@ -340,7 +340,7 @@ fn start_as(
         SampleFormat::U8 => start::<u8>(device, config),
         other => Err(cpal::Error::with_message(
             ErrorKind::UnsupportedOperation,
-            format!("its sample format {other} is not supported"),
+            format!("uses the unsupported sample format {other}"),
         )),
     }
 }
@@ -398,7 +398,7 @@ where
 
 /// The name of what all devices belong to, in errors.
 const SYSTEM: &str = "";
-const NOT_THERE: &str = "is not there";
+const NOT_THERE: &str = "is not available";
 const BUSY: &str = "is in use by another program";
 
 pub(crate) fn refused(device: &str, reason: &str) -> SoundError {
@@ -417,7 +417,7 @@ pub(crate) fn device_error(device: &str, error: &cpal::Error) -> SoundError {
     let reason = match error.kind() {
         ErrorKind::DeviceNotAvailable => NOT_THERE.into(),
         ErrorKind::DeviceBusy => BUSY.into(),
-        ErrorKind::PermissionDenied => "is not open to this user (see the group audio)".into(),
+        ErrorKind::PermissionDenied => "is not accessible to this user (add the user to the group audio)".into(),
         // The library writes sentences; this becomes a part of one.
         _ => format!("does not work: {}", error.to_string().trim_end_matches('.')),
     };
@@ -448,13 +448,13 @@ fn explained(error: SoundError, lines: &str) -> SoundError {
         // _toplevel_:LINE:COLUMN:MESSAGE
         let line = first.split(':').nth(1).unwrap_or("?");
         return SoundError::Settings(format!(
-            "there is a mistake in {file}, in line {line} or before"
+            "there is an error in {file}, at or before line {line}"
         ));
     }
     let last = messages.next_back().unwrap_or(first);
     let reason = match last.strip_prefix("Unknown PCM ") {
         Some(DEFAULT) => reason,
-        Some(name) => format!("{reason}: nothing is called {name}"),
+        Some(name) => format!("{reason}: ALSA has no device named {name}"),
         None if reason == NOT_THERE => reason,
         None => format!("does not work: {first}"),
     };
@@ -476,19 +476,19 @@ snd_config_update_r: hooks failed, removing configuration
                 SYSTEM,
                 "does not work: 22",
                 syntax,
-                "there is a mistake in /home/ann/.asoundrc, in line 4 or before",
+                "there is an error in /home/ann/.asoundrc, at or before line 4",
             ),
             (
                 DEFAULT,
                 NOT_THERE,
                 "snd_pcm_open_noupdate: Unknown PCM hall\n",
-                "the default sound device is not there: nothing is called hall",
+                "the default sound device is not available: ALSA has no device named hall",
             ),
             (
                 DEFAULT,
                 NOT_THERE,
                 "parse_card: cannot find card '0'\nx: Unknown PCM default\n",
-                "the default sound device is not there",
+                "the default sound device is not available",
             ),
             (
                 "USB",

@@ -50,7 +50,7 @@ impl LiveSource {
     ) -> Result<LiveSource, AppError> {
         let capture = Capture::start(input, plays).map_err(AppError::Refused)?;
         if *input == Input::Device(SINK.into()) {
-            console.note("choose the output \"lanradio\" in the sound settings: what is played there is sent");
+            console.note("choose the output \"lanradio\" in the sound settings; everything played to that output is sent");
         }
         Ok(LiveSource {
             input: input.clone(),
@@ -147,7 +147,7 @@ impl LiveSource {
                     {
                         session.warn(
                             console,
-                            &format!("{why}; there is no live sound until it is back"),
+                            &format!("{why}; there is no live sound until the input is back"),
                         );
                     }
                 }
@@ -155,7 +155,7 @@ impl LiveSource {
                 Err(TryRecvError::Disconnected) if self.has_sounded => self.state = State::Over,
                 Err(TryRecvError::Disconnected) => {
                     return Err(AppError::Refused(
-                        "nothing came through the pipe: look at what the program before it says"
+                        "nothing came through the pipe; check the messages of the program that writes to it"
                             .into(),
                     ));
                 }

@@ -320,7 +320,7 @@ fn port_that_is_not_shared_is_named() {
     let group = config.group;
     assert!(error.starts_with("address in use: "), "{error}");
     assert!(error.contains(&format!(
-        "another program holds {group} without sharing; stop it or choose another --group"
+        "another program has exclusive use of {group}; stop that program or choose another --group"
     )));
 }
 

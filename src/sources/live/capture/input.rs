@@ -76,7 +76,7 @@ pub(crate) fn record(choice: &DeviceChoice, to: &Teller) -> Result<(), SoundErro
             return Ok(());
         }
     }
-    Err(refused(&name, "gives no more sound"))
+    Err(refused(&name, "has stopped delivering audio"))
 }
 
 type Started = Result<(cpal::Stream, HeapCons<[f32; 2]>), cpal::Error>;
@@ -90,7 +90,7 @@ fn start_as(format: SampleFormat, device: &cpal::Device, config: StreamConfig) -
         SampleFormat::U8 => start::<u8>(device, config),
         other => Err(cpal::Error::with_message(
             ErrorKind::UnsupportedOperation,
-            format!("its sample format {other} is not supported"),
+            format!("uses the unsupported sample format {other}"),
         )),
     }
 }

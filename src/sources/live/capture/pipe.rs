@@ -15,7 +15,7 @@ pub(super) fn check(path: &Path) -> Result<(), String> {
         _ if path == Path::new("-") => Ok(()),
         Ok(found) if !found.is_file() && !found.is_dir() => Ok(()),
         _ => Err(format!(
-            "--live: {} is no pipe; write PROGRAM | lanradio send --live -, or make one with mkfifo",
+            "--live: {} is not a pipe; use PROGRAM | lanradio send --live -, or create a named pipe with mkfifo",
             path.display()
         )),
     }
@@ -38,7 +38,7 @@ pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
         } {
             Ok(pipe) => pipe,
             Err(error) => {
-                to.tell(Captured::Failed(format!("{}: {error}", path.display())));
+                to.tell(Captured::Failed(format!("--live: cannot open {}: {error}", path.display())));
                 return;
             }
         };

@@ -70,7 +70,7 @@ pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
         .and_then(|source| source.strip_suffix(".monitor"));
     if plays && heard.is_some() && heard == default("PULSE_SINK", "get-default-sink").as_deref() {
         return Err(format!(
-            "--input {name} would hear this computer's own output (--listen), as an echo that grows; --input {SINK} sends what other programs play"
+            "--input {name} would record this computer's own output (--listen) and cause a growing echo; use --input {SINK} to send what other programs play"
         ));
     }
     Ok((name != sound::DEFAULT)

@@ -33,7 +33,7 @@ static LISTED: RwLock<Vec<netdev::Interface>> = RwLock::new(Vec::new());
 pub fn list() -> io::Result<Vec<Interface>> {
     let adapters = netdev::get_interfaces();
     if adapters.is_empty() {
-        return Err(io::Error::other("Windows names none"));
+        return Err(io::Error::other("Windows reports no network adapters"));
     }
     let interfaces = adapters.iter().map(described).collect();
     *LISTED.write().unwrap_or_else(PoisonError::into_inner) = adapters;
