@@ -1,10 +1,10 @@
-//! `lanradio doctor`: what is wrong here, and what helps?
+//! The `doctor` command: diagnoses this computer and its network, and suggests remedies.
 //!
 //! * `computer`: interfaces, buffers, sound device, clock and disk
-//! * `sounding`: pings to all and to each, and what comes back by which way
-//! * `network`: what that says of firewalls, switches and the other computers
+//! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
+//! * `network`: what those results imply about firewalls, switches and the other computers
 //!
-//! It takes no part in the station, plays nothing, and reads no firewall's rules: what counts is what arrives.
+//! The command does not join the station, plays nothing, and reads no firewall rules. It judges only by the packets that arrive.
 
 mod computer;
 pub mod devices;

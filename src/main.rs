@@ -1,4 +1,6 @@
-//! Parse, run, exit code: everything else is in the library, where tests reach it.
+//! Entry point of the `lanradio` binary.
+//!
+//! Everything else is in the library, where tests can reach it.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! What can a user say? The command line, with its help.
+//! Commands and flags of the command line, with their help texts.
 //!
 //! Every flag has an environment variable `LANRADIO_…`, and can be set in a file (`settings`).
 

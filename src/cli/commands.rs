@@ -1,4 +1,4 @@
-//! What does each command call, and with which configuration?
+//! Dispatch from a parsed command line to the function and configuration of each command.
 
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;

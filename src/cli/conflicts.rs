@@ -1,4 +1,6 @@
-//! Which values are good alone, and wrong together? They end the program with exit code 2, as clap's own errors do.
+//! Checks for flags that are valid alone but conflict with each other.
+//!
+//! A conflict ends the program with exit code 2, like clap's own errors.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What does a person see on standard error? One live line on a terminal; in a log, lines with the time.
+//! Console on standard error: messages and a status line on a terminal, timestamped lines in a log.
 
 use std::io::Write;
 

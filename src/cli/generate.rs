@@ -1,4 +1,6 @@
-//! What do packages hold beside the program? Man pages and completions, made from the flags, so that they cannot fall behind.
+//! Man pages and shell completions for packages.
+//!
+//! They are generated from the flag definitions, so they cannot become outdated.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,6 +1,7 @@
-//! What does the line say that tells what is on air? The song first; more only where there is room, and figures for those who ask.
+//! The status line that shows what is on air.
 //!
-//! On a terminal it is written anew every second; in a log it is a line when something has changed, and one an hour otherwise.
+//! The song comes first. Other parts appear only if they fit, and statistics only with `-v`. A terminal redraws the line every second. A
+//! log gets a line when something changes, and otherwise once an hour.
 
 use unicode_width::UnicodeWidthStr;
 

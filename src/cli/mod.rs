@@ -1,4 +1,4 @@
-//! What users say and what they are told: flags ([`args`], [`values`]), the lines on standard error ([`console`]), exit codes.
+//! The command line: flags ([`args`], [`values`]), help, messages on standard error ([`console`]) and exit codes.
 
 pub mod args;
 mod commands;

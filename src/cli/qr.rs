@@ -1,4 +1,4 @@
-//! How does a terminal hand an address to a phone? It shows a code for the phone's camera.
+//! Terminal output of an address as a QR code, for a phone's camera.
 
 use std::io::IsTerminal;
 

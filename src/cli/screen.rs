@@ -1,7 +1,7 @@
-//! What has to be written so that the live line is on the screen, or gone from it, whatever the terminal was resized to meanwhile?
+//! Drawing and erasing of the status line, robust against terminal resizes.
 //!
-//! The cursor always rests at the line's beginning. A terminal that is made narrower folds a line that has become too long, and moves the
-//! cursor with the character under it: so it still is where the line begins, and all below it belongs to the line.
+//! The cursor always rests at the start of the line. A terminal that is made narrower wraps the line, and moves the cursor with the
+//! character under it. The cursor therefore still marks the start of the line, and everything below it belongs to the line.
 
 /// The live line on a terminal.
 #[derive(Debug)]

@@ -1,6 +1,7 @@
-//! What do the files with settings say? Each line is a flag by its name, and becomes that flag's default.
+//! Parser for settings files, in which each line sets the default of one flag.
 //!
-//! So clap's own order does the rest (flag, variable, default), a new flag is a new setting, and the help shows what holds here.
+//! Because settings become defaults, clap's own precedence (flag, variable, default) does the rest, every new flag is also a setting, and
+//! the help shows the values in effect on this computer.
 
 use std::path::PathBuf;
 

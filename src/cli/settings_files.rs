@@ -1,4 +1,4 @@
-//! Which files with settings are there, and what is their text, whichever editor has saved it?
+//! Lookup and reading of settings files, in whatever encoding an editor saved them.
 
 use std::fs;
 use std::io;

@@ -1,6 +1,6 @@
-//! What did somebody mean whose command line says nothing to us as it stands?
+//! Corrections and hints for command lines that clap would reject.
 //!
-//! Words are put in order before clap reads them, where only one thing can be meant. Where no command is named, the answer is what there is.
+//! Unambiguous arguments are reordered or joined before clap parses them. If no command is named, the hint lists the commands.
 
 use std::ffi::{OsStr, OsString};
 use std::net::SocketAddr;

@@ -1,4 +1,6 @@
-//! Is this value well-formed? Parsers of flag values; each error says what would be right.
+//! Parsers for flag values.
+//!
+//! Each error gives an example of a valid value.
 
 use std::ffi::{OsStr, OsString};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};

@@ -1,4 +1,4 @@
-//! What can be wrong with this computer alone?
+//! Local checks of `doctor`: interfaces, socket buffers, sound device, clock and disk.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `lanradio devices`: where can sound go, which networks are there, and which of them is used unasked?
+//! The `devices` command: lists sound devices and network interfaces, and marks the defaults.
 
 use std::fmt::Write;
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! What has the doctor found, and how is it written down?
+//! Findings of `doctor`, and their text and JSON forms.
 
 use serde::Serialize;
 use serde_json::{Value, json};

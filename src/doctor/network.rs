@@ -1,4 +1,4 @@
-//! What does it mean that some things arrive and others do not?
+//! Diagnosis of firewalls, switches and other computers from the results of the network probe.
 
 use std::net::SocketAddr;
 use std::time::Duration;

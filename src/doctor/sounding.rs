@@ -1,5 +1,7 @@
-//! What arrives, from whom and by which way? A ping goes to the group or to one node, and is answered by unicast or by both: so each of the
-//! four ways between two computers shows by itself.
+//! Network probe of `doctor`: records which packets arrive, from which node and by which path.
+//!
+//! A ping goes to the group or to one node, and is answered by unicast or by both unicast and multicast. Each of the four paths between two
+//! computers is therefore tested separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};

@@ -1,4 +1,4 @@
-//! `lanradio key`: makes the passphrase, shows it, and takes it through a change.
+//! The `key` command: creates, shows, enters and changes the passphrase.
 
 use std::path::PathBuf;
 

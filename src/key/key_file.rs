@@ -1,4 +1,6 @@
-//! Where does a passphrase come from, and where is it kept? It is drawn or typed, and stands in a file that only its owner reads.
+//! Generation, entry and storage of the passphrase.
+//!
+//! The passphrase is generated or typed, and is stored in a file that only its owner can read.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, Read, Write};

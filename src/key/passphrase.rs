@@ -1,4 +1,6 @@
-//! How does a passphrase become keys? By Argon2id (RFC 9106): one recorded packet is enough to try guesses at home, so each has to be dear.
+//! Key derivation from the passphrase with Argon2id (RFC 9106).
+//!
+//! One recorded packet is enough to test guesses offline, so each guess must be expensive.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! `lanradio listen`: takes part with a loudspeaker.
+//! The `listen` command: a node that plays the station.
 
 use std::time::Duration;
 

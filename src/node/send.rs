@@ -1,4 +1,4 @@
-//! `lanradio send`: takes part with something to send.
+//! The `send`, `add` and `announce` commands: nodes that bring audio to a station.
 
 use std::path::PathBuf;
 use std::time::Duration;

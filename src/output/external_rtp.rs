@@ -1,5 +1,7 @@
-//! How does the stream of another program become sound? Its packets, of any duration, are decoded one after the other and
-//! cut into the blocks of 20 ms that outputs take; events and the status line tell where it comes from.
+//! Playback of RTP streams from other programs.
+//!
+//! Packets of any duration are decoded in order and cut into the 20 ms blocks that outputs take. Events and the status line name the
+//! stream's source.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;

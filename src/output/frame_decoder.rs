@@ -1,5 +1,6 @@
-//! How does a frame that the player has decided become sound? It is decoded, or concealed, and handed to the output with the
-//! instant at which it is to be heard.
+//! Decoder for the frames that the player schedules.
+//!
+//! Each frame is decoded or concealed, then passed to the output with the instant at which it must be heard.
 
 use super::device::feed::Due;
 use super::writer::Output;

@@ -1,4 +1,4 @@
-//! How does a change of the volume sound? It is spread over 50 ms, so that nobody hears a click.
+//! Volume gain, ramped over 50 ms so that a change does not click.
 
 use lanradio_wire::room::Volume;
 

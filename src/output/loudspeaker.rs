@@ -1,5 +1,6 @@
-//! How is a station heard on this computer? What the player decides is decoded and handed to the output, which is a sound device, a file or
-//! a pipe. `listen` and `send --listen` have one of these.
+//! Local playback of a station, for `listen` and `send --listen`.
+//!
+//! The frames that the player schedules are decoded and passed to the output: a sound device, a file or a pipe.
 
 use super::external_rtp::{ExternalDecoder, Told};
 use super::frame_decoder::FrameDecoder;

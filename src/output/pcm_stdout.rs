@@ -1,5 +1,7 @@
-//! How does sound leave by stdout? As s16le blocks, each written at once: a pipe to a player must not wait for a buffer of
-//! ours, and its end must be seen with the block that meets it.
+//! Output of s16le blocks on standard output.
+//!
+//! Each block is written unbuffered, so that a player behind the pipe never waits for our buffer, and a closed pipe is noticed at the first
+//! block that hits it.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};

@@ -1,4 +1,4 @@
-//! How loud is this computer when it starts? As it was the last time, within the limit that its owner has set.
+//! Initial volume of this room: the last volume, capped by the configured maximum.
 
 use super::writer::OutputConfig;
 use crate::console::Console;

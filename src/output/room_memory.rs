@@ -1,5 +1,6 @@
-//! How loud was a room when it was last heard? One small file for each output, in the user's state directory. A thread reads and writes it, as
-//! a disk may hang.
+//! Saved volume of a room.
+//!
+//! There is one small file per output in the user's state directory. A separate thread reads and writes it, because a disk may hang.
 
 use std::fs;
 use std::path::Path;

@@ -1,9 +1,10 @@
-//! How does sound become a WAV file that is valid at any moment? Data first, then both sizes in one write: after SIGKILL
-//! between the two, the header merely does not know of the last 20 ms. (The usual crates finalise the header on drop,
-//! which SIGKILL skips.)
+//! WAV writer whose file is valid at every moment.
 //!
-//! Format: RIFF/WAVE, PCM, 48 kHz, 16 bit, stereo, 44 bytes of header. Sizes are 32 bits, so at 4 GiB (6.2 hours) it goes
-//! on in `NAME-2.wav`.
+//! It writes the data first, then both sizes in one write. After a SIGKILL between the two, the header merely omits the last 20 ms. (The
+//! usual crates finalise the header on drop, which SIGKILL skips.)
+//!
+//! The format is RIFF/WAVE, PCM, 48 kHz, 16 bit, stereo, with a 44-byte header. Sizes have 32 bits, so at 4 GiB (6.2 hours) the recording
+//! continues in `NAME-2.wav`.
 
 use std::fs::File;
 use std::io;

@@ -1,11 +1,13 @@
-//! Where does a listener's sound go, and what if that place is slow?
+//! A listener's output: a sound device, a WAV file or a pipe.
 //!
-//! To a sound device through a [`Speaker`], which has a clock of its own. A file or a pipe is written by a thread of its own, so that
-//! a slow disk or a paused reader never keeps the network waiting. The queue between holds 30 s. When it is full, the newest blocks are
-//! lost, and counted as underruns. A file gets a moment before that, for what comes at once after an outage; but a disk that hangs must
-//! not hold up a listener that sends in its leader's place. A pipe gets none: its reader lives in real time. That is also why it gets no
-//! made-up silence while it has sound waiting: after an outage all missed blocks come at once, their time has passed, and a reader that
-//! was given them would be late by them for ever.
+//! A sound device is driven through a [`Speaker`], and has its own clock. A file or a pipe is written by a separate thread, so that a slow
+//! disk or a paused reader never delays the network. The queue to that thread holds 30 s. When it is full, the newest blocks are dropped
+//! and counted as underruns.
+//!
+//! A file gets a short grace period first, to absorb the burst after an outage. The period is short because a hung disk must not stall a
+//! listener that is sending in its leader's place. A pipe gets no grace period, because its reader runs in real time. For the same reason,
+//! a pipe gets no filler silence while sound is queued for it: after an outage all missed blocks arrive at once, already overdue, and would
+//! delay the reader permanently.
 
 use std::path::PathBuf;
 use std::time::Duration;

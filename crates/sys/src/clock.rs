@@ -1,7 +1,7 @@
-//! What time is it here? The only place that reads a clock.
+//! The local clock; no other module reads the time.
 //!
-//! The clock must count suspend: with `CLOCK_MONOTONIC` on Linux a laptop would wake up with a lease
-//! that ended hours ago. Wall time is never calculated with, except to age the kernel's receive stamps, which come in it.
+//! The clock must keep counting during suspend: with Linux's `CLOCK_MONOTONIC`, a laptop would wake up trusting a lease that expired hours
+//! ago. Wall time is used in calculations only to find the age of the kernel's receive timestamps, which are in wall time.
 
 use std::time::{Duration, UNIX_EPOCH};
 

@@ -1,4 +1,4 @@
-//! What does one read of a UDP socket give? A datagram with its sender and the kernel's stamp, nothing, or an error.
+//! Result of one read from a UDP socket: a datagram with its sender and kernel timestamp, nothing, or an error.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

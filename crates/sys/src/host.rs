@@ -1,4 +1,6 @@
-//! What is this machine called, and how large is it? The defaults of `--name` and `--cache`, and a name by which browsers find it.
+//! Host name and memory size of this computer.
+//!
+//! They give the defaults of `--name` and `--cache`, and a name by which browsers can reach the computer.
 
 use super::system;
 use super::terminal::sanitize;

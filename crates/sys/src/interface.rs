@@ -1,8 +1,10 @@
-//! Which network interface carries the station? Machines with Docker, a VPN and two networks are common, and multicast on
-//! the wrong one is silence without an error; so there is a rule, and its result is printed.
+//! Choice of the network interface that carries the station.
 //!
-//! [`decide`] is the rule, a pure function of what there is; [`choose`] asks the kernel and calls it. What follows from a change
-//! while a command runs is in [`selection`].
+//! Computers with Docker, a VPN or two networks are common, and multicast on the wrong interface gives silence without an error. The choice
+//! therefore follows a fixed rule, and the result is printed.
+//!
+//! [`decide`] is the rule, a pure function of the interface list. [`choose`] queries the kernel and calls it. [`selection`] handles changes
+//! while a command runs.
 
 pub mod selection;
 

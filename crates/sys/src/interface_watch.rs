@@ -1,5 +1,7 @@
-//! When has something changed about this machine's network interfaces? The system says so, and what has changed is then read
-//! from the list of interfaces. Where it cannot, it is time to look once a second.
+//! Notification of changes to the network interfaces.
+//!
+//! The system signals that something changed, and the caller then reads the interface list. On systems without such a signal, the list is
+//! polled once a second.
 
 use std::time::Duration;
 

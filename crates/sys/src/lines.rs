@@ -1,9 +1,8 @@
-//! What if whoever reads our lines does not read on? After Ctrl-S in a terminal, behind a pager, on a disk that hangs, a write waits,
-//! perhaps for ever, and the music must not wait with it.
+//! Non-blocking line output through a queue and a writer thread.
 //!
-//! So lines go through a queue to a thread of their own. Where it is full the newest ones are dropped, and how many is said in their
-//! place. Two such threads do not know of each other; where the order matters to a reader of both, a line waits for a [`Mark`] in the
-//! other queue, for a moment.
+//! A write can block indefinitely (after Ctrl-S in a terminal, behind a pager, on a hung disk), and the music must not wait for it. When
+//! the queue is full, the newest lines are dropped and replaced by a count. Two writer threads are independent. Where their order matters
+//! to a reader of both, a line waits briefly for a [`Mark`] in the other queue.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
-//! Does a router or switch ask who wants which group (IGMP, MLD)? Only root may listen for that.
+//! Detection of an IGMP or MLD querier on the network.
+//!
+//! Listening for queries requires root.
 
 use std::io::{self, Read};
 use std::net::IpAddr;

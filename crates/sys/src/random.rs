@@ -1,5 +1,6 @@
-//! Where does chance come from? From the system, here only; the state machines get a seed and draw from that, so that a run
-//! can be repeated.
+//! Random numbers from the operating system; no other module draws them.
+//!
+//! The state machines get a seed and generate their own numbers from it, so that a run can be repeated.
 
 /// The system gave no random bytes.
 #[derive(Debug, thiserror::Error)]

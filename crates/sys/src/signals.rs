@@ -1,5 +1,7 @@
-//! How does Ctrl-C end us? The first one asks (a flag, and a wake-up for the thread that waits), so
-//! that a leader can hand over; the second ends the process with 130 at once, even if the program hangs.
+//! Handling of Ctrl-C.
+//!
+//! The first Ctrl-C requests a stop (it sets a flag and wakes the waiting thread), so that a leader can hand over. The second ends the
+//! process at once with exit code 130, even if the program hangs.
 
 use std::io;
 use std::sync::Arc;

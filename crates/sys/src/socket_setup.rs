@@ -1,5 +1,6 @@
-//! How is each UDP socket made? The order of the options is the contract with the kernel: share the port before bind,
-//! bind before join, and every option of both IP versions in one place.
+//! Creation of UDP sockets, with all options for both IP versions in one place.
+//!
+//! The kernel requires this order: share the port before binding, and bind before joining a group.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV6};

@@ -1,11 +1,13 @@
-//! How do packets come and go? Media (group:port), RTCP (group:port+1) and control (group:port+2) receive, and so does the
-//! directory of stations. One unicast socket sends everything and names the node; [`ports`] says on which port.
+//! The UDP sockets of a node.
 //!
-//! One thread owns them all and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a
-//! flood of media cannot starve control; and a socket counts as drained at the first datagram that came after the wait
-//! ended, so that a flood cannot keep the thread from its deadlines either. A socket is read only if the wait said so, or if nobody waited
-//! for it: media that is not needed yet waits in the kernel, with its time stamps, until something is due. Where the system
-//! has no stamps, every packet wakes the thread, and time ends a drain.
+//! The media (group:port), RTCP (group:port+1), control (group:port+2) and station directory sockets only receive. One unicast socket sends
+//! everything and identifies the node; [`ports`] chooses its port.
+//!
+//! One thread owns all sockets and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a flood of media
+//! cannot starve control. A socket counts as drained at the first datagram that arrived after the wait ended, so that a flood cannot make
+//! the thread miss its deadlines either. A socket is read only if the wait reported it readable, or if it was not waited on: media that is
+//! not needed yet stays in the kernel, with its timestamps, until something is due. On systems without timestamps, every packet wakes the
+//! thread, and a time limit ends each drain.
 
 mod membership;
 mod port;

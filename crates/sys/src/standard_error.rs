@@ -1,4 +1,4 @@
-//! Which characters does the terminal at standard error know?
+//! Character set of the terminal on standard error, with an ASCII fallback.
 
 /// Whether the user's locale says that terminals show UTF-8. (Where there is none, as in containers, they do.)
 pub fn knows_utf8() -> bool {

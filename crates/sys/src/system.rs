@@ -1,7 +1,7 @@
-//! What differs from one operating system to the next? All of it is here, and nothing outside asks which one it runs on.
+//! Everything that differs between operating systems; no other module checks the platform.
 //!
-//! `unix` and `windows` have the same modules with the same names in them; within `unix`, so have `linux` and `macos`. No trait says so: the
-//! compiler does, when `make check-systems` runs it for each.
+//! `unix` and `windows` have the same modules and items, as do `linux` and `macos` within `unix`. No trait enforces this; the compiler
+//! does, when `make check-systems` runs it for each platform.
 
 #[cfg(not(target_os = "linux"))]
 mod portable;

@@ -1,7 +1,7 @@
-//! What can be shown on this terminal? Width, lines cut to it, and foreign text made harmless.
+//! Terminal text helpers: width, truncation, and sanitising of untrusted text.
 //!
-//! Titles come from files and names from the network: an escape sequence in them could retitle a window, move the cursor
-//! over our own lines, or (bidi overrides) make them read backwards.
+//! Titles come from files and names from the network. An escape sequence in them could retitle the window or move the cursor over our own
+//! lines, and a bidi override could make them read backwards.
 
 use std::io::IsTerminal;
 

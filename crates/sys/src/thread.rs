@@ -1,4 +1,6 @@
-//! Who starts threads? This file, so that each has a name (in `top -H`, in a panic) and a refusal is an error, not a panic.
+//! Thread creation; no other module starts threads.
+//!
+//! Every thread gets a name (shown by `top -H` and in panics), and a failure to start one is an error instead of a panic.
 
 use std::io;
 use std::thread::{Builder, JoinHandle};

@@ -1,5 +1,6 @@
-//! How does the one thread that owns the sockets wait? Until a socket has something, a deadline comes, or another thread (or a
-//! signal) wakes it.
+//! Blocking wait of the thread that owns the sockets.
+//!
+//! The wait ends when a socket is readable, a deadline passes, or another thread or a signal wakes it.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What can a user say to the commands that look after a station: `key`, `doctor` and `dismiss`?
+//! Flags of the maintenance commands `key`, `doctor` and `dismiss`.
 
 use std::time::Duration;
 

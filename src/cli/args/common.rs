@@ -1,4 +1,4 @@
-//! What can a user say to every command?
+//! Flags that every command accepts.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! What can a user say about what people control the music by? The same for `send` and `listen`.
+//! Remote control flags (web page, MPD), shared by `send` and `listen`.
 
 use clap::Args;
 

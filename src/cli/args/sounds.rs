@@ -1,4 +1,4 @@
-//! What can a user say about sound that is no file in the queue, and about where else the station goes?
+//! Flags for live input, fallback music, loudness, announcements, the Icecast relay and the bridge.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

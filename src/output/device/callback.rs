@@ -1,10 +1,11 @@
-//! What happens on the sound device's own thread? Four things: pop, copy, zero the rest, add to an atomic; a [`Hush`] scales what is copied.
-//! What the device says of the
-//! time goes into a ring as it is, and is thought about elsewhere.
+//! The audio callback, which runs on the sound device's thread.
 //!
-//! No lock, no allocation, no log, no clock, no wait: whoever is late here is heard. [`fill`] is a free function, so that it is
-//! tested (and measured) without a device. Errors come on the same thread and can come a million times a second when a server has
-//! died; [`Trouble`] counts them and brakes.
+//! It pops samples, copies them (scaled by a [`Hush`]), zeroes the rest of the buffer, and adds to an atomic counter. The device's
+//! timestamps go unprocessed into a ring buffer, and are evaluated elsewhere.
+//!
+//! The callback never locks, allocates, logs, reads a clock or waits, because any delay here is audible. [`fill`] is a free function, so
+//! that it can be tested and measured without a device. Errors arrive on the same thread, up to a million times a second after a sound
+//! server dies; [`Trouble`] counts and throttles them.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};

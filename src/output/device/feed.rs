@@ -1,11 +1,11 @@
-//! How does a block reach the ring of a sound device, at its rate, at its place, and without a click?
+//! Feeds blocks into a sound device's ring buffer: resampled, on time and without clicks.
 //!
-//! The resampler is a filter: what it was given last comes out of it 1.3 ms later, with the next block. So when nothing follows,
-//! what is left in it is pushed out; and when something follows after a gap, it is forgotten, since the gap was heard already.
-//! Whatever is cut off falls to silence in 5 ms, whatever begins rises from it.
+//! The resampler is a filter, so its latest input comes out 1.3 ms later, with the next block. When no block follows, the remainder is
+//! flushed. When a block follows a gap, the remainder is discarded, because the gap has already been heard. Sound that is cut off fades out
+//! over 5 ms, and sound that starts fades in.
 //!
-//! Each block is to leave the device at its instant. When that is, the device's clock tells, which learns from each callback; blocks that
-//! come before it is known are left out, in the first quarter of a second after the device was opened.
+//! Each block must leave the device at its scheduled instant. The model of the device's clock, which learns from every callback, says when
+//! that is. Blocks that arrive before the model is ready, in the first quarter of a second after the device opens, are dropped.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

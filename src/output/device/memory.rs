@@ -1,8 +1,8 @@
-//! How fast was a sound device when it was last heard?
+//! Saved clock rates of sound devices.
 //!
-//! A device's clock keeps its rate for years, to some parts per million, and to learn it takes a minute. So it is remembered: one small
-//! file for each device and rate, in the user's state directory.
-//! Nothing depends on it: what cannot be read or written is learned anew the next time.
+//! A device's clock keeps its rate for years, to within a few parts per million, but measuring the rate takes a minute. It is therefore
+//! saved in the user's state directory, in one small file per device and sample rate. Nothing depends on the file: if it cannot be read or
+//! written, the rate is measured again.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,9 +1,9 @@
-//! Which output device does a name mean?
+//! Matching of a name given by the user to a sound device.
 //!
-//! People write what the list of devices shows, or the beginning of it. ALSA lists one output of a card many times: as the
-//! hardware itself (`hw:`), with conversions (`plughw:`), shared (`sysdefault:`, `dmix:`), by speaker layout (`front:`,
-//! `surround51:`), and by the card's number as well as by its name, all described alike. That is one device for a person, so
-//! entries of one card with one description are one choice, and of them the one is taken that converts formats.
+//! Users type a name from the device list, or its beginning. ALSA lists one output of a card many times with the same description: as raw
+//! hardware (`hw:`), with conversions (`plughw:`), shared (`sysdefault:`, `dmix:`), by speaker layout (`front:`, `surround51:`), and by
+//! card number as well as card name. To a user these are one device, so entries with the same card and description count as one choice, and
+//! the entry that converts formats is used.
 
 use std::collections::BTreeSet;
 use std::fmt;

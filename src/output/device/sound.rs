@@ -1,8 +1,8 @@
-//! Which sound devices are there, and how is one opened? cpal with its sharp edges covered.
+//! Listing and opening of sound devices: a wrapper that works around cpal's pitfalls.
 //!
-//! A device is opened at its own rate and fed through a ring, from which its thread takes what it needs ([`sound_callback`]).
-//! Host, device and stream are made anew for every try: nothing of a server that was restarted is of any use. Opening and
-//! dropping can block for as long as a server hangs, so neither belongs on a thread that has deadlines.
+//! A device is opened at its native rate and fed through a ring buffer, which its thread reads ([`sound_callback`]). Host, device and
+//! stream are recreated for every attempt, because handles to a restarted sound server are useless. Opening and dropping can block for as
+//! long as a server hangs, so neither may happen on a thread with deadlines.
 //!
 //! [`sound_callback`]: super::callback
 

@@ -1,9 +1,8 @@
-//! How does a listener's sound reach a device that comes and goes?
+//! Playback on a sound device that may disappear and return.
 //!
-//! The listener's thread converts each block to the device's rate and puts it into the ring; the device's own thread takes it from
-//! there. A third one, which has no deadlines, opens the device, watches it and opens it again (`supervise`): all that can
-//! block for seconds happens there. While there is no device, blocks are dropped, so that the sound is at its right
-//! place of the timeline when the device returns.
+//! The listener's thread resamples each block to the device's rate and puts it into a ring buffer, which the device's thread reads. A third
+//! thread without deadlines (`supervise`) opens, watches and reopens the device, so everything that can block for seconds happens there.
+//! While there is no device, blocks are dropped, so playback resumes at the correct point of the timeline.
 
 mod remembered;
 

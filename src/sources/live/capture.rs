@@ -1,4 +1,6 @@
-//! Where does live sound come from? A sound card, a source of the sound server, or a pipe; a thread reads it, and stamps what arrives.
+//! Capture of live sound from a sound card, a sound server source or a pipe.
+//!
+//! A thread reads the input and timestamps the samples as they arrive.
 
 pub mod input;
 mod pipe;

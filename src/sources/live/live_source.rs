@@ -1,4 +1,6 @@
-//! When is a live input on air? From its first samples until it ends, is skipped, or its device has gone. A stall is part of it.
+//! State machine that puts a live input on air.
+//!
+//! The input is on air from its first samples until it ends, is skipped, or loses its device. It stays on air during a stall.
 
 use crossbeam_channel::TryRecvError;
 

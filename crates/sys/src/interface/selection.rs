@@ -1,11 +1,12 @@
-//! Which network interface carries the station from now on?
+//! Reselection of the network interface while a command runs.
 //!
-//! At the start [`decide`] says so. Machines get their address seconds after their programs were started, laptops are undocked, and
-//! addresses change: so it is asked again whenever something has changed. While a command runs three things are different. Nothing
-//! ends it: where the rule sees several that would do, any of them is better than silence. What does not work any more is left at
-//! once, but for `lo`, which reaches nobody: an interface is often without an address for a moment. And one that works is left for a
-//! better one only when that has been there for a while, so that a loose cable does not drag the station to and fro; and not at all
-//! while others are heard on it, if the better one seems to lead into another network.
+//! [`decide`] makes the first choice. It is asked again after every change, because computers get their address seconds after programs
+//! start, laptops are undocked, and addresses change. Three things differ from the first choice:
+//!
+//! * Ambiguity is not an error. If several interfaces are suitable, any of them is better than silence.
+//! * An interface that stops working is left at once, but not for `lo`, which reaches nobody. An interface often lacks an address briefly.
+//! * A working interface is left for a better one only after that one has been up for a while, so that a loose cable does not cause
+//!   flapping. It is not left at all while other nodes are heard on it and the better one seems to lead to a different network.
 
 use std::net::IpAddr;
 use std::time::Duration;

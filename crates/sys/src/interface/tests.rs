@@ -1,4 +1,4 @@
-//! Which interface is chosen, on machines of every kind?
+//! Tests of the interface choice on many kinds of computer.
 
 use super::*;
 

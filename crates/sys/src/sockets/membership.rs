@@ -1,12 +1,14 @@
-//! How does this node stay a member of its groups? By joining them again where that is needed, and by a reminder now and then.
+//! Upkeep of multicast group membership: rejoining when needed, and periodic reports.
 //!
-//! A switch with IGMP snooping sends a group only where somebody has reported that he wants it, and forgets a report after a few
-//! minutes. Where a router asks (the *querier*), the kernel answers; where nobody asks, nobody reminds the switch. There is no
-//! system call for that. But leaving a group and joining it at once makes Linux report it once more, without the leaving: IGMPv3
-//! and MLDv2 say what has become of a membership a moment later, in one record ("to exclude nothing"). The older versions do
-//! announce that one leaves, and some switches then cut off a whole port at once; they are in use only where a querier of theirs
-//! asks, and there no reminder is needed. What other sockets have joined is not touched; if another program of this machine is a
-//! member, the kernel sees no change and reports none.
+//! A switch with IGMP snooping forwards a group only to ports that have reported membership, and forgets a report after a few minutes. If a
+//! router sends queries (the *querier*), the kernel answers them. Without a querier, nothing refreshes the switch, and there is no system
+//! call to send a report.
+//!
+//! However, leaving a group and rejoining it at once makes Linux send a report without a leave message, because IGMPv3 and MLDv2 report the
+//! resulting state a moment later, in one record ("change to exclude nothing"). Older protocol versions do announce the leave, and some
+//! switches then cut off the whole port at once. Those versions are used only where a querier of that version is active, and there no
+//! refresh is needed. Memberships of other sockets are unaffected. If another program on this computer is a member, the kernel sees no
+//! change and sends no report.
 
 use std::net::{IpAddr, SocketAddr};
 

@@ -1,4 +1,4 @@
-//! What is known of one socket? Whether it has something to read, and whether it still works.
+//! State of one socket: whether it is readable, and whether it still works.
 
 use std::net::SocketAddr;
 

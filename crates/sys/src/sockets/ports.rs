@@ -1,10 +1,10 @@
-//! Which ports does a node use? Those of one range, UDP and TCP, from its station's port on: that range is all that a firewall has
-//! to let in.
+//! Port allocation within a station's port range.
 //!
-//! The first ones are the group's: media, RTCP, control. The fourth is free for what people connect to. The others are the nodes'
-//! own: each takes one for all that it sends and gets by UDP and one for its node API, and what it asks others for by TCP it asks
-//! from one of them, too: a firewall without a memory lets an answer in by its port alone. So several nodes and stations share a
-//! machine. Where all are taken, any port will do that the system gives.
+//! A node uses one range of UDP and TCP ports, starting at the station's port, so a firewall needs to allow only that range. The first
+//! three ports belong to the group (media, RTCP, control). The fourth is reserved for services that users connect to. The rest belong to
+//! the nodes, which lets several nodes and stations share a computer. Each node takes one port for all its UDP traffic and one for its node
+//! API. Outgoing TCP connections also use a port of the range, because a stateless firewall admits replies by port alone. If all ports are
+//! taken, the system chooses one.
 
 use std::io::{self, ErrorKind};
 

@@ -1,4 +1,4 @@
-//! Real datagrams on the loopback interface, on a group and port drawn at random.
+//! Socket tests with real datagrams on the loopback interface, on a random group and port.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What does a system do that lacks Linux's extras? What works everywhere. Windows and macOS share it.
+//! Portable fallbacks for Linux-only features, shared by Windows and macOS.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};

@@ -1,4 +1,4 @@
-//! What do Linux and macOS have in common? POSIX. The rest is in `kernel`.
+//! POSIX code shared by Linux and macOS; their differences are in `kernel`.
 
 pub mod console;
 pub mod files;

@@ -1,4 +1,4 @@
-//! How is it on Windows 10 and later?
+//! Platform code for Windows 10 and later.
 
 pub mod console;
 pub mod files;

@@ -1,4 +1,4 @@
-//! When is what was learned of a sound device written down, for the next time?
+//! Schedule for saving a sound device's measured clock rate for the next run.
 
 use std::time::Duration;
 

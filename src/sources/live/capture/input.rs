@@ -1,4 +1,6 @@
-//! How is a microphone or a line-in read? Its thread copies into a ring, and does nothing else.
+//! Capture from a microphone or line-in.
+//!
+//! The device's thread only copies samples into a ring buffer.
 
 use std::time::Duration;
 

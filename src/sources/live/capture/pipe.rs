@@ -1,4 +1,4 @@
-//! What comes through a live pipe? A format that says what it is, or bare samples, as librespot and shairport-sync write them.
+//! Reader for the `--live` pipe: a self-describing format, or raw PCM as librespot and shairport-sync write it.
 
 use std::fs::File;
 use std::io::{self, Cursor, Read};

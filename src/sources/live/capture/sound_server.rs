@@ -1,7 +1,8 @@
-//! How is that recorded which this computer plays? ALSA does not list monitors, so PulseAudio and PipeWire are asked by their own tools.
+//! Capture of what this computer plays, through PulseAudio or PipeWire.
 //!
-//! Programs play into a sink without a device, whose monitor is sent. People make that sink the default one, and then a listener on this
-//! computer would feed the station back into itself: so lanradio's own streams are moved off it as soon as they appear.
+//! ALSA does not list monitor sources, so this module uses the sound server's own tools. Programs play into a null sink, and its monitor is
+//! sent. If the user makes that sink the default, a listener on this computer would feed the station back into itself. lanradio's own
+//! streams are therefore moved off the sink as soon as they appear.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};

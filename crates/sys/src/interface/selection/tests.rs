@@ -1,4 +1,4 @@
-//! Machines that start before their network, are undocked, and have loose cables.
+//! Tests of interface reselection: late networks, undocking and loose cables.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! What does the shell hand over, and who reads standard error?
+//! Command-line arguments, shell quoting and properties of standard error on Unix.
 
 pub use std::env::args_os as arguments;
 use std::os::fd::AsFd;

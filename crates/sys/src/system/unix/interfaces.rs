@@ -1,4 +1,4 @@
-//! Which network interfaces are there? getifaddrs(3) says so, an entry for each address.
+//! Network interface list from getifaddrs(3), which returns one entry per address.
 
 use std::io;
 use std::net::IpAddr;

@@ -1,8 +1,8 @@
-//! What does somebody type at this terminal? Single keys, without Return.
+//! Reading of single key presses from a Unix terminal.
 //!
-//! For that the terminal is told to hand over each key at once. It is put back as it was whenever this program does not read it: when it
-//! ends, when somebody has asked it to (a second Ctrl-C leaves no time for that), and when it is stopped (Ctrl-Z). Who is in the background
-//! neither reads nor changes it: it belongs to the shell then. A thread of its own sees to all that, however busy the others are.
+//! The terminal is switched to deliver each key without waiting for Return. Its mode is restored whenever this program stops reading: on
+//! exit, on a stop request (a second Ctrl-C would leave no time for it), and on suspension (Ctrl-Z). A background process neither reads nor
+//! changes the terminal, which then belongs to the shell. A dedicated thread does all this, however busy the other threads are.
 
 use std::convert::Infallible;
 use std::io::{self, PipeReader, PipeWriter, Read, Stdin};

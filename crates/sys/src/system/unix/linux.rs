@@ -1,4 +1,4 @@
-//! What does Linux have beyond POSIX?
+//! Linux features beyond POSIX.
 
 mod igmp;
 mod netlink;

@@ -1,4 +1,6 @@
-//! Where does macOS differ from Linux? This is type-checked; nobody has run it yet.
+//! macOS counterparts of the Linux features.
+//!
+//! This code is type-checked, but has never been run.
 
 use std::fs::File;
 use std::io;

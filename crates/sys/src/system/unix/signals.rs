@@ -1,9 +1,9 @@
-//! Which signals ask the program to end? SIGINT, SIGTERM and SIGHUP.
+//! Handlers for the termination signals SIGINT, SIGTERM and SIGHUP.
 //!
-//! Whoever logs out or closes a terminal sends several signals within a millisecond, and means one thing. So a second one counts
-//! from a second after the first, and SIGHUP is neither of them: nobody types it, and what ends the rest of a session may send
-//! SIGTERM seconds later. The second one is done in the signal handler itself (`register_conditional_shutdown`); a thread that
-//! does nothing else says from when on. SIGHUP stays ignored where it was ignored at the start: that is what `nohup` means.
+//! Logging out or closing a terminal sends several signals within a millisecond, which all mean one request. A signal therefore counts as
+//! the second one only if it comes at least a second after the first. SIGHUP counts as neither: nobody types it, and the session manager
+//! may send SIGTERM seconds later. The second signal exits from within the handler (`register_conditional_shutdown`), which a dedicated
+//! thread arms. If SIGHUP was ignored at startup, it stays ignored, as `nohup` expects.
 
 use std::io::{self, PipeReader, Read};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! How are sockets set up and read?
+//! Socket options and datagram reception on Unix.
 //!
-//! By recvmsg(2), because only it gives the kernel's stamp and tells that a datagram was cut: user space sees packets up to 5 ms late on a
-//! loaded machine, the kernel does not.
+//! Reception uses recvmsg(2), the only call that returns the kernel's timestamp and reports truncation. On a loaded computer, user space
+//! sees packets up to 5 ms later than the kernel does.
 
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, SocketAddrV4, SocketAddrV6};

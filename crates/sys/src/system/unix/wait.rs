@@ -1,4 +1,4 @@
-//! How does a thread sleep until something happens? In poll(2).
+//! Waiting for sockets, wake-ups and deadlines with poll(2).
 
 use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};

@@ -1,6 +1,6 @@
-//! What do cmd and PowerShell hand over, and what can their window show?
+//! Command-line arguments from cmd and PowerShell, and the capabilities of their console.
 //!
-//! The console's code page does not matter: the standard library writes UTF-16 to it.
+//! The console's code page does not matter, because the standard library writes UTF-16 to it.
 
 use std::os::windows::io::AsRawHandle;
 

@@ -1,4 +1,4 @@
-//! Where are files kept, how are they named, and which ones are no ordinary files?
+//! File locations, file names and special files on Windows.
 
 pub use std::env::temp_dir as spool_folder;
 use std::fs::{File, OpenOptions};

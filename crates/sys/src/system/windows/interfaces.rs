@@ -1,4 +1,6 @@
-//! Which network adapters are there? They go by the names that the settings show, but for the loopback adapter, which is `lo` everywhere.
+//! Network adapter list on Windows.
+//!
+//! Adapters have the names that the Windows settings show, except the loopback adapter, which is `lo` on every platform.
 
 use std::io;
 use std::net::{IpAddr, Ipv6Addr};

@@ -1,6 +1,6 @@
-//! What does somebody type at this console? Single keys, without Return.
+//! Reading of single key presses from a Windows console.
 //!
-//! They are read as the console's events, so its mode stays as it is and nothing has to be put back.
+//! Keys are read as console events, so the console's mode is unchanged and need not be restored.
 
 use std::io;
 use std::os::windows::io::{AsHandle, AsRawHandle};

@@ -1,4 +1,6 @@
-//! What asks the program to end? Ctrl-C, Ctrl-Break, and the closing of its console. Windows tells of each on a new thread.
+//! Handler for Ctrl-C, Ctrl-Break and the closing of the console.
+//!
+//! Windows reports each event on a new thread.
 #![expect(
     clippy::disallowed_types,
     reason = "the system's threads own nothing, and the handler has no argument of ours"

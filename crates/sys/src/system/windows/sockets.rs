@@ -1,7 +1,7 @@
-//! How are sockets set up and read?
+//! Socket options and datagram reception on Windows.
 //!
-//! Windows binds no socket to a group's address, so a receiver has the whole port. `WSARecvMsg` tells to whom each datagram was sent, and
-//! that tells groups apart. There are no stamps: few network cards give them.
+//! Windows cannot bind a socket to a group address, so a receiver gets everything sent to its port. `WSARecvMsg` reports each datagram's
+//! destination, which distinguishes the groups. There are no receive timestamps, because few network cards provide them.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -1,7 +1,7 @@
-//! How does a thread sleep until something happens? On events, and a high-resolution timer among them.
+//! Waiting on Windows events, with a high-resolution timer for deadlines.
 //!
-//! The timeout of a wait, `WSAPoll`'s too, ends at the system's next tick, and those are 15.6 ms apart. `timeBeginPeriod` shortens them, but
-//! since Windows 11 not for a program whose window is hidden.
+//! The timeout of a wait, including `WSAPoll`'s, expires at the next system tick, and ticks are 15.6 ms apart. `timeBeginPeriod` shortens
+//! them, but since Windows 11 not for a program whose window is hidden.
 
 use std::io;
 use std::os::windows::io::{AsHandle, AsRawHandle, BorrowedHandle, HandleOrNull, OwnedHandle};

@@ -1,4 +1,4 @@
-//! Which version of IGMP or MLD does the kernel speak on an interface? Its tables in `/proc` say so.
+//! IGMP or MLD version that the kernel uses on an interface, read from `/proc`.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! When have the interfaces changed? The kernel says so on a netlink socket.
+//! Netlink socket on which the kernel reports interface changes.
 
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
