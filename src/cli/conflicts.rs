@@ -110,9 +110,7 @@ pub(super) fn check_sources(
             (_, live) if is_pipe(live) && terminal::stdin_is_terminal() => {
                 "standard input is a terminal; use PROGRAM | lanradio send --live -"
             }
-            _ if is_pipe(&order.fallback) => {
-                "a pipe cannot be repeated; give --fallback a folder"
-            }
+            _ if is_pipe(&order.fallback) => "a pipe cannot be repeated; give --fallback a folder",
             _ => return Ok(()),
         },
         Command::Announce(args) => match &args.file {
@@ -179,7 +177,9 @@ pub(super) fn check_buffer(
             true => Ok(()),
             false => refuse(
                 "listen",
-                &format!("--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"),
+                &format!(
+                    "--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"
+                ),
             ),
         };
     }

@@ -110,7 +110,9 @@ impl Drop for StderrConsole {
 
 /// What stands in the place of lines that were dropped.
 fn missed(count: u64) -> String {
-    format!("lanradio: {count} lines are missing here because standard error was not read in time\n")
+    format!(
+        "lanradio: {count} lines are missing here because standard error was not read in time\n"
+    )
 }
 
 /// Columns of the terminal, as wide as it is now.

@@ -42,7 +42,10 @@ pub fn main() -> ExitCode {
     {
         return match generate::write(&cli, share.as_ref()) {
             Ok(()) => ExitCode::SUCCESS,
-            Err(error) => fail(format!("cannot write to {}: {error}", share.display()), FAILED),
+            Err(error) => fail(
+                format!("cannot write to {}: {error}", share.display()),
+                FAILED,
+            ),
         };
     }
     if let Some(answer) = typed::answer(&words, &cli) {
@@ -136,14 +139,18 @@ fn parse(cli: clap::Command, words: Vec<OsString>) -> Result<(clap::ArgMatches, 
     let files = settings_files::read().map_err(|error| error.to_string());
     let settings = files.and_then(|files| Settings::parse(&files, &cli));
     let cli = settings.as_ref().unwrap_or(&Settings::default()).apply(cli);
+    let command = words.get(1).cloned().unwrap_or_default();
     let matches = cli.try_get_matches_from(words);
-    Ok((matches.unwrap_or_else(|error| refuse(error)), settings?))
+    Ok((
+        matches.unwrap_or_else(|error| refuse(error, &command)),
+        settings?,
+    ))
 }
 
 /// Ends with clap's error, and with what was probably meant. If a variable is to blame, says which: the error names a flag that nobody
 /// typed.
-fn refuse(mut error: Error) -> ! {
-    let meant = typed::meant(&error);
+fn refuse(mut error: Error, command: &OsStr) -> ! {
+    let meant = typed::meant(&error, command);
     if meant.is_some() {
         error.remove(ContextKind::Suggested); // "-- --volume" would be a file
     }

@@ -151,7 +151,8 @@ fn split(line: &str) -> (&str, Option<&str>) {
 fn command_named<'a>(name: &str, cli: &'a Command) -> Result<&'a Command, String> {
     cli.find_subcommand(name.to_lowercase()).ok_or_else(|| {
         let remedy = meant(name, cli.get_subcommands().map(Command::get_name));
-        let remedy = remedy.unwrap_or("a section heading must name a command, such as [listen]".into());
+        let remedy =
+            remedy.unwrap_or("a section heading must name a command, such as [listen]".into());
         format!("there is no command '{}'; {remedy}", cut(name, SHOWN))
     })
 }

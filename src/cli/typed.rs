@@ -138,15 +138,13 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     Some(text)
 }
 
-/// What somebody probably meant whose words clap cannot place.
-pub(super) fn meant(error: &Error) -> Option<&'static str> {
+/// A hint for an argument of `command` that clap rejects.
+pub(super) fn meant(error: &Error, command: &OsStr) -> Option<&'static str> {
     let arg = match error.get(ContextKind::InvalidArg) {
         Some(ContextValue::String(arg)) => arg.as_str(),
         _ => "",
     };
-    let usage = error.get(ContextKind::Usage).map(ToString::to_string);
-    let is_of = |command: &str| usage.as_ref().is_some_and(|usage| usage.contains(command));
-    let (sends, listens) = (is_of("lanradio send"), is_of("lanradio listen"));
+    let (sends, listens) = (command == "send", command == "listen");
     match (error.kind(), sends) {
         (ErrorKind::UnknownArgument, true) if OF_LISTENERS.contains(&arg) => {
             Some("Set this flag on each listener, for example: lanradio listen --volume 50")

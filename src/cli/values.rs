@@ -36,9 +36,10 @@ pub fn output(text: OsString) -> Result<OutputConfig, String> {
             Some(path) => Ok(OutputConfig::File(files::path_of(path))),
             // People write the path alone, too, and no device is called so.
             None if ends_in(&text, &["wav"]) => Ok(OutputConfig::File(text.into())),
-            None if ends_in(&text, OTHER_RECORDINGS) => {
-                Err("lanradio records only WAV files; use -o heard.wav and convert the file afterwards".into())
-            }
+            None if ends_in(&text, OTHER_RECORDINGS) => Err(
+                "lanradio records only WAV files; use -o heard.wav and convert the file afterwards"
+                    .into(),
+            ),
             None => match text.into_string() {
                 Ok(name) => Ok(OutputConfig::Device(DeviceChoice::Named(name))),
                 Err(_) => Err("a device name must be valid UTF-8 (see `lanradio devices`)".into()),
@@ -113,7 +114,8 @@ pub fn seek(text: &str) -> Result<SeekTo, String> {
     let later = text.strip_prefix('+').map(|time| (Some(1), time));
     let earlier = text.strip_prefix(['-', '−']).map(|time| (Some(-1), time));
     let (sign, time) = later.or(earlier).unwrap_or((None, text));
-    let wrong = || format!("'{text}' is not a position in a song; use a value such as 1:30, +30 or -10");
+    let wrong =
+        || format!("'{text}' is not a position in a song; use a value such as 1:30, +30 or -10");
     let ms = match time.contains(':') {
         true => clock_ms(time).ok_or_else(wrong)?,
         false => duration_in(time, "s").map_err(|_| wrong())?.as_millis() as u64,
@@ -137,8 +139,13 @@ fn clock_ms(text: &str) -> Option<u64> {
 
 /// Parses a duration: `250ms`, `1.5 s`, `2min`; a number alone counts `unit`s.
 fn duration_in(text: &str, unit: &str) -> Result<Duration, String> {
+    duration_within(text, text, unit)
+}
+
+/// Parses the duration `part` of `text`. Errors quote all of `text`.
+fn duration_within(text: &str, part: &str, unit: &str) -> Result<Duration, String> {
     let wrong = || format!("'{text}' is not a duration; use a value such as 250ms or 1.5s");
-    let (number, written) = number(text).ok_or_else(wrong)?;
+    let (number, written) = number(part).ok_or_else(wrong)?;
     let written = if written.is_empty() { unit } else { &written };
     let seconds = match written {
         "us" | "µs" => number / 1e6,
@@ -171,8 +178,7 @@ pub fn delay_us(text: &str) -> Result<i64, String> {
         Some(size) => (-1, size),
         None => (1, text.strip_prefix('+').unwrap_or(text)),
     };
-    let delay = duration_in(size, "ms")
-        .map_err(|error| error.replace(&format!("'{size}'"), &format!("'{text}'")))?;
+    let delay = duration_within(text, size, "ms")?;
     if delay > *BUFFERS.end() {
         return Err(format!("'{text}' is out of range: -5s to 5s"));
     }

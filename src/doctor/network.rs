@@ -153,9 +153,7 @@ impl Other<'_> {
             Some(Err(FetchError::Refused { status: 404, .. })) => {
                 findings.problem(
                     "version",
-                    format!(
-                        "{who} runs an older version of lanradio, which `doctor` cannot test"
-                    ),
+                    format!("{who} runs an older version of lanradio, which `doctor` cannot test"),
                     "update lanradio on that computer",
                 );
                 return true;

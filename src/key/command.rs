@@ -58,7 +58,8 @@ pub fn run(
         }
         (Action::Switch | Action::Retire, None) => {
             return Err(AppError::Refused(
-                "this computer has no second passphrase; create one with `lanradio key next`".into(),
+                "this computer has no second passphrase; create one with `lanradio key next`"
+                    .into(),
             ));
         }
         (Action::Show, _) => (

@@ -45,7 +45,9 @@ pub enum KeyError {
     #[error("cannot save the passphrase in {}: {}; choose another file with --key-file", .0.display(), .1)]
     Write(PathBuf, io::Error),
     /// This user has no folder for settings.
-    #[error("this user has no home folder in which to store a passphrase; choose a file with --key-file")]
+    #[error(
+        "this user has no home folder in which to store a passphrase; choose a file with --key-file"
+    )]
     NoHome,
     /// Nothing was typed.
     #[error("no passphrase was entered; to see it, run `lanradio key` on a computer that has it")]

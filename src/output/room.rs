@@ -58,7 +58,9 @@ impl Room {
         }
         if volume.is_muted {
             let name = &session.name;
-            console.note(&format!("this room is muted; to unmute it, run: lanradio volume {name} unmute"));
+            console.note(&format!(
+                "this room is muted; to unmute it, run: lanradio volume {name} unmute"
+            ));
         }
         volume
     }

@@ -53,7 +53,9 @@ pub enum WavError {
         folder: PathBuf,
     },
     /// A folder, FIFO or device has this name; its header could not be kept valid.
-    #[error("cannot create {path}: {what} already has this name (choose another name; for a pipe, use --output - )")]
+    #[error(
+        "cannot create {path}: {what} already has this name (choose another name; for a pipe, use --output - )"
+    )]
     NotAFile {
         /// The file.
         path: PathBuf,

@@ -89,7 +89,9 @@ pub enum InterfaceError {
     #[error("cannot list the network interfaces: {0}")]
     List(#[source] io::Error),
     /// Neither a name nor an address of this machine.
-    #[error("no network interface has the name or address `{wanted}`; available interfaces: {available}")]
+    #[error(
+        "no network interface has the name or address `{wanted}`; available interfaces: {available}"
+    )]
     Unknown {
         /// What the user asked for.
         wanted: String,

@@ -75,17 +75,37 @@ pub enum SoundError {
         /// Which one: `sound device USB`.
         device: String,
         /// What is wrong with it.
-        reason: String,
+        reason: Reason,
     },
     /// The sound settings cannot be read.
     #[error("{0}")]
     Settings(String),
 }
 
+/// What is wrong with a sound device. The text continues a sentence whose subject is the device.
+#[derive(Debug, thiserror::Error)]
+pub enum Reason {
+    /// It is unplugged, or was never there.
+    #[error("is not available")]
+    Missing,
+    /// Another program has exclusive use of it.
+    #[error("is in use by another program")]
+    Busy,
+    /// Anything else.
+    #[error("{0}")]
+    Other(String),
+}
+
 impl SoundError {
     /// Whether another program has the device.
     pub fn is_busy(&self) -> bool {
-        matches!(self, SoundError::Device { reason, .. } if reason == BUSY)
+        matches!(
+            self,
+            SoundError::Device {
+                reason: Reason::Busy,
+                ..
+            }
+        )
     }
 }
 
@@ -174,7 +194,7 @@ fn find(
     let mut pairs = names.iter().zip(handles);
     let (_, handle) = pairs
         .find(|(name, _)| *name == meant)
-        .ok_or_else(|| refused(&meant.id, NOT_THERE))?;
+        .ok_or_else(|| refused(&meant.id, Reason::Missing))?;
     Ok((meant.clone(), handle))
 }
 
@@ -263,7 +283,7 @@ pub(crate) fn chosen(
 ) -> Result<(cpal::Device, String), SoundError> {
     match choice {
         DeviceChoice::Default => {
-            let none = || refused(DEFAULT, NOT_THERE);
+            let none = || refused(DEFAULT, Reason::Missing);
             let device = way.default(host).ok_or_else(none)?;
             Ok((device, DEFAULT.to_owned()))
         }
@@ -340,7 +360,7 @@ fn start_as(
         SampleFormat::U8 => start::<u8>(device, config),
         other => Err(cpal::Error::with_message(
             ErrorKind::UnsupportedOperation,
-            format!("uses the unsupported sample format {other}"),
+            format!("its sample format {other} is not supported"),
         )),
     }
 }
@@ -398,30 +418,30 @@ where
 
 /// The name of what all devices belong to, in errors.
 const SYSTEM: &str = "";
-const NOT_THERE: &str = "is not available";
-const BUSY: &str = "is in use by another program";
 
-pub(crate) fn refused(device: &str, reason: &str) -> SoundError {
+pub(crate) fn refused(device: &str, reason: Reason) -> SoundError {
     let device = match device {
         SYSTEM => "sound system".into(),
         DEFAULT => "default sound device".into(),
         name => format!("sound device {name}"),
     };
-    SoundError::Device {
-        device,
-        reason: reason.to_owned(),
-    }
+    SoundError::Device { device, reason }
 }
 
 pub(crate) fn device_error(device: &str, error: &cpal::Error) -> SoundError {
     let reason = match error.kind() {
-        ErrorKind::DeviceNotAvailable => NOT_THERE.into(),
-        ErrorKind::DeviceBusy => BUSY.into(),
-        ErrorKind::PermissionDenied => "is not accessible to this user (add the user to the group audio)".into(),
+        ErrorKind::DeviceNotAvailable => Reason::Missing,
+        ErrorKind::DeviceBusy => Reason::Busy,
+        ErrorKind::PermissionDenied => {
+            Reason::Other("is not accessible to this user (add the user to the group audio)".into())
+        }
         // The library writes sentences; this becomes a part of one.
-        _ => format!("does not work: {}", error.to_string().trim_end_matches('.')),
+        _ => Reason::Other(format!(
+            "does not work: {}",
+            error.to_string().trim_end_matches('.')
+        )),
     };
-    refused(device, &reason)
+    refused(device, reason)
 }
 
 /// Runs `body` without what libasound writes to standard error by itself: a missing device is tried four times a second. What that says of a
@@ -454,9 +474,9 @@ fn explained(error: SoundError, lines: &str) -> SoundError {
     let last = messages.next_back().unwrap_or(first);
     let reason = match last.strip_prefix("Unknown PCM ") {
         Some(DEFAULT) => reason,
-        Some(name) => format!("{reason}: ALSA has no device named {name}"),
-        None if reason == NOT_THERE => reason,
-        None => format!("does not work: {first}"),
+        Some(name) => Reason::Other(format!("{reason}: ALSA has no device named {name}")),
+        None if matches!(reason, Reason::Missing) => reason,
+        None => Reason::Other(format!("does not work: {first}")),
     };
     SoundError::Device { device, reason }
 }
@@ -474,31 +494,31 @@ snd_config_update_r: hooks failed, removing configuration
         let table = [
             (
                 SYSTEM,
-                "does not work: 22",
+                Reason::Other("does not work: 22".into()),
                 syntax,
                 "there is an error in /home/ann/.asoundrc, at or before line 4",
             ),
             (
                 DEFAULT,
-                NOT_THERE,
+                Reason::Missing,
                 "snd_pcm_open_noupdate: Unknown PCM hall\n",
                 "the default sound device is not available: ALSA has no device named hall",
             ),
             (
                 DEFAULT,
-                NOT_THERE,
+                Reason::Missing,
                 "parse_card: cannot find card '0'\nx: Unknown PCM default\n",
                 "the default sound device is not available",
             ),
             (
                 "USB",
-                "does not work: 6",
+                Reason::Other("does not work: 6".into()),
                 "snd_dlobj_cache_get0: Cannot open shared library x.so\n",
                 "the sound device USB does not work: Cannot open shared library x.so",
             ),
             (
                 "USB",
-                "is in use by another program",
+                Reason::Busy,
                 "",
                 "the sound device USB is in use by another program",
             ),

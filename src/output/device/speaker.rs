@@ -442,7 +442,7 @@ fn usable<D: Named>(
         learned = learned.map(|learned| learned.at_least(UNSURE_PPM));
     }
     let feed = DeviceFeed::new(feed, learned)
-        .map_err(|rate| format!("a sample rate of {rate} Hz is not supported"))?;
+        .map_err(|rate| format!("a sample rate of {rate} is not supported"))?;
     Ok((device, feed))
 }
 

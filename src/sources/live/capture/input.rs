@@ -11,7 +11,8 @@ use ringbuf::{HeapCons, HeapRb};
 
 use crate::output::device::names::{self, OutputDevice};
 use crate::output::device::sound::{
-    DeviceChoice, SoundError, Way, chosen, device_error, host, list_devices, quietly, refused,
+    DeviceChoice, Reason, SoundError, Way, chosen, device_error, host, list_devices, quietly,
+    refused,
 };
 use crate::sources::live::capture::{Captured, Teller};
 use lanradio_sys::thread;
@@ -78,7 +79,10 @@ pub(crate) fn record(choice: &DeviceChoice, to: &Teller) -> Result<(), SoundErro
             return Ok(());
         }
     }
-    Err(refused(&name, "has stopped delivering audio"))
+    Err(refused(
+        &name,
+        Reason::Other("has stopped delivering audio".into()),
+    ))
 }
 
 type Started = Result<(cpal::Stream, HeapCons<[f32; 2]>), cpal::Error>;
@@ -92,7 +96,7 @@ fn start_as(format: SampleFormat, device: &cpal::Device, config: StreamConfig) -
         SampleFormat::U8 => start::<u8>(device, config),
         other => Err(cpal::Error::with_message(
             ErrorKind::UnsupportedOperation,
-            format!("uses the unsupported sample format {other}"),
+            format!("its sample format {other} is not supported"),
         )),
     }
 }

@@ -38,7 +38,10 @@ pub(super) fn read(path: &Path, rate: u32, to: &Teller) {
         } {
             Ok(pipe) => pipe,
             Err(error) => {
-                to.tell(Captured::Failed(format!("--live: cannot open {}: {error}", path.display())));
+                to.tell(Captured::Failed(format!(
+                    "--live: cannot open {}: {error}",
+                    path.display()
+                )));
                 return;
             }
         };
