@@ -5,6 +5,7 @@ mod commands;
 mod conflicts;
 pub mod console;
 mod generate;
+mod help;
 mod live_line;
 mod qr;
 mod screen;
@@ -40,7 +41,7 @@ pub fn main() -> ExitCode {
     if let [_, flag, share] = &words[..]
         && flag == "--generate"
     {
-        return match generate::write(&cli, share.as_ref()) {
+        return match generate::write(&help::complete(cli), share.as_ref()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(
                 format!("cannot write to {}: {error}", share.display()),
@@ -51,7 +52,7 @@ pub fn main() -> ExitCode {
     if let Some(answer) = typed::answer(&words, &cli) {
         return fail(answer.trim_end(), USAGE);
     }
-    let (matches, settings) = match parse(cli, words) {
+    let (matches, settings) = match parse(help::concise(cli), words) {
         Ok(parsed) => parsed,
         Err(mistake) => return fail(mistake, USAGE),
     };
@@ -107,7 +108,7 @@ fn fail(why: impl std::fmt::Display, code: u8) -> ExitCode {
 }
 
 /// The command line, in which a variable that is set to nothing counts as not set: unit and compose files are full of them. The short help
-/// does not name variables, and no help the flags that change nothing.
+/// does not name variables.
 fn command_line() -> clap::Command {
     let is_empty = |name: &OsStr| std::env::var_os(name).is_some_and(|value| value.is_empty());
     let is_short = std::env::args_os().any(|word| word == "-h");
@@ -115,23 +116,7 @@ fn command_line() -> clap::Command {
         Some(name) if is_empty(name) => arg.env(None::<&'static str>),
         _ => arg.hide_env(is_short),
     };
-    Cli::command().mut_subcommands(move |command| {
-        let name = command.get_name().to_owned();
-        command.mut_args(move |arg| {
-            let hidden = is_idle(&name, arg.get_id().as_str()) || arg.is_hide_set();
-            heed(arg).hide(hidden)
-        })
-    })
-}
-
-/// Whether one of the flags that every command has changes nothing in this one.
-fn is_idle(command: &str, flag: &str) -> bool {
-    match (command, flag) {
-        ("send" | "add" | "listen" | "announce", _) | ("relay", "http") => false,
-        ("key", _) => !matches!(flag, "what" | "key_file" | "quiet" | "color"),
-        ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
-        _ => matches!(flag, "buffer" | "quorum" | "http"),
-    }
+    Cli::command().mut_subcommands(move |command| command.mut_args(heed))
 }
 
 /// What the words say, with the settings from files as defaults. A mistake in a file keeps nobody from the help.
