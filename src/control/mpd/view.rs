@@ -21,7 +21,8 @@ pub(super) struct View {
     /// Rises with every change of the queue.
     pub(super) version: u32,
     songs: Numbers<TrackId>,
-    rooms: Numbers<NodeId>,
+    /// The audible rooms in order of arrival, so that a new room does not renumber the others.
+    outputs: Vec<NodeId>,
     changes: Changes,
     /// When the program began, and when the queue was changed.
     started: Instant,
@@ -50,7 +51,7 @@ impl View {
             version: 0,
             // As MPD counts.
             songs: Numbers::from(1),
-            rooms: Numbers::from(0),
+            outputs: Vec::new(),
             changes: Changes::default(),
             started,
             changed: started,
@@ -79,9 +80,10 @@ impl View {
         songs.position(|song| song.state == SongState::Playing)
     }
 
-    /// The rooms in which something is heard, and their numbers.
+    /// The audible rooms and their output ids. An id is the row number, as in MPD: ncmpcpp sends the row instead of the listed id.
     pub(super) fn outputs(&self) -> impl Iterator<Item = (u32, &Room)> + Clone {
-        heard(&self.news).filter_map(|room| Some((*self.rooms.known.get(&room.id)?, room)))
+        let room = |id: &NodeId| heard(&self.news).find(|room| room.id == *id);
+        (0..).zip(self.outputs.iter().filter_map(room))
     }
 
     /// How loud it is in per cent; none where nothing is heard. All rooms are turned by the loudest one.
@@ -103,7 +105,13 @@ impl View {
         }
         let (volume, outputs) = (self.volume(), self.switches());
         let has_other_songs = self.enter(&news.queue.songs);
-        self.rooms.of(heard(&news).map(|room| room.id));
+        self.outputs
+            .retain(|id| heard(&news).any(|room| room.id == *id));
+        for room in heard(&news) {
+            if !self.outputs.contains(&room.id) {
+                self.outputs.push(room.id);
+            }
+        }
         if has_other_songs {
             self.changed = news.queue.at;
         }
@@ -302,6 +310,22 @@ pub(super) mod tests {
         view.update(news(queue("cbda"), vec![]));
         let since: Vec<u32> = view.entries.iter().map(|entry| entry.since).collect();
         assert_eq!(since, [4, 5, 5, 4]);
+    }
+
+    #[test]
+    fn output_ids_are_row_numbers_as_rooms_come_and_go() {
+        let mut view = empty();
+        let mut outputs = |names: &[&str]| {
+            let rooms = names.iter().map(|name| room(name, Some(50)));
+            view.update(news(queue("A"), rooms.collect()));
+            let rows = view
+                .outputs()
+                .map(|(id, room)| format!("{id} {}", room.name));
+            rows.collect::<Vec<_>>()
+        };
+        assert_eq!(outputs(&["bar", "hall"]), ["0 bar", "1 hall"]);
+        assert_eq!(outputs(&["hall"]), ["0 hall"]);
+        assert_eq!(outputs(&["attic", "hall"]), ["0 hall", "1 attic"]);
     }
 
     #[test]
