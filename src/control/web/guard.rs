@@ -27,7 +27,7 @@ pub(super) async fn guard(
         Some((status, why)) => refused(status, &why),
         None => next.run(request).await,
     };
-    // The page has a policy of its own.
+    // The web page and the stream have policies of their own.
     for (name, value) in [
         (
             header::CONTENT_SECURITY_POLICY,

@@ -23,6 +23,11 @@ const LENGTH: u64 = 1 << 40;
 /// These ask for `bytes=0-` to learn whether they can seek. Told that they can, they would look for the last page.
 const SEEKERS: [&str; 6] = ["Lavf", "VLC", "mpv", "GStreamer", "Chrome", "Firefox"];
 const NO_STORE: [(header::HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
+/// A browser opens the stream in a player page of its own, which is subject to this response's policy and loads the stream again.
+const MAY_PLAY: [(header::HeaderName, &str); 1] = [(
+    header::CONTENT_SECURITY_POLICY,
+    "default-src 'none'; media-src 'self'; frame-ancestors 'none'",
+)];
 
 /// `GET /stream.opus`.
 pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> Response {
@@ -42,7 +47,7 @@ pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> 
         let left = left - pages.len() as u64;
         Some((Ok::<_, Infallible>(pages), (stream, left)))
     });
-    let body = content("audio/ogg", Body::from_stream(pages));
+    let body = (MAY_PLAY, content("audio/ogg", Body::from_stream(pages)));
     let Some((first, last)) = range else {
         return (NO_STORE, [("icy-name", "lanradio")], body).into_response();
     };

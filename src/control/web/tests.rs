@@ -1,6 +1,6 @@
 //! Tests of the HTTP server against a mock node, with well-behaved and misbehaving clients.
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
 use super::*;
@@ -457,6 +457,31 @@ fn a_page_of_a_web_site_reads_and_changes_nothing() {
         assert!(
             said.starts_with(&format!("HTTP/1.1 {status}")),
             "{request}{said}"
+        );
+    }
+}
+
+#[test]
+fn only_the_stream_may_load_media() {
+    let server = serve(Limits::default(), |_| says("fine"));
+    let policy = |request: &str| {
+        let stream = begin(&server, request, b"");
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        let lines = BufReader::new(stream).lines().map(Result::unwrap);
+        let mut head = lines.take_while(|line| !line.is_empty());
+        head.find_map(|line| Some(line.strip_prefix("content-security-policy: ")?.to_owned()))
+            .expect("a policy")
+    };
+    for range in ["", "\nrange: bytes=0-1"] {
+        assert_eq!(
+            policy(&format!("GET /stream.opus HTTP/1.1{range}")),
+            "default-src 'none'; media-src 'self'; frame-ancestors 'none'"
+        );
+    }
+    for path in ["/status", "/nothing"] {
+        assert_eq!(
+            policy(&format!("GET {path} HTTP/1.1")),
+            "default-src 'none'; frame-ancestors 'none'"
         );
     }
 }
