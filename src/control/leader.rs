@@ -158,6 +158,8 @@ pub fn stop_at(
 pub(crate) enum Unanswered {
     /// It does not answer: a firewall, or it has just died.
     Silent(String),
+    /// It does not understand the request (HTTP 400), as when it is too old to know one of the fields.
+    NotUnderstood(String),
     /// For another reason: to ask again would not help.
     For(AppError),
 }
@@ -165,7 +167,7 @@ pub(crate) enum Unanswered {
 impl From<Unanswered> for AppError {
     fn from(unanswered: Unanswered) -> AppError {
         match unanswered {
-            Unanswered::Silent(text) => AppError::Refused(text),
+            Unanswered::Silent(text) | Unanswered::NotUnderstood(text) => AppError::Refused(text),
             Unanswered::For(error) => error,
         }
     }
@@ -223,6 +225,7 @@ pub(crate) fn ask_leader(
                 "{} runs an older lanradio that does not support this command; update it",
                 sanitize(&beat.name)
             ))),
+            FetchError::Refused { status: 400, why, .. } => Unanswered::NotUnderstood(sanitize(&why)),
             error if !FIRST_RELEASE_PATHS.contains(&path) => {
                 Unanswered::For(AppError::Refused(sanitize(error.why())))
             }

@@ -105,6 +105,16 @@ pub(crate) fn ask(
     body: Option<&Value>,
     console: &mut dyn Console,
 ) -> Result<Option<Value>, AppError> {
+    Ok(try_ask(session, path, body, console)?)
+}
+
+/// Like [`ask`], for callers that handle some failures themselves.
+pub(super) fn try_ask(
+    session: &mut Session,
+    path: &str,
+    body: Option<&Value>,
+    console: &mut dyn Console,
+) -> Result<Option<Value>, Unanswered> {
     let until = session.clock.now() + PERSISTS;
     loop {
         let body = body.map(|body| body.to_string().into_bytes());
@@ -112,12 +122,14 @@ pub(crate) fn ask(
             Ok(answer) => {
                 let read = |answer: Vec<u8>| serde_json::from_slice(&answer);
                 return answer.map(read).transpose().map_err(|error| {
-                    AppError::Refused(format!("cannot read the sender's response: {error}"))
+                    Unanswered::For(AppError::Refused(format!(
+                        "cannot read the sender's response: {error}"
+                    )))
                 });
             }
             // It may have died just now.
             Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
-            Err(unanswered) => return Err(unanswered.into()),
+            Err(unanswered) => return Err(unanswered),
         }
     }
 }

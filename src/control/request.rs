@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
+use futures_util::{StreamExt, stream};
 use tokio::sync::oneshot;
 
 use super::news::NewsBoard;
@@ -18,10 +19,14 @@ use lanradio_sys::wait::Waker;
 use lanradio_wire::command::Change;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::{PlanDigest, TrackId};
+use lanradio_wire::{NodeId, PlanDigest, TrackId};
 
 /// Questions that wait at a time: more than clients that are let in.
 const MAX_QUESTIONS: usize = 256;
+/// Rooms that are changed at a time: well below the node's limit on pending commands.
+const ROOMS_AT_A_TIME: usize = 16;
+/// The error for a volume command when there is no room.
+pub(crate) const NO_ROOMS: &str = "no room is listening; run lanradio listen in a room first";
 
 /// The way to the thread that owns the node. Clones lead to the same one.
 #[derive(Clone, Debug)]
@@ -110,6 +115,43 @@ impl NodeHandle {
             _ => Answer::Refused(503, "the node did not respond in time; try again".into()),
         }
     }
+
+    /// Changes the volume of all rooms together. A room that fails does not hold back the others; the answer is the first failure.
+    pub async fn turn_all_rooms(
+        &self,
+        number: u64,
+        change: VolumeChange,
+        from: SocketAddr,
+        patience: Duration,
+    ) -> Answer {
+        let commands = match self
+            .ask(What::PlanVolumes { number, change }, from, patience)
+            .await
+        {
+            Answer::Volumes(commands) => commands,
+            refused => return refused,
+        };
+        let asks = commands.into_iter().map(|(room, number, change)| {
+            let room = Some(room.to_string());
+            self.ask(
+                What::Volume {
+                    number,
+                    room,
+                    change,
+                },
+                from,
+                patience,
+            )
+        });
+        let answers: Vec<Answer> = stream::iter(asks)
+            .buffer_unordered(ROOMS_AT_A_TIME)
+            .collect()
+            .await;
+        let failure_first = answers
+            .into_iter()
+            .min_by_key(|answer| !matches!(answer, Answer::Refused(..)));
+        failure_first.unwrap_or_else(|| Answer::Refused(409, NO_ROOMS.into()))
+    }
 }
 
 /// What a client wants.
@@ -152,6 +194,13 @@ pub enum What {
         /// The name or the id of a node; this one, if none is given.
         room: Option<String>,
         /// What is to be done.
+        change: VolumeChange,
+    },
+    /// The commands that would change all rooms together. It changes no volume, so access is checked on those commands.
+    PlanVolumes {
+        /// As above.
+        number: u64,
+        /// The change to the loudest room.
         change: VolumeChange,
     },
     /// `POST /api/v1/songs`, before all of it has come: whether it will be taken.
@@ -201,6 +250,8 @@ pub enum Answer {
     },
     /// What is on air, if anything is.
     OnAir(Option<OnAir>),
+    /// The room, command number and change for each room.
+    Volumes(Vec<(NodeId, u64, VolumeChange)>),
     /// A picture.
     Picture(Picture),
     /// The frames of a file are all there; they are asked for piece by piece.

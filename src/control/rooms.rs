@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::queue::ask;
+use super::leader::Unanswered;
+use super::queue::{ask, try_ask};
+use super::request::NO_ROOMS;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::session::{CommonConfig, Session};
@@ -17,6 +19,7 @@ use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
 /// Who has just begun to listen has said by then how loud it is there.
 const TOLD_WITHIN: Duration = Duration::from_millis(1_200);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
+const VOLUME: &str = "/api/v1/volume";
 
 /// Lists the rooms, or one of them; before that, changes their volume. Without a name all rooms are meant: they keep their proportions.
 ///
@@ -44,12 +47,22 @@ pub fn volume(
     let Some(change) = change else {
         return Ok(listing(&rooms));
     };
+    if room.is_none() {
+        let mut about = to_json(change);
+        about["all"] = json!(true);
+        about["id"] = json!(format!("{:016x}", random::node_id()?));
+        match try_ask(&mut session, VOLUME, Some(&about), console) {
+            // A released leader changes only one room per request.
+            Err(Unanswered::NotUnderstood(_)) => {}
+            asked => return Ok(asked.map(|_| String::new())?),
+        }
+    }
     let mut outcome = Ok(String::new());
     for (id, mut about) in changes(&rooms, change) {
         about["room"] = id;
         about["id"] = json!(format!("{:016x}", random::node_id()?));
         // One that does not answer keeps no other from being turned.
-        let asked = ask(&mut session, "/api/v1/volume", Some(&about), console);
+        let asked = ask(&mut session, VOLUME, Some(&about), console);
         outcome = outcome.and(asked.map(|_| String::new()));
     }
     outcome
@@ -66,9 +79,7 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
         .cloned()
         .collect();
     if all.is_empty() {
-        return Err(AppError::Refused(
-            "no room is listening; run lanradio listen in a room first".into(),
-        ));
+        return Err(AppError::Refused(NO_ROOMS.into()));
     }
     let Some(called) = called else {
         return Ok(all);
@@ -100,14 +111,17 @@ fn changes(rooms: &[Value], change: VolumeChange) -> Vec<(Value, Value)> {
     };
     let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
     let changes = together(&volumes, change).into_iter();
-    let about = |change| match change {
+    let ids = rooms.iter().map(|room| room["id"].clone());
+    ids.zip(changes.map(to_json)).collect()
+}
+
+fn to_json(change: VolumeChange) -> Value {
+    match change {
         VolumeChange::To(percent) => json!({ "percent": percent }),
         VolumeChange::MutedAt(percent) => json!({ "percent": percent, "muted": true }),
         VolumeChange::By(by) => json!({ "by": by }),
         VolumeChange::Mute(is_muted) => json!({ "muted": is_muted }),
-    };
-    let ids = rooms.iter().map(|room| room["id"].clone());
-    ids.zip(changes.map(about)).collect()
+    }
 }
 
 fn listing(rooms: &[Value]) -> String {

@@ -40,6 +40,7 @@ use crate::event_loop::{EventLoop, Running};
 use door::Door;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{TrackId, at_port};
 use pace::Pace;
 use places::Places;
@@ -330,15 +331,28 @@ impl Client {
     }
 
     async fn content(&self, what: What) -> Response {
-        match self.ask(what).await {
-            Answer::Content { kind, bytes } => content(kind, bytes),
-            Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
-            Answer::Picture(picture) => cover::picture(picture),
-            Answer::File { .. } | Answer::OnAir(_) => {
-                refused(500, "internal error: unexpected type of response")
-            }
-            Answer::Refused(status, why) => refused(status, &why),
+        respond(self.ask(what).await)
+    }
+
+    async fn turn_all_rooms(&self, number: u64, change: VolumeChange) -> Response {
+        let node = self.shared.node.for_client(self.has_key);
+        let patience = self.shared.limits.command;
+        respond(
+            node.turn_all_rooms(number, change, self.from, patience)
+                .await,
+        )
+    }
+}
+
+fn respond(answer: Answer) -> Response {
+    match answer {
+        Answer::Content { kind, bytes } => content(kind, bytes),
+        Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
+        Answer::Picture(picture) => cover::picture(picture),
+        Answer::File { .. } | Answer::OnAir(_) | Answer::Volumes(_) => {
+            refused(500, "internal error: unexpected type of response")
         }
+        Answer::Refused(status, why) => refused(status, &why),
     }
 }
 

@@ -23,7 +23,7 @@ pub struct SetVolume {
     pub station: StationId,
     /// Who asks.
     pub node: NodeId,
-    /// Names this command; drawn at random.
+    /// Identifies this command. It is random, and may carry a [`Weight`].
     pub number: u64,
     /// What is to be done.
     pub change: VolumeChange,
@@ -49,7 +49,7 @@ pub struct Loudness {
     pub station: StationId,
     /// Where.
     pub node: NodeId,
-    /// That of the command that is answered.
+    /// The command that is answered, or else the command with a [`Weight`] that set this volume.
     pub number: Option<u64>,
     /// How loud.
     pub volume: Volume,
@@ -57,19 +57,28 @@ pub struct Loudness {
     pub suffers: bool,
 }
 
-/// A room's place in the balance between rooms, which its volume alone does not show after all rooms were turned down.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Balance {
-    /// The station.
-    pub station: StationId,
-    /// The sender: the node that changed all rooms, or the room itself.
-    pub node: NodeId,
-    /// The room.
-    pub room: NodeId,
-    /// The room's volume after the change. The weight holds until the room reports another volume.
-    pub percent: u16,
-    /// The room's volume in per cent when the balance was last set.
-    pub weight: u16,
+/// A room's weight in the balance between rooms: its volume in per cent when the balance was last set.
+///
+/// When all rooms are changed together, the weight travels in the number of each [`SetVolume`], and the room repeats that number in
+/// every [`Loudness`] until it is changed on its own. Released nodes treat the number as opaque, whereas they would warn about a new
+/// message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Weight(pub u16);
+
+impl Weight {
+    /// The top 24 bits of a number that carries a weight. One random number in 20 million passes for such a number.
+    const TAG: u64 = 0xba_1a_ce;
+
+    /// A command number: the tag, 8 bits of weight, and `random`.
+    pub fn to_number(self, random: u32) -> u64 {
+        Weight::TAG << 40 | u64::from(self.0.min(MAX_VOLUME)) << 32 | u64::from(random)
+    }
+
+    /// The weight in a command number, if it carries one.
+    pub fn from_number(number: u64) -> Option<Weight> {
+        let percent = u16::from((number >> 32) as u8);
+        (number >> 40 == Weight::TAG && percent <= MAX_VOLUME).then_some(Weight(percent))
+    }
 }
 
 /// What each of several rooms is asked for, if all together are to be so loud. They keep their proportions: the loudest one is the measure.
@@ -98,6 +107,18 @@ pub fn together(volumes: &[Volume], change: VolumeChange) -> Vec<VolumeChange> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_tagged_numbers_carry_a_weight() {
+        assert_eq!(Weight(200).to_number(7), 0xba1a_cec8_0000_0007);
+        assert_eq!(
+            Weight::from_number(0xba1a_cec8_0000_0007),
+            Some(Weight(200))
+        );
+        for number in [0, 7, u64::MAX, 0xba1a_cec9_0000_0007] {
+            assert_eq!(Weight::from_number(number), None, "{number:x}");
+        }
+    }
 
     #[test]
     fn rooms_that_are_turned_together_keep_their_proportions() {

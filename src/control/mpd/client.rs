@@ -40,7 +40,7 @@ const HELD_BACK: usize = 64 << 10;
 const NEWS_WITHIN: Duration = Duration::from_secs(2);
 /// For how long it may take to do something: its leader does it, or the one after that.
 const DONE_WITHIN: Duration = Duration::from_secs(6);
-/// Songs that are taken out at a time, and rooms that are turned: the node has room for more.
+/// Songs that are removed at a time: the node has room for more.
 const AT_A_TIME: usize = 16;
 /// A phone that leaves the network says no goodbye. After so long it is asked whether it is there, and so many times again.
 const ASKED_AFTER: Duration = Duration::from_secs(60);
@@ -332,15 +332,25 @@ impl Client {
     async fn ask(&self, wish: Wish) -> Result<(), Ack> {
         let number = random::node_id();
         let number = number.map_err(|error| Ack::new(AckCode::System, error.to_string()))?;
-        let what = match wish {
-            Wish::Queue(change) => What::Change { number, change },
-            Wish::Room(room, change) => What::Volume {
-                number,
-                room: Some(room.to_string()),
-                change,
-            },
+        let node = self.node()?;
+        let ask = |what| node.ask(what, self.from, DONE_WITHIN);
+        let answer = match wish {
+            Wish::Queue(change) => ask(What::Change { number, change }).await,
+            Wish::Room(room, change) => {
+                let room = Some(room.to_string());
+                ask(What::Volume {
+                    number,
+                    room,
+                    change,
+                })
+                .await
+            }
+            Wish::AllRooms(change) => {
+                node.turn_all_rooms(number, change, self.from, DONE_WITHIN)
+                    .await
+            }
         };
-        match self.node()?.ask(what, self.from, DONE_WITHIN).await {
+        match answer {
             Answer::Refused(status, why) => {
                 let code = match status {
                     403 => AckCode::Permission,

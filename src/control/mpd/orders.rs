@@ -8,8 +8,9 @@ use super::lines::file;
 use super::view::View;
 use crate::control::mpd::protocol::{Ack, AckCode, Command, Order, Place, Songs};
 use crate::control::news::SongState;
+use crate::control::request::NO_ROOMS;
 use lanradio_wire::command::{Change, Repeat};
-use lanradio_wire::room::{Volume, VolumeChange, together};
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, TrackId};
 
 /// Something that is asked of the station.
@@ -19,40 +20,28 @@ pub(super) enum Wish {
     Queue(Change),
     /// Of a room.
     Room(NodeId, VolumeChange),
+    /// Of all rooms together.
+    AllRooms(VolumeChange),
 }
 
 impl Wish {
     /// Whether it may be granted before or after others.
     pub(super) fn stands_alone(&self) -> bool {
-        matches!(self, Wish::Queue(Change::Remove(_)) | Wish::Room(..))
+        matches!(self, Wish::Queue(Change::Remove(_)))
     }
 }
 
 /// What is to be asked for a command, one after the other; nothing, if it only wants to know something.
 pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
-    let rooms: Vec<(NodeId, VolumeChange)> = match command {
+    Ok(match command {
         Command::Order(order) => {
             let changes = changes(view, order)?.into_iter();
-            return Ok(changes.map(Wish::Queue).collect());
+            changes.map(Wish::Queue).collect()
         }
-        Command::Turn(change) => {
-            let rooms = view.outputs().map(|(_, room)| room);
-            let volumes = rooms.clone().filter_map(|room| {
-                Some(Volume {
-                    percent: room.volume_percent?,
-                    is_muted: room.muted == Some(true),
-                })
-            });
-            let volumes: Vec<Volume> = volumes.collect();
-            if volumes.is_empty() {
-                return Err(Ack::new(
-                    AckCode::System,
-                    "no room is listening; run lanradio listen in a room first",
-                ));
-            }
-            let changes = together(&volumes, *change);
-            rooms.map(|room| room.id).zip(changes).collect()
+        Command::Turn(_) if view.outputs().next().is_none() => {
+            return Err(Ack::new(AckCode::System, NO_ROOMS));
         }
+        Command::Turn(change) => vec![Wish::AllRooms(*change)],
         Command::Switch(output, is_on) => {
             let mut rooms = view.outputs();
             let room = rooms.find(|(number, _)| number == output);
@@ -61,14 +50,13 @@ pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
                 Ack::new(AckCode::NotThere, text)
             })?;
             let is_muted = room.muted == Some(true);
-            vec![(room.id, VolumeChange::Mute(!is_on.unwrap_or(is_muted)))]
+            vec![Wish::Room(
+                room.id,
+                VolumeChange::Mute(!is_on.unwrap_or(is_muted)),
+            )]
         }
         _ => Vec::new(),
-    };
-    let rooms = rooms.into_iter();
-    Ok(rooms
-        .map(|(room, change)| Wish::Room(room, change))
-        .collect())
+    })
 }
 
 /// The changes of the queue that make up an order.
@@ -276,26 +264,18 @@ mod tests {
     fn rooms_are_turned_together_and_switched_one_by_one() {
         let view = view("A");
         let (bar, hall) = (NodeId(3), NodeId(4));
+        let mute = |room, is_muted| vec![Wish::Room(room, VolumeChange::Mute(is_muted))];
         let table = [
-            (
-                "setvol 40",
-                vec![(bar, VolumeChange::To(40)), (hall, VolumeChange::To(20))],
-            ),
-            (
-                "volume +5",
-                vec![(bar, VolumeChange::By(5)), (hall, VolumeChange::By(5))],
-            ),
-            ("disableoutput 0", vec![(bar, VolumeChange::Mute(true))]),
-            ("toggleoutput 1", vec![(hall, VolumeChange::Mute(true))]),
-            ("enableoutput 1", vec![(hall, VolumeChange::Mute(false))]),
+            ("setvol 40", vec![Wish::AllRooms(VolumeChange::To(40))]),
+            ("volume +5", vec![Wish::AllRooms(VolumeChange::By(5))]),
+            ("disableoutput 0", mute(bar, true)),
+            ("toggleoutput 1", mute(hall, true)),
+            ("enableoutput 1", mute(hall, false)),
             ("status", vec![]),
         ];
         for (line, expected) in table {
             let wishes = wishes(&view, &Command::read(line).1.unwrap());
-            let expected = expected
-                .into_iter()
-                .map(|(room, change)| Wish::Room(room, change));
-            assert_eq!(wishes, Ok(expected.collect()), "{line}");
+            assert_eq!(wishes, Ok(expected), "{line}");
         }
         for (view, line) in [(&view, "enableoutput 2"), (&empty(), "setvol 10")] {
             assert!(

@@ -11,6 +11,7 @@ use crate::control::request::{Answer, What};
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
+use lanradio_wire::NodeId;
 use lanradio_wire::command::Change;
 
 /// A server, and what is asked of the node. News are written before anything is said.
@@ -35,6 +36,7 @@ fn in_words(what: &What) -> String {
             change,
             ..
         } => format!("{room} {change:?}"),
+        What::PlanVolumes { change, .. } => format!("all {change:?}"),
         other => format!("{other:?}"),
     }
 }
@@ -53,6 +55,9 @@ impl Scene {
                         change: Change::Previous,
                         ..
                     } => Answer::Refused(409, "nothing plays".into()),
+                    What::PlanVolumes { number, change } => {
+                        Answer::Volumes(vec![(NodeId(3), number, change)])
+                    }
                     What::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
                     What::Cover(_) => Answer::Refused(404, "none".into()),
                     _ => Answer::Content {
@@ -175,8 +180,8 @@ fn commands_are_asked_of_the_node_one_after_the_other() {
         format!("{:?}", Change::Play(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'd'))),
+        "all To(40)".into(),
         "0000000000000003 To(40)".into(),
-        "0000000000000004 To(20)".into(),
         "Previous".into(),
     ];
     assert_eq!(asked, expected);

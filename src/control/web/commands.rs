@@ -32,6 +32,8 @@ struct About {
     by_ms: Option<i64>,
     mode: Option<String>,
     room: Option<String>,
+    /// The volume of all rooms together, instead of one `room`.
+    all: bool,
     percent: Option<u16>,
     by: Option<i16>,
     muted: Option<bool>,
@@ -65,6 +67,7 @@ pub(super) async fn command(
         false => serde_json::from_slice::<About>(&bytes).map_err(|error| error.to_string()),
     };
     match read.and_then(|about| asked(&name, about)) {
+        Ok(What::PlanVolumes { number, change }) => client.turn_all_rooms(number, change).await,
         Ok(what) => client.content(what).await,
         Err(why) => refused(400, &why),
     }
@@ -74,11 +77,15 @@ fn asked(name: &str, about: About) -> Result<What, String> {
     let number = number(about.id.as_deref())?;
     if name == "volume" {
         let change = volume(&about)?;
-        return Ok(What::Volume {
-            number,
-            room: about.room,
-            change,
-        });
+        return match (about.all, about.room) {
+            (false, room) => Ok(What::Volume {
+                number,
+                room,
+                change,
+            }),
+            (true, None) => Ok(What::PlanVolumes { number, change }),
+            (true, Some(_)) => Err("volume takes either room or all, not both".into()),
+        };
     }
     change(name, &about).map(|change| What::Change { number, change })
 }

@@ -462,6 +462,35 @@ fn a_page_of_a_web_site_reads_and_changes_nothing() {
 }
 
 #[test]
+fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
+    use VolumeChange::To;
+    let (turned, rooms) = crossbeam_channel::unbounded();
+    let server = serve(Limits::default(), move |what| match what {
+        What::PlanVolumes {
+            number: 0xab,
+            change: To(40),
+        } => Some(Answer::Volumes(vec![
+            (NodeId(1), 7, To(40)),
+            (NodeId(2), 8, To(10)),
+        ])),
+        What::PlanVolumes { .. } => Some(Answer::Volumes(Vec::new())),
+        What::Volume { number, change, .. } => {
+            turned.send((*number, *change)).unwrap();
+            match number {
+                7 => says("done"),
+                _ => Some(Answer::Refused(503, "no answer".into())),
+            }
+        }
+        _ => None,
+    });
+    let status = |body: &str| status_of(ask(&server, "/api/v1/volume", Some(body.as_bytes())));
+    assert_eq!(status(r#"{"all":true,"percent":40,"id":"ab"}"#), 503);
+    assert_eq!(Vec::from_iter(rooms.try_iter()), [(7, To(40)), (8, To(10))]);
+    assert_eq!(status(r#"{"all":true,"percent":0}"#), 409, "no rooms");
+    assert_eq!(status(r#"{"all":true,"room":"bar","percent":0}"#), 400);
+}
+
+#[test]
 fn only_the_stream_may_load_media() {
     let server = serve(Limits::default(), |_| says("fine"));
     let policy = |request: &str| {

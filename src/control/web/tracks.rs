@@ -65,7 +65,7 @@ impl Client {
             } => (bytes, next, complete),
             Answer::Refused(status, why) => return refused(status, &why),
             Answer::Content { kind, bytes } => return content(kind, bytes),
-            Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) => {
+            Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) | Answer::Volumes(_) => {
                 return refused(500, "internal error: expected frames");
             }
         };

@@ -47,6 +47,18 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
         What::Change { .. } | What::Volume { .. } => {
             Answer::Refused(500, "internal error: the command was not dispatched".into())
         }
+        What::PlanVolumes { number, change } => {
+            let commands = member
+                .engine
+                .node
+                .plan_all_rooms(*number, *change)
+                .into_iter();
+            Answer::Volumes(
+                commands
+                    .map(|one| (one.room, one.number, one.change))
+                    .collect(),
+            )
+        }
         What::MayUpload => may_upload(member),
         What::MayAnnounce => content(json!({})),
         What::OnAir(wanted) => Answer::OnAir(member.on_air(*wanted, now)),

@@ -6,16 +6,16 @@ const MOST = 100;
 const isAudible = room => typeof room.volume_percent === 'number';
 const isAll = room => room.id === 'all';
 
-/** All rooms as one: as loud as the loudest of them. None if there are no two. */
-function together(rooms) {
+/** All rooms as one: as loud as the loudest of them. None if there are no two. `all` holds what was asked for and is still pending. */
+function together(rooms, all) {
   const there = rooms.filter(room => isAudible(room) && !room.isGone);
   if (there.length < 2) return [];
   const volume_percent = Math.max(...there.map(room => room.volume_percent));
-  return [{ id: 'all', name: 'All rooms', volume_percent, muted: there.every(room => room.muted), there }];
+  return [{ id: 'all', name: 'All rooms', volume_percent, muted: there.every(room => room.muted), ...all }];
 }
 
-function shownRooms({ rooms }) {
-  return [...together(rooms), ...rooms.filter(isAudible)];
+function shownRooms({ rooms, all }) {
+  return [...together(rooms, all), ...rooms.filter(isAudible)];
 }
 
 /** Asks for `change` in a room: `volume_percent` or `muted`. */
@@ -28,17 +28,25 @@ function turn(id, about, change) {
   });
 }
 
-/** Turns a room, or all of them in the proportions that they had. */
-function setVolume(room, to) {
-  const share = from => room.volume_percent ? Math.round(from * to / room.volume_percent) : to;
-  for (const { id, volume_percent, muted } of room.there ?? [room]) {
-    const percent = share(volume_percent);
-    turn(id, { percent, muted: muted && !room.muted }, { volume_percent: percent });
-  }
+/** The same for all rooms together. The node keeps the balance, so each room's row waits for the result. */
+function turnAll(about, change) {
+  const key = Object.keys(change)[0];
+  ask('volume', { all: true, ...about }, state => {
+    const isOther = together(state.rooms, state.all).some(all => all[key] !== change[key]);
+    state.all = { ...state.all, ...change };
+    return isOther;
+  });
+}
+
+/** Moving a slider unmutes it. Rooms that were muted on their own stay muted. */
+function setVolume(room, percent) {
+  if (!isAll(room)) return turn(room.id, { percent }, { volume_percent: percent });
+  if (shownRooms(wanted('rooms')).find(isAll)?.muted) setMuted(room, false);
+  turnAll({ percent }, { volume_percent: percent });
 }
 
 function setMuted(room, muted) {
-  for (const { id } of room.there ?? [room]) turn(id, { muted }, { muted });
+  if (isAll(room)) turnAll({ muted }, { muted }); else turn(room.id, { muted }, { muted });
 }
 
 function makeRoom({ id }) {

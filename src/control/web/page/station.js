@@ -42,7 +42,7 @@ function wanted(topic) {
 
 /** Asks the node for something. Commands of a `lane` are sent one after the other: their order matters. */
 function ask(command, about = {}, apply = () => false) {
-  const [topic, lane] = command === 'volume' ? ['rooms', about.room] : ['queue', 'queue'];
+  const [topic, lane] = command === 'volume' ? ['rooms', about.room ?? 'all'] : ['queue', 'queue'];
   // A slider passes many places. Of those that wait to be sent, only the last one counts.
   const isSame = wish => wish.lane === lane && !wish.isSent && 'percent' in wish.about && 'percent' in about;
   wishes = wishes.filter(wish => !isSame(wish));

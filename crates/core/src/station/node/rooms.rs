@@ -3,16 +3,19 @@
 //! Each node owns the volume of its room and applies commands from any other node, which repeats a command until it is acknowledged. A
 //! node announces its volume on every change and periodically, so every node has a list of all rooms, whichever node fails.
 
+mod balance;
+
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 use super::plausibility::Doubt;
 use super::roles::Role;
 use super::{Event, Node};
+use balance::{RoomCommand, Weights};
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Done, Refusal};
 use lanradio_wire::control::Message;
-use lanradio_wire::room::{Loudness, SetVolume, Volume, VolumeChange};
+use lanradio_wire::room::{Loudness, SetVolume, Volume, VolumeChange, Weight};
 
 /// Commands that are remembered: each is done once.
 const REMEMBERED: usize = 16;
@@ -24,12 +27,34 @@ pub(super) struct Room {
     /// In per cent, however loud somebody wants it.
     most: u16,
     done: VecDeque<u64>,
+    /// The command that set the volume, if it was part of a change of all rooms.
+    scaled_by: Option<u64>,
+    weights: Weights,
 }
 
 impl Node {
     /// This node is heard so loud, and never louder than `most` per cent.
     pub fn set_volume(&mut self, volume: Volume, most: u16) {
         (self.room.volume, self.room.most) = (Some(volume), most);
+        self.note_own_volume(volume, None);
+    }
+
+    /// The commands for [`Node::handle_volume`] that change all rooms together and keep their balance: `change` applies to the loudest
+    /// room. `number` is random. No volume changes until the commands are sent.
+    pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
+        let here = self.volume().map(|volume| (self.config.node, volume));
+        let others = self.roster.peers().filter(|(_, peer)| !peer.fell_silent);
+        let others = others.filter_map(|(id, peer)| Some((id, peer.volume?)));
+        let rooms: Vec<_> = here.into_iter().chain(others).collect();
+        self.room.weights.plan(number, &rooms, change)
+    }
+
+    fn note_own_volume(&mut self, volume: Volume, scaled_by: Option<u64>) {
+        self.room.scaled_by = scaled_by;
+        let weight = scaled_by.and_then(Weight::from_number);
+        self.room
+            .weights
+            .handle_volume(self.config.node, volume.percent, weight);
     }
 
     /// How loud it is heard; none if it is not.
@@ -62,9 +87,15 @@ impl Node {
             percent: percent.min(self.room.most),
             is_muted,
         };
+        let scaled_by = Weight::from_number(number).map(|_| number);
+        if scaled_by.is_some() || volume.percent != before.percent {
+            self.note_own_volume(volume, scaled_by);
+        }
         if volume != before {
             self.room.volume = Some(volume);
             self.tell(Event::Volume(volume));
+        }
+        if volume != before || scaled_by.is_some() {
             self.tell_all_volume();
         }
         true
@@ -75,9 +106,9 @@ impl Node {
         if let Role::Following(following) = &self.role
             && following.addr.is_some()
         {
-            self.tell_volume(following.addr, None);
+            self.tell_volume(following.addr, self.room.scaled_by);
         }
-        self.tell_volume(None, None);
+        self.tell_volume(None, self.room.scaled_by);
     }
 
     /// Tells another node, or all, in answer to a command or by itself.
@@ -121,11 +152,17 @@ impl Node {
             return;
         }
         let is_known = self.roster.handle_loudness(told, from);
+        let weight = told.number.and_then(Weight::from_number);
+        if is_known {
+            let (weights, me) = (&mut self.room.weights, self.config.node);
+            weights.prune(|room| room == me || self.roster.get(room).is_some());
+            weights.handle_volume(told.node, told.volume.percent, weight);
+        }
         match told.number {
             Some(number) if is_known => self.answer_own(number, Ok(())),
-            Some(_) => self.refuse(Doubt::Commander, Some(from)),
+            Some(_) if weight.is_none() => self.refuse(Doubt::Commander, Some(from)),
             // Whoever is not known yet says it again.
-            None => {}
+            _ => {}
         }
     }
 
@@ -144,3 +181,6 @@ impl Node {
             .map(|(id, ..)| id)
     }
 }
+
+#[cfg(test)]
+mod tests;

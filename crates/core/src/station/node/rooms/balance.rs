@@ -1,0 +1,158 @@
+//! The balance between rooms, kept across changes of all rooms together.
+//!
+//! Volumes are whole per cents between 0 and a room's maximum, so they lose the balance near either end. Each room therefore has a
+//! weight: its volume when the balance was last set. Changing all rooms scales the weights and leaves them as they are. Changing one room
+//! makes the current volumes the new balance.
+
+use std::collections::BTreeMap;
+
+use crate::station::roster::MAX_NODES;
+use lanradio_wire::NodeId;
+use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
+
+/// Rooms that are remembered: twice the largest station.
+const LIMIT: usize = 2 * MAX_NODES;
+
+/// One room's part of a change of all rooms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RoomCommand {
+    /// The room.
+    pub room: NodeId,
+    /// The number to send the command under; it carries the room's weight.
+    pub number: u64,
+    /// The change.
+    pub change: VolumeChange,
+}
+
+/// What one node knows of the balance.
+#[derive(Debug, Default)]
+pub(super) struct Weights {
+    rooms: BTreeMap<NodeId, Level>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Level {
+    percent: u16,
+    /// Unless `is_scaled`, the last volume above 0, which stands in when a released node turns the rooms down one by one.
+    weight: Option<u16>,
+    /// The room has not been changed on its own since the last change of all rooms.
+    is_scaled: bool,
+}
+
+impl Weights {
+    /// A room has this volume. It has a `weight` if the volume comes from a change of all rooms.
+    pub(super) fn handle_volume(&mut self, room: NodeId, percent: u16, weight: Option<Weight>) {
+        if let Some(Weight(weight)) = weight {
+            return self.set_scaled(room, percent, weight);
+        }
+        let known = self.rooms.get(&room);
+        if known.is_some_and(|known| known.percent == percent) {
+            return;
+        }
+        let level = Level {
+            percent,
+            weight: (percent > 0)
+                .then_some(percent)
+                .or(known.and_then(|known| known.weight)),
+            is_scaled: false,
+        };
+        self.rooms.insert(room, level);
+    }
+
+    fn set_scaled(&mut self, room: NodeId, percent: u16, weight: u16) {
+        let level = Level {
+            percent,
+            weight: Some(weight),
+            is_scaled: true,
+        };
+        self.rooms.insert(room, level);
+    }
+
+    /// Forgets rooms that have left, once there are too many.
+    pub(super) fn prune(&mut self, is_present: impl Fn(NodeId) -> bool) {
+        if self.rooms.len() >= LIMIT {
+            self.rooms.retain(|room, _| is_present(*room));
+        }
+    }
+
+    /// The commands that apply `change` to the loudest of `rooms` and keep the others in proportion. Muted rooms stay muted.
+    pub(super) fn plan(
+        &mut self,
+        number: u64,
+        rooms: &[(NodeId, Volume)],
+        change: VolumeChange,
+    ) -> Vec<RoomCommand> {
+        // The same `number` gives the same commands, so a repeated request runs once in each room.
+        let number_for = |room: NodeId| number.wrapping_add(room.0);
+        let weights = self.of(rooms);
+        let heaviest = weights.iter().copied().max().unwrap_or_default();
+        let level = match change {
+            _ if rooms.len() < 2 => None,
+            VolumeChange::Mute(_) => None,
+            VolumeChange::To(level) | VolumeChange::MutedAt(level) => Some(level),
+            VolumeChange::By(step) => {
+                let level = current_level(rooms, &weights, heaviest);
+                Some(level.saturating_add_signed(step))
+            }
+        };
+        let Some(level) = level else {
+            let unscaled = |&(room, _): &(NodeId, Volume)| RoomCommand {
+                room,
+                number: number_for(room),
+                change,
+            };
+            return rooms.iter().map(unscaled).collect();
+        };
+        let mut commands = Vec::new();
+        for (&(room, volume), weight) in rooms.iter().zip(weights) {
+            let percent = scale(weight, heaviest, level.min(MAX_VOLUME));
+            let change = match volume.is_muted || matches!(change, VolumeChange::MutedAt(_)) {
+                true => VolumeChange::MutedAt(percent),
+                false => VolumeChange::To(percent),
+            };
+            // A room that never answers must not look as if it had been changed on its own.
+            self.set_scaled(room, volume.percent, weight);
+            let random = number_for(room) ^ number_for(room) >> 32;
+            let number = Weight(weight).to_number(random as u32);
+            commands.push(RoomCommand {
+                room,
+                number,
+                change,
+            });
+        }
+        commands
+    }
+
+    /// The weight of each room.
+    fn of(&self, rooms: &[(NodeId, Volume)]) -> Vec<u16> {
+        let percents = rooms.iter().map(|(_, volume)| volume.percent);
+        let all_scaled = (rooms.iter())
+            .all(|(room, _)| self.rooms.get(room).is_some_and(|level| level.is_scaled));
+        if !all_scaled && percents.clone().any(|percent| percent > 0) {
+            return percents.collect();
+        }
+        let known = rooms.iter().map(|(room, _)| self.rooms.get(room)?.weight);
+        // A room that started at 0 has no weight; too quiet is the safer guess.
+        let lightest = known.clone().flatten().filter(|weight| *weight > 0).min();
+        known
+            .map(|weight| weight.or(lightest).unwrap_or(0))
+            .collect()
+    }
+}
+
+/// The volume of a room when the heaviest one is at `level`. Without any weight, all rooms are equal.
+fn scale(weight: u16, heaviest: u16, level: u16) -> u16 {
+    let (weight, heaviest) = (u32::from(weight), u32::from(heaviest));
+    let percent = (weight * u32::from(level) + heaviest / 2).checked_div(heaviest);
+    percent.map_or(level, |percent| percent as u16)
+}
+
+/// The lowest level that explains every room's volume: that of the heaviest room, unless its own maximum holds it back.
+fn current_level(rooms: &[(NodeId, Volume)], weights: &[u16], heaviest: u16) -> u16 {
+    let explains = |level: &u16| {
+        let mut rooms = rooms.iter().zip(weights);
+        rooms.all(|((_, volume), weight)| scale(*weight, heaviest, *level) >= volume.percent)
+    };
+    let loudest = rooms.iter().map(|(_, volume)| volume.percent).max();
+    (0..=MAX_VOLUME).find(explains).or(loudest).unwrap_or(0)
+}
