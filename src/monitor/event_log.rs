@@ -170,11 +170,9 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
+    #[cfg(target_os = "linux")]
     fn full_disk_is_reported_once() {
-        let Ok(full) = File::options().write(true).open("/dev/full") else {
-            return;
-        };
+        let full = File::options().write(true).open("/dev/full").unwrap();
         let mut log = EventLog::to(Path::new("/dev/full"), full);
         let error = log.write_line("x").unwrap_err().to_string();
         assert!(

@@ -361,9 +361,7 @@ fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
     let waiter = Waiter::new().unwrap();
     let any = "[::]:0".parse().unwrap();
     let (node, questions) = NodeHandle::new(waiter.waker());
-    let Ok(server) = HttpServer::start(&EventLoop::start().unwrap(), any, node, SHORT) else {
-        return; // this machine has no IPv6
-    };
+    let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, SHORT).unwrap();
     let at = SocketAddr::from(([127, 0, 0, 1], server.local_addr().port()));
     let mut stream = TcpStream::connect(at).unwrap();
     stream
@@ -424,7 +422,7 @@ fn whoever_takes_a_connection_and_says_nothing_has_not_answered_in_time() {
         patience: Duration::from_millis(200),
     };
     let error = fetch(&job, u32::MAX).unwrap_err().to_string();
-    assert!(error.ends_with("/status: no answer in time"), "{error}");
+    assert!(error.ends_with("the request timed out"), "{error}");
 }
 
 #[test]
@@ -775,7 +773,7 @@ fn a_node_takes_no_answer_of_an_impostor_and_a_server_no_body_that_was_changed()
         refused
             .unwrap_err()
             .why()
-            .contains("does not have the passphrase")
+            .contains("not signed with the passphrase")
     );
 
     let nonce = http_client::nonce(home, home.addr, PATIENCE).unwrap();
