@@ -1,4 +1,4 @@
-//! What does it cost to be in step: an answer of the leader through the filter, a second of a sound device's callbacks, the servo?
+//! Benchmarks of synchronisation: the clock filter, the device clock and the servo.
 //!
 //!     cargo bench --bench clock
 #![allow(

@@ -1,4 +1,4 @@
-//! What does one frame cost? Encoding and decoding 20 ms at the default settings, and storing its packet.
+//! Benchmarks of one 20 ms frame: encoding, decoding and storing it at the default settings.
 //!
 //!     cargo bench --bench codec
 

@@ -1,4 +1,4 @@
-//! What does a sound device cost: the body of its callback, and the conversion of a frame to its rate?
+//! Benchmarks of device output: the audio callback, and resampling a frame to the device's rate.
 #![allow(
     missing_docs,
     clippy::unwrap_used,

@@ -1,5 +1,7 @@
-//! How much does everything around libopus cost? CPU time of a `TrackEncoder` over a 48 kHz WAV of 60 s (reading,
-//! decoding, mixing, framing, encoding, storing) against bare libopus over the same samples in memory.
+//! Benchmark of the overhead around libopus.
+//!
+//! It compares the CPU time of a `TrackEncoder` on a 60 s, 48 kHz WAV (reading, decoding, mixing, framing, encoding, storing)
+//! with bare libopus on the same samples in memory.
 //!
 //!     cargo bench --bench encode_ratio
 //!

@@ -1,4 +1,4 @@
-//! What does a node cost: one step with a packet, a heartbeat or nothing new? And how much faster than life is the simulator?
+//! Benchmarks of one step of a node, and of the simulator's speed.
 #![allow(
     missing_docs,
     dead_code,

@@ -1,4 +1,4 @@
-//! What does a packet cost: to build, to parse, to find its place in the buffer, and from the datagram to its sound?
+//! Benchmarks of a packet's path: building, parsing, buffering and decoding it.
 #![allow(
     missing_docs,
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! How does a track sound right without its neighbour, though both were encoded as one sound?
+//! Extra frames that let a track play without the neighbour that it was encoded with.
 //!
 //! Files that are sent together have no gap between them: the first frame of a track also holds the end of the one before it. As
 //! long as both follow each other, that is all. If another track comes between them, two pieces are put in: the end of the first

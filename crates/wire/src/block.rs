@@ -1,4 +1,4 @@
-//! How do frames travel in bulk, and did they arrive whole?
+//! Blocks of frames for bulk transfer, with their integrity check.
 //!
 //! A block is up to [`BLOCK_FRAMES`] consecutive frames of one track, with a BLAKE3 hash over what it says: a copy is checked second by
 //! second while the track still grows. All numbers are big-endian:

@@ -1,4 +1,4 @@
-//! What can people ask of a station's queue?
+//! Commands that change a station's queue, and their outcomes.
 //!
 //! A command goes by unicast to the leader, again and again until that has answered. It is known by its number, so that it is done once,
 //! whoever leads by then. It names songs by their tracks: two people who change the queue at the same time do not meet at positions.

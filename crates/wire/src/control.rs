@@ -1,4 +1,4 @@
-//! What do nodes say to each other on the control port?
+//! Messages on the control port.
 //!
 //! A version byte, then one postcard enum, at most [`MAX_BYTES`]. A version or a variant that we do not know is
 //! counted, never guessed at: a newer node on the same network must not disturb an older one.

@@ -1,5 +1,4 @@
-//! How does a song's cover come to all nodes that hold the song? As one more piece of it, beside those that let it sound right alone (see
-//! [`apart`](super::apart)).
+//! Artwork, replicated as one more piece of its track (see [`apart`](super::apart)).
 //!
 //! The picture is cut into packets. They are copied and kept like frames, under a name of their own and with numbers that no track
 //! reaches. The name is a hash of the picture, so a node holds the cover of an album once, whatever number of its songs are in the list.

@@ -1,4 +1,4 @@
-//! How do stations on different groups learn of each other? Their leaders list them on one group that everybody knows.
+//! The station directory: leaders list their stations on one well-known group.
 
 use std::net::{IpAddr, SocketAddr};
 

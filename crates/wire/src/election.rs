@@ -1,4 +1,4 @@
-//! What do nodes say to each other about who leads, besides the leader's heartbeat?
+//! Election messages, other than the leader's heartbeat.
 //!
 //! Followers confirm a leader, or tell it that it is stale, and vote for another one when it is silent. These messages are variants of
 //! [`super::control::Message`]; here is what each of them carries, and the times by which listeners and followers alike judge a leader.

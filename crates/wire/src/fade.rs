@@ -1,4 +1,4 @@
-//! How loud is a block that is made up?
+//! Fades for concealed frames and for the edges of a gap.
 //!
 //! libopus extrapolates a missing frame well for a few frames and then goes on humming: it does not fade in 800 ms. So
 //! the first 60 ms of a hole are played as the decoder makes them, the next 60 ms fade out along a raised cosine, and then there is

@@ -1,4 +1,4 @@
-//! Is this datagram Opus of another program, and how long does it sound?
+//! Parser for Opus RTP packets from other programs.
 //!
 //! Plain RTP (RFC 3550) with Opus (RFC 7587) as ffmpeg, GStreamer and others send it: any dynamic payload type, marker or not,
 //! contributing sources, extensions and padding skipped. A payload type says nothing by itself without a session description,

@@ -1,4 +1,4 @@
-//! What do the numbers in a packet mean, and how do 16 and 32 bits become 64?
+//! Identifiers and counters in packets, and their extension from 16 and 32 bits to 64.
 //!
 //! Inside the program a frame is a [`FrameIndex`] and never wraps. The sequence number and the timestamp of RTP are
 //! functions of it, with offsets that are hashes of the SSRC: a joiner places a packet from the packet

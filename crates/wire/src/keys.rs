@@ -1,4 +1,6 @@
-//! Which secrets come of one passphrase? One for each purpose, so that what is overheard of one is of no use for another.
+//! The keys derived from one passphrase.
+//!
+//! Each purpose has its own key, so what is overheard of one is useless against another.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};

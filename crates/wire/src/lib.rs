@@ -1,4 +1,4 @@
-//! Bytes ↔ values: what stands in a packet, and nothing about when or why it is sent.
+//! Packets, messages and time: how values become bytes, but not when or why they are sent.
 //!
 //! * [`ids`]: frame index, sequence number, RTP timestamp, station, node, term; wrap-around is dealt with here, once
 //! * [`media`]: one RTP packet with the header element of the protocol

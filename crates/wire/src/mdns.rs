@@ -1,5 +1,6 @@
-//! What does this computer say on multicast DNS (RFC 6762) of its services (RFC 6763)? All of it fits one packet, which is the answer to
-//! every question about any of it. Nothing that others say is kept.
+//! Multicast DNS (RFC 6762) records for this computer's services (RFC 6763).
+//!
+//! All records fit one packet, which answers every query about any of them. Nothing that other hosts announce is cached.
 
 use std::net::IpAddr;
 

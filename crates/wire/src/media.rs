@@ -1,4 +1,4 @@
-//! What does a media packet carry, and is this datagram one?
+//! The media packet: RTP with lanradio's header extension.
 //!
 //! Plain RTP (RFC 3550) with one Opus frame (RFC 7587) and one header element (RFC 8285, one-byte form) that places the
 //! packet in station, term and programme. Standard players skip the element. Its 15 bytes are:

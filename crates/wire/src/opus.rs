@@ -1,4 +1,4 @@
-//! How long does an Opus packet sound, and is it whole?
+//! Duration and framing check of an Opus packet.
 //!
 //! Read from the packet's own framing (RFC 6716 section 3), without a decoder: the player of foreign streams must know where a
 //! packet ends before it decodes it, and random bytes must not become noise. The requirements R1 to R7 of section 3.4 are held.

@@ -1,4 +1,4 @@
-//! What do nodes say of who is there? That they leave, who is missing, and to `lanradio doctor` by which ways they are reached.
+//! Presence messages: goodbyes, missing listeners, and the pings of `lanradio doctor`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! How does a node ask its leader what time it is?
+//! Clock probes, with which a node asks its leader for the time.
 //!
 //! Four time stamps, as in NTP (RFC 5905 section 8): the asker keeps when it sent the probe and when the answer came, the answer says when
 //! the probe came and when the answer left, both on the station clock. The number is drawn at random, so that only who has seen the

@@ -1,4 +1,6 @@
-//! How do standbys learn of a relay that they may have to go on with? Whoever relays says so to all, four times a second.
+//! The Relaying message, which tells standbys about a relay that they may have to take over.
+//!
+//! The relaying node multicasts it four times a second.
 
 use serde::{Deserialize, Serialize};
 

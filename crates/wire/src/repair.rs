@@ -1,4 +1,4 @@
-//! How does a node ask for frames that it missed, and how do they come?
+//! Requests for missed frames (Nacks), and the repairs that answer them.
 //!
 //! A NACK names frames by the first one and a bitmap of those after it, as RFC 4585 section 6.2.1 does; the answer is the frame's
 //! RTP packet as it was (or would have been) on the media port, so that whoever gets it needs nothing else to place it. Both travel

@@ -1,4 +1,4 @@
-//! How does a node fare, as it tells its leader?
+//! The health report that a node sends to its leader.
 //!
 //! Every few seconds, by unicast: the totals since it started, what happened in the last ten seconds, and how repairs do. The
 //! leader keeps the newest one of each node, so that `status` can show who suffers and why. All numbers are in a range

@@ -1,4 +1,4 @@
-//! What do standard players learn about the station beside its packets, and what do we learn from other senders?
+//! RTCP sender reports and goodbyes, for standard players and from other senders.
 //!
 //! Sender reports tie the timestamps to a clock and SDES gives the source a name (RFC 3550 sections 6.4.1 and 6.5); both
 //! travel in one compound packet, as section 6.1 demands. A BYE is sent only when the station ends: GStreamer's rtpbin and

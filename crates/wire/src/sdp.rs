@@ -1,4 +1,4 @@
-//! How does a standard player find the station?
+//! The session description (SDP) with which a standard player finds the station.
 //!
 //! By a session description (RFC 8866) with the payload format of RFC 7587. No `source-filter` and no `a=ssrc`: with either
 //! one ffmpeg, GStreamer or VLC would stay with the first sender and not follow a takeover; `opus` is written in lower case

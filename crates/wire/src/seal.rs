@@ -1,4 +1,6 @@
-//! How does a datagram show that a member has sent it, from there to here, and when? By a stamp and a tag.
+//! Datagram authentication.
+//!
+//! A stamp and a tag prove that a member sent the datagram, by which route, and when.
 //!
 //! The tag covers the addresses, too (a pseudo-header, as in RFC 8967), so a copy that is sent from elsewhere or to somebody else is
 //! worthless. Nothing is hidden. RTP carries both in header elements and RTCP in an APP packet, which other players skip.

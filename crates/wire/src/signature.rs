@@ -1,4 +1,6 @@
-//! How does an HTTP request show that it has the key, to this server and once, without giving anything away?
+//! HTTP request signatures.
+//!
+//! A signature proves that the client has the key, for this server and this one request, without revealing the key.
 //!
 //! Its target ends in `signature=NONCE.SALT.BODY.TAG`. The nonce is the server's and lasts half a minute, the salt is the client's, as in
 //! Digest authentication (RFC 7616). It stands in the target since a browser sets no header for pictures and events.

@@ -1,4 +1,4 @@
-//! What time is it? Whoever asks is told by an argument.
+//! Time types without a clock: the current time is always an argument.
 //!
 //! `Instant` is a plain integer with no `now()`: the state machines of `station` and `playout` get it from their caller, so
 //! that the simulator owns time and the compiler, not discipline, keeps clocks out of them (the model is smoltcp's

@@ -1,5 +1,7 @@
-//! Who has just asked the group who is on air? That is `lanradio stop` on a computer that takes no part, and it may end the music. No web
-//! page can ask like that, and nobody outside of this network.
+//! Addresses that have recently asked the group who is on air.
+//!
+//! `lanradio stop` does that on a computer that runs no node, and is then allowed to end the music. Neither a web page nor a
+//! host outside this network can send such a query.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;

@@ -1,4 +1,6 @@
-//! What gets in where there is a passphrase? What a living member has sent a moment ago, and that once.
+//! Authentication and replay protection for datagrams, on a station with a passphrase.
+//!
+//! A datagram passes if a live member sent it a moment ago, and only once.
 //!
 //! The scheme is Babel's (RFC 8967), with a clock in place of its counter. Each process stamps its datagrams with its own running time,
 //! from a random number on. A right tag from an unknown process may be a recording, so the gate holds the datagram and greets the sender.

@@ -1,4 +1,6 @@
-//! What of a network crosses a bridge? What the leader says that this node follows there, unless it has come by a bridge itself.
+//! The receiving side of a bridge.
+//!
+//! It forwards the packets of the leader that this node follows, unless they have already crossed a bridge.
 
 use super::{Datagram, Engine};
 use crate::station::node::StreamPacket;

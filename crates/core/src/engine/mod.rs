@@ -1,4 +1,4 @@
-//! What does one computer of a station do with what it hears, and with the time?
+//! The engine: all state machines of one computer, behind one interface.
 //!
 //! Three state machines make up a computer: the [`Node`] takes part in the station and judges who leads it, the [`StationSelector`] has
 //! the player, and [`MulticastHealth`] notices when multicast does not get through. An engine joins them, so that a command and the

@@ -1,4 +1,4 @@
-//! What does the player get? What the leader plays that the node follows, and nobody else's frames.
+//! Routing of frames to the player, which gets only those of the leader that the node follows.
 //!
 //! Another leader may be followed soon: what it sends until then is held, so that nothing is missing when the node has decided.
 

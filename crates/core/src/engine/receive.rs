@@ -1,4 +1,4 @@
-//! What comes in: who is a datagram for?
+//! Dispatch of incoming datagrams to the node, the player and the multicast monitor.
 
 use std::net::SocketAddr;
 

@@ -1,4 +1,4 @@
-//! Who listens, as far as the node knows? That is what the attendance is kept of.
+//! The listeners that the node knows of, as input to the attendance record.
 
 use std::net::SocketAddr;
 

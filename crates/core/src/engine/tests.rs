@@ -1,4 +1,4 @@
-//! Do the node, the player and the watch over multicast of one computer hear of each other?
+//! Tests of how the node, the player and the multicast monitor of one computer work together.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -1,4 +1,4 @@
-//! How long must the buffer be on this network, and how does it get there unheard?
+//! Adaptive buffer length: estimates what the network needs, and moves there inaudibly.
 //!
 //! Each frame tells how late it came after it was due, whether by the stream or by a repair: loss, and the time that a repair takes,
 //! count like jitter does. The buffer should be as long as the latest frame needed, and a frame more (`MARGIN`).

@@ -1,4 +1,4 @@
-//! How are any number of measurements kept in little memory? Loss bursts by their length, repair latencies by their logarithm.
+//! Fixed-size histograms of loss bursts (by length) and repair latencies (logarithmic).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! When is which frame played, and what is played where one is missing? The listener as pure state machines.
+//! The listener's jitter buffer: when each frame plays, and what replaces a missing one.
 //!
 //! * [`store`]: "give me frames lo..hi from a holder", and the received frames as its first holder
 //! * [`station_selector`]: which station, when several are heard

@@ -1,4 +1,6 @@
-//! What is played now? One station's packets and heartbeats in; each frame index out exactly once and in order, played or concealed.
+//! Jitter buffer for one station.
+//!
+//! Packets and heartbeats go in. Each frame index comes out exactly once and in order, played or concealed.
 //!
 //! Who leads is not for the player to say: it gets what the node follows, and hears of another leader by [`Player::handle_leader`].
 //!

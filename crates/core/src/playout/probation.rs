@@ -1,4 +1,4 @@
-//! When is a packet that fits nowhere to be believed? When two more agree with it.
+//! Probation of a packet that does not fit the stream, which is accepted once two more agree with it.
 //!
 //! A station that was never heard, an index beyond the window, a timestamp of another run: any single packet may be garbage.
 //! Three in a row that are neighbours of each other with the same idle time are a station that knows where it is.

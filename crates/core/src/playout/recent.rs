@@ -1,4 +1,4 @@
-//! What happened in the last ten seconds? Totals since the start do not tell who suffers now.
+//! Counters over the last ten seconds, because totals do not show which listener is degraded now.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -1,4 +1,6 @@
-//! When is a frame due? Frame indices stand still while a station is idle, time does not.
+//! Mapping from frame index to due time.
+//!
+//! Frame indices stand still while a station is idle, but time does not.
 //!
 //! A run is a stretch of frames without a pause; all its frames have the same number of idle frames before them, so
 //! `slot = index + idle`. Runs are learned from packets with a marker, from heartbeats, and from packets that agree with each other.

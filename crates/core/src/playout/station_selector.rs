@@ -1,4 +1,4 @@
-//! Which station is listened to, when several are heard?
+//! Choice of one station when several are heard.
 //!
 //! The first one that proves to be a station: by a heartbeat, or by three consecutive packets. Once a frame of it was heard it
 //! is kept until it has gone off the air; whatever others send meanwhile is counted and ignored. Before that (an idle station,

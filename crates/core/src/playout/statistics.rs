@@ -1,4 +1,4 @@
-//! What is counted, and what exactly does each counter mean?
+//! Playout counters and their exact definitions.
 //!
 //! These equations hold at any moment and are tested: blocks played = `received` + `concealed`; `concealed` = `late` + `lost` +
 //! those concealed less than a second ago of which no copy has come yet; `repaired` = the sum of its three ways, a part of

@@ -1,4 +1,4 @@
-//! Which frames has a listener received?
+//! Store of the frames that a listener has received.
 //!
 //! They are in a ring, because the window of a jitter buffer moves and a ring forgets by itself. Played frames stay until their place is
 //! needed: they are the history that pre-roll and repair are served from.

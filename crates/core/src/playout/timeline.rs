@@ -1,4 +1,4 @@
-//! What is the local time of an instant on the station clock?
+//! Mapping from the station clock to local time.
 //!
 //! Every packet is a sample: "the station clock said S when this was sent, and it arrived at A". A − S is the clocks' offset
 //! plus the delay of this packet, so the smallest of the last seconds is the best that one-way packets can tell: stalls of

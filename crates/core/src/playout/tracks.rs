@@ -1,4 +1,4 @@
-//! Which track does a frame belong to? As the heartbeats tell it.
+//! Mapping from frame index to track, learned from heartbeats.
 //!
 //! A listener plays behind the leader, so it remembers tracks that the leader has already left. The newest heartbeat is right
 //! about everything from its first track on.

@@ -1,4 +1,4 @@
-//! When should the next frame of the leader arrive?
+//! Prediction of when the leader's next frame should arrive.
 //!
 //! Its packets leave on a grid of 20 ms and arrive a little later, each with a delay of its own; the smallest delay is the
 //! steadiest one, so the grid is the minimum of the last seconds. It is what silence is measured on, and

@@ -1,4 +1,4 @@
-//! Which listeners have come and gone, and which should be heard and are not?
+//! The attendance record: listeners that have joined, have left, or are missing.
 //!
 //! Every node calls the roll, so the next leader misses the last one. Only the leader keeps the list of those that are missing, and tells it
 //! to the others. A name stays on it until a listener of that name comes, or somebody dismisses it.

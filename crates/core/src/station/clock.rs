@@ -1,4 +1,4 @@
-//! What time is it on the station?
+//! The station clock, which all nodes share.
 //!
 //! The station clock counts microseconds since the founding. Every node knows it as an affine map of its own clock; at the
 //! founder the map is a mere offset, at all others it has a rate, too: no two quartzes are alike. The offset is signed: a station may

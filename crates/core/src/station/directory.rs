@@ -1,4 +1,4 @@
-//! Which stations are on air, and on which group is the one with this name?
+//! The stations on air, and the group that each name belongs to.
 //!
 //! A name has several groups. It is where it is listed; if it is not, it will be on the first one that no other station has. Senders and
 //! listeners apply the same rule, so they meet without anybody handing out addresses.

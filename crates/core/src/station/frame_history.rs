@@ -1,4 +1,4 @@
-//! Which frames were on air lately, whoever sent them?
+//! History of the frames that were recently on air, from any sender.
 //!
 //! A ring by index: it answers for the last frames only, which is all that a cover or a resumed leader asks about. And it counts them
 //! all: what the station has sent since its founding goes on with each leader, as its SSRC does (RFC 3550 section 6.4.1).

@@ -1,4 +1,4 @@
-//! How can a plan say more than the nodes of the first release understand?
+//! Plan extensions that nodes of the first release ignore.
 //!
 //! They read a plan, and a submission, as postcard, skip what follows it, and name a plan by a digest over the part that they
 //! know. So what is new follows that part. It may only be *hints*: how the tracks of the list are to be planned. Which payload a

@@ -1,4 +1,4 @@
-//! What is a frame made of where it is not simply a frame of a song?
+//! Announcements and fades that are mixed over the music.
 //!
 //! The plan lays *voices* and *fades* over its entries, which go on below them. Whoever sends such a frame mixes it by its [`Recipe`]: the
 //! leader, or an heir in its place. So a skip, a pause or a takeover in mid-sentence needs nothing to be rendered again.

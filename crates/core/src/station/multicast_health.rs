@@ -1,4 +1,4 @@
-//! Does the group still reach this node?
+//! Monitor that detects when multicast no longer reaches this node.
 //!
 //! Multicast dies without an error: a switch forgets who listens, an access point drops what is for everybody, a firewall lets one
 //! port pass. So what is heard is held against what should be. A leader's frames come 50 times a second and its heartbeats ten

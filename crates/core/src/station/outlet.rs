@@ -1,5 +1,7 @@
-//! What is a bridge to the network that it carries a station into? A leader without heirs: it repeats the stream and the heartbeats, and
-//! itself repairs and tells the time. So the two networks need no route between them, and the leader has one listener more, not all.
+//! The sending side of a bridge, which acts as a leader without heirs.
+//!
+//! It repeats the stream and the heartbeats, and answers repair requests and clock probes itself. The two networks therefore
+//! need no route between them, and the real leader sees only one more listener.
 //!
 //! All that it repeats is marked, and nothing that is marked crosses again: no wiring makes a loop. It is silent where the station, or
 //! another one, is heard without it, and where a bridge with a lower address speaks.

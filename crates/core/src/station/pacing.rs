@@ -1,4 +1,4 @@
-//! Which frames go out now?
+//! Pacing of outgoing frames.
 //!
 //! Deadlines are absolute: frame n of a run is due at a time that is computed from the run's start, never from the frame
 //! before it, so late wake-ups do not add up. After a stall the missed frames go out at once and in order, but at most one

@@ -1,4 +1,4 @@
-//! What is there to play?
+//! The queue: tracks in play order.
 //!
 //! The tracks in play order, as everybody who may lead has to know them: who encodes each, how long it is, whether more will
 //! come. How much of a track is ready is not said here: that differs from node to node, and each asks its own store. The

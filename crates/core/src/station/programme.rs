@@ -1,4 +1,4 @@
-//! Which track's frame plays at index n, and when?
+//! The plan: which frame of which track plays at each index, and when.
 //!
 //! The plan that a leader publishes: *entries* lay the tracks end to end on the frame indices, *runs* lay the frame indices
 //! on the station clock, and the *list* says what comes after them. Entries and runs only grow at their end, so what was said

@@ -1,5 +1,6 @@
-//! Where does a state machine get its random waits from? From a generator that its owner seeds (SplitMix64, Steele et al. 2014):
-//! in production by the system, in the simulator by the run, so that a run can be repeated byte for byte.
+//! Seeded random numbers for timeouts (SplitMix64, Steele et al. 2014).
+//!
+//! The program seeds the generator from the system. The simulator seeds it from the run, so a run repeats byte for byte.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

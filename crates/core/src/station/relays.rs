@@ -1,4 +1,6 @@
-//! Who sends the station to a server? The node that was started for it; when that falls silent, the standbys in the order of heirs.
+//! Choice of the node that relays the station to an Icecast server.
+//!
+//! The node that was started as the relay does it. If that node falls silent, the standbys take over in heir order.
 //!
 //! It takes no election: a server has one source for a mount, and of two that hear each other one gives way.
 

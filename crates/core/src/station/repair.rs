@@ -1,4 +1,4 @@
-//! What the network drops: who asks whom for it, and who answers what?
+//! Repair of lost packets: the requesting side and the answering side.
 //!
 //! A listener that misses a frame asks for it after a short wait, since packets overtake each other, and asks again until the
 //! frame is to be played (`nack_scheduler`). Whoever is asked answers within a budget, and once for all that miss the same frame

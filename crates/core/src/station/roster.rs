@@ -1,4 +1,4 @@
-//! Who is here, and who takes over?
+//! The roster of known nodes, and the choice of heirs.
 //!
 //! Every node says hello now and then, an heir confirms each heartbeat. From that everybody knows the others, and a leader
 //! orders its heirs: those that hold the next seconds first, then those that hold everything, then by priority and age.

@@ -1,4 +1,4 @@
-//! What have people asked of the queue, beyond its order?
+//! Queue state other than the order, as set by commands.
 //!
 //! Part of the plan, so that whoever leads next goes on as they wished. Nodes of the first release skip it: should one of them lead, it
 //! plays the list from where it is.

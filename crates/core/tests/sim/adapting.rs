@@ -1,4 +1,4 @@
-//! Is a buffer that adapts as long as loss and the time of a repair need it, and no longer?
+//! Tests that an adaptive buffer is as long as loss and repair latency require, and no longer.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What becomes of what people ask for, whoever dies meanwhile?
+//! Tests that commands take effect, whichever node dies meanwhile.
 
 use std::collections::BTreeSet;
 

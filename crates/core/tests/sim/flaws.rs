@@ -1,5 +1,7 @@
-//! Does the simulator see anything? Every node of a run breaks one rule of the protocol on purpose, and an invariant must notice;
-//! the same run with whole nodes must break none.
+//! Tests of the simulator's own checks.
+//!
+//! Every node of a run breaks one protocol rule on purpose, and an invariant must catch it. The same run with correct nodes must
+//! pass.
 
 use lanradio_core::station::node::Flaw;
 

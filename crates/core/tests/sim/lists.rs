@@ -1,4 +1,4 @@
-//! What becomes of the list when senders come, go and stand still?
+//! Tests of the queue while senders join, leave and stall.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,6 @@
-//! Does the protocol hold, whatever the network and the machines do? The production [`lanradio_core::station::Node`] and the
-//! production player, N of each, on a virtual network under virtual time.
+//! The protocol simulator.
+//!
+//! It runs the production [`lanradio_core::station::Node`] and player, N of each, on a virtual network in virtual time.
 //!
 //! * `simulator`: the hosts, their network, and the invariants
 //! * `directed`: runs that aim at one invariant: crash after crash, a hundred takeovers

@@ -1,4 +1,4 @@
-//! Is what the network drops repaired before anybody hears it? A table: what it drops, and how much time there is to repair it.
+//! Tests that lost packets are repaired in time, for a table of loss patterns and buffer lengths.
 //!
 //! `cargo test --test sim repaired_in_time -- --nocapture` shows it; `LANRADIO_PROOF=1` plays a million frames for each line.
 //!

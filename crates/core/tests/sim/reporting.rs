@@ -1,4 +1,4 @@
-//! Does the leader know who suffers?
+//! Tests that the leader learns which listeners are degraded.
 
 use std::time::Duration;
 

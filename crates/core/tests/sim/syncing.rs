@@ -1,4 +1,4 @@
-//! What time is it on the station, as all nodes say? Real nodes, whose clocks are up to 200 ppm apart.
+//! Tests that nodes agree on the station clock when their own clocks differ by up to 200 ppm.
 
 use lanradio_wire::FrameIndex;
 

@@ -1,4 +1,4 @@
-//! What do nodes say to each other when nothing happens? Counted to the byte, in virtual time.
+//! Tests of the control traffic of a quiet station, counted to the byte.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What is played of RTP streams that other programs send?
+//! Jitter buffer for RTP streams from other programs.
 //!
 //! One source at a time: the first of which three packets follow each other (`probation`), until it has ended. Others are
 //! counted and ignored. A sender that is started again has a new SSRC or new numbers, and cannot say that it is the same one: so

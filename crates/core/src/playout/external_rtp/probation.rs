@@ -1,4 +1,4 @@
-//! When is a foreign source to be believed? When three packets of it follow each other.
+//! Probation of a foreign RTP source, which is accepted after three consecutive packets.
 //!
 //! Each number is one more than the last one, each timestamp one packet's sound later: what merely looks like Opus (there is no
 //! session description that says so) does not. The packets are kept meanwhile, so that nothing of the stream is lost; and

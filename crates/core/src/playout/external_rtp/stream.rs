@@ -1,4 +1,4 @@
-//! When is which part of one foreign stream played? Its packets in, blocks of 20 ms out.
+//! Playout of one foreign RTP stream: packets in, blocks of 20 ms out.
 //!
 //! Nothing is known of the sender but its packets: sequence numbers say what is missing, timestamps say when it sounds, and the
 //! arrival of the packets says how the sender's clock runs ([`Timeline`]). A packet sounds for 2.5 to 120 ms, so time is counted

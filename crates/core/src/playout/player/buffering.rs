@@ -1,4 +1,4 @@
-//! How long is the buffer now, and what does each frame teach it?
+//! The player's current buffer length, and the delay measurements that adjust it.
 //!
 //! A buffer that adapts ([`AdaptiveBuffer`]) may change between any two frames, and each frame is still decided once and in order: only
 //! the play time of the next one is ever looked at, and it moves with the buffer. A missing frame is decided

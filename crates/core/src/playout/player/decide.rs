@@ -1,4 +1,4 @@
-//! What happens as time goes by: where playing starts, each frame's decision, the end.
+//! The player's timed decisions: where to start, whether to play or conceal each frame, and when to end.
 
 use super::*;
 

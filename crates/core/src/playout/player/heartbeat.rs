@@ -1,4 +1,4 @@
-//! What does a heartbeat change? It tells the plan in short: the run, the tracks, the buffer, and what comes next.
+//! The player's handling of heartbeats, which carry the run, the tracks, the buffer length and the next frame.
 
 use super::*;
 use crate::playout::probation::Held;

@@ -1,4 +1,4 @@
-//! Which frames are missing, and what if one comes by another way than the stream?
+//! Missing frames, and frames that arrive as repairs or from the local copy.
 //!
 //! A frame is missing that was on air and is not here, as long as it can still be played. That it was on air is known from later
 //! ones, from the leader's heartbeats, and from the station clock: what is long overdue is missing even if nothing else

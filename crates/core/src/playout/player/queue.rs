@@ -1,4 +1,4 @@
-//! What has been decided and not been told yet.
+//! Queue of the player's outputs that have not been polled yet.
 //!
 //! Usually a handful of outputs. After an hour without a network there are 180,000 concealed frames: a stretch of them is one entry.
 //! And a listener that was stopped decides frames while it drains its sockets, which then need their places in the ring: their

@@ -1,4 +1,4 @@
-//! What a packet or a heartbeat changes: is it ours, and where does it belong?
+//! Validation and placement of incoming packets.
 
 use super::*;
 use crate::playout::probation::{Head, Held};

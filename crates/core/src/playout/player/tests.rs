@@ -1,4 +1,4 @@
-//! What the player does, in virtual time, by one fact each.
+//! Tests of the player in virtual time.
 
 mod adapting;
 mod counting;

@@ -1,4 +1,4 @@
-//! How does another clock go, as seen from here?
+//! Filter that estimates the offset and skew of another clock.
 //!
 //! A probe is sent, answered, and comes back: four time stamps (RFC 5905, "on-wire protocol"). Half of the sum of both differences is
 //! the offset of the other clock, if both ways took equally long; how far they may not have done so is half the round trip, of which

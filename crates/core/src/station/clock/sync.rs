@@ -1,4 +1,4 @@
-//! How does a node keep the station clock?
+//! Synchronisation of a node with the station clock.
 //!
 //! It asks the leader what time it is, ten times a second at first and then more seldom, and gives the best of some answers to the
 //! filter. What it then tells everybody who plays is a map that never steps: it turns towards what the filter knows by a rate that

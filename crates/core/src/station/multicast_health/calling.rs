@@ -1,4 +1,6 @@
-//! A leader hears the others say hello to all, and nothing else of them that is for all: what if a hello does not come?
+//! The leader's multicast probe for overdue hellos.
+//!
+//! Hellos are the only multicast that a leader receives from the other nodes.
 //!
 //! It may be lost, its sender may be gone, or the leader is deaf. Waiting for more of them takes too long, as they come one a second.
 //! So the others are called, by unicast, [`CALLS`] times: who is called answers by unicast, and says hello to all, too. The first hello

@@ -1,4 +1,4 @@
-//! What is the watch over multicast told, and what does it say?
+//! Inputs and outputs of the multicast monitor.
 
 use std::net::IpAddr;
 use std::time::Duration;

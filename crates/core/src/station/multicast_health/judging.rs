@@ -1,4 +1,4 @@
-//! What do the times at which things were heard say, and when will they say something else?
+//! Classification of an outage from the times at which packets were last heard, and the next deadline.
 
 use std::time::Duration;
 

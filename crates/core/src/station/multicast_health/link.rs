@@ -1,4 +1,4 @@
-//! Is the interface there, and is a cable in it?
+//! Tracking of the interface's link state.
 
 use std::collections::VecDeque;
 use std::time::Duration;

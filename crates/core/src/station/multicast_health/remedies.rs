@@ -1,4 +1,4 @@
-//! What does a node do that hears nothing, and how often?
+//! Recovery actions of a node that receives no multicast, and their rates.
 
 use std::time::Duration;
 

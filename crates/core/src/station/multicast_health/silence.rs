@@ -1,4 +1,4 @@
-//! For how long has something not been heard that should be?
+//! Timer for how long an expected packet has been absent.
 
 use std::time::Duration;
 

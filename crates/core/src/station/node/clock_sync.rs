@@ -1,4 +1,4 @@
-//! Who asks whom what time it is on the station?
+//! The exchange of clock probes between nodes.
 //!
 //! Whoever follows asks its leader; the rules of when and of what comes of it are in `station::clock`. A leader answers the nodes that it
 //! knows, and nobody else: a question is as long as its answer, so nothing is gained by asking in another's name. Who takes

@@ -1,4 +1,4 @@
-//! What does this node copy from others, and from whom?
+//! Replication: what this node copies from other nodes, and from which.
 //!
 //! A standby keeps every frame that it hears; what it has not heard it fetches: first the plan that the leader named, then the
 //! frames from the play position on, then those of the tracks after it, each with its cover. A leader copies likewise what others have

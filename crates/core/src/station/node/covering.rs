@@ -1,4 +1,4 @@
-//! What if the leader should have sent a frame and has not?
+//! Covering: a standby sends the frames that a silent leader has not.
 //!
 //! When two frames in a row are missing, the best heir sends them, and each next one as it falls due, until the leader is heard:
 //! no vote, no change of state. It follows the plan that the leader named last, and no further than one

@@ -1,4 +1,4 @@
-//! Who leads when the leader is silent?
+//! Election of a new leader when the current one falls silent.
 //!
 //! A candidate first asks whether the others would vote for it (a pre-vote disturbs nobody, Raft
 //! thesis 9.6), and anybody who heard the leader a moment ago says no. Only then it asks for votes in a new counter, of which

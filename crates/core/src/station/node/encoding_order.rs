@@ -1,4 +1,4 @@
-//! What has this node to encode next, and what can it do without?
+//! Choice of the next track to encode, and of tracks that can be dropped.
 //!
 //! A list may last for weeks. So its sender encodes its tracks one by one, shortly before they play, in the order that they have then:
 //! the leader's, which people may have changed. What was played goes when memory is short, and is encoded anew if it comes again.

@@ -1,4 +1,6 @@
-//! When does the fallback play? When the queue is over, or has stalled; and only until the queue can go on.
+//! Switching to and from the fallback playlist.
+//!
+//! The fallback plays when the queue has ended or stalled, and only until the queue can continue.
 
 use super::{Frames, Node};
 use lanradio_wire::Slot;

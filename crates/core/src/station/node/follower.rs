@@ -1,4 +1,4 @@
-//! What does a follower know: of its leader, of other leaders, of what it sends in the leader's place, and of its own way to lead?
+//! A follower's state: its leader, rival leaders, the frames that it covers, and its own candidacy.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

@@ -1,4 +1,4 @@
-//! What does a follower learn from its leader?
+//! A follower's handling of its leader's messages.
 //!
 //! Only progress is a sign of life: a leader that repeats itself is none (trace 3). What is followed is what the leader itself said: its
 //! newest packet, with the plan that it named, is the *base* from which covers are counted.

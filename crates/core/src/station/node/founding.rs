@@ -1,4 +1,4 @@
-//! Is a station there already, and if so, whose goes on?
+//! Founding a station, and deciding which one continues if another already exists.
 //!
 //! Who founds asks twice and listens for 250 ms; whoever is heard keeps the group. Of two founders that hear each other ask, the
 //! higher id listens on until the other one is on air. Those that did not find out in time do so while *young*, in the first 2 s on

@@ -1,4 +1,4 @@
-//! How does a leader leave without being missed?
+//! Handover: a leader leaves without a gap.
 //!
 //! It names its successor and the frame from which that one leads, ten frames ahead, and says so every 20 ms; the plan is frozen
 //! until then. It sends up to that frame and not further, and stays for a moment as the first to cover. If the successor has

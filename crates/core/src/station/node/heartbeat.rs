@@ -1,4 +1,4 @@
-//! How does a leader say that it is there? By heartbeats to nodes, and by sender reports to standard players.
+//! The leader's heartbeats to nodes, and its sender reports to standard players.
 
 use std::net::SocketAddr;
 

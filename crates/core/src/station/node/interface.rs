@@ -1,4 +1,4 @@
-//! What is a node told, what does it want done, and what has it to tell?
+//! A node's configuration, outputs and events.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};

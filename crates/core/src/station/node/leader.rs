@@ -1,4 +1,4 @@
-//! What does a leader know, from the first frame of its term to the last?
+//! A leader's state, which lasts for one term.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;

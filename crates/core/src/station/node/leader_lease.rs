@@ -1,4 +1,6 @@
-//! May this leader speak? With a quorum, only while enough others have promised to vote for nobody else.
+//! The leader lease.
+//!
+//! With a quorum, a leader may send only while enough nodes have promised not to vote for anybody else.
 //!
 //! Whoever confirms a heartbeat votes for no other node for the hold time (285 ms). So a leader that was confirmed by all but one
 //! of a quorum has a *lease* of a little less, 250 ms, counted from when that heartbeat was *sent* (Gray and

@@ -1,4 +1,6 @@
-//! How does sound go on air that is only being made? Its node leads: then the buffer covers the whole way, and repair works as ever.
+//! Live sound on air.
+//!
+//! The node with the live input becomes the leader, so the buffer covers the whole path and repair works as usual.
 //!
 //! A follower with live sound asks for the lead, and is handed it; of two, the newer one has it. Nobody can cover live sound. So heirs wait
 //! a little longer than usual, and then send what was interrupted, as they would plan it if they led.

@@ -1,4 +1,4 @@
-//! What if nobody has the rest of a track?
+//! Handling of tracks whose remaining frames no node holds.
 //!
 //! Its owner is gone, or cannot be reached by HTTP, and whoever could have copied it has been asked. What is held of it is played, and then what comes after it,
 //! or the programme ends as *source lost*. Nothing is given up before it matters: an owner that was only cut off may come back,

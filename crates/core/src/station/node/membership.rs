@@ -1,4 +1,4 @@
-//! Who else is here, and who takes over?
+//! Membership: the other nodes, and the order in which they take over.
 //!
 //! A node that follows a station says hello at once and then now and then; the leader orders its heirs from that and names them in
 //! its heartbeats. How far a node could take over (its *standing*) it says itself: what it holds, nobody knows better.

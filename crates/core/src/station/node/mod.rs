@@ -1,4 +1,4 @@
-//! What does a node do, and when?
+//! One node of a station, as a state machine.
 //!
 //! A node that has something to send listens whether the group is free (*founding*), then paces the programme on the group
 //! (*leading*), and when that has ended stays until the last frame had time to play (*over*). Every other node *follows* the

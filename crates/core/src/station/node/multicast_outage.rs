@@ -1,4 +1,4 @@
-//! What should a node hear, and what does it leave to others while it does not?
+//! A node's behaviour without multicast: what it expects to hear, and the duties that it leaves to others.
 //!
 //! Whether it is deaf is found out by its owner, who knows by which way each packet came (see `station::multicast_health`). A deaf node
 //! sees holes where there are none: it covers nothing, stands for no election, and says that it is no heir. It asks its leader by

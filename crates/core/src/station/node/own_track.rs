@@ -1,4 +1,4 @@
-//! What does a node know of a track that it came to send?
+//! The state of a track that this node supplies.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Where does the payload of a frame come from? From a track as it is held, or from the mixer (see `station::mix`).
+//! The source of a frame's payload: a stored track, or the mixer (see `station::mix`).
 //!
 //! What was mixed, here or by whoever sent it, is kept for as long as frames are repaired: live sound cannot be made again.
 

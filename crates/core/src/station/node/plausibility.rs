@@ -1,4 +1,4 @@
-//! What does a node not believe, and who learns of it?
+//! Plausibility checks on incoming messages, and the reporting of rejected ones.
 //!
 //! This is against accidents: a damaged packet, a broken program, a clock that has jumped. Against people there is the passphrase.
 //! A term's counter rises by takeovers, one at a time; a heartbeat's number by heartbeats; a frame is not on air before it is due; a

@@ -1,4 +1,4 @@
-//! What can be read from a node?
+//! Read-only queries of a node's state.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What does each command change in the plan?
+//! The effect of each command on the plan.
 //!
 //! All of them take effect a cover horizon after the frame that goes on air next. What was sent before is not to be heard any more:
 //! listeners are told so at once, and fade out together.

@@ -1,4 +1,4 @@
-//! What if somebody wants something else to be played?
+//! Delivery of queue commands to the leader, and their acknowledgement.
 //!
 //! Each command is a change of the plan by the leader, and takes effect a cover horizon after the frame that goes on air next. So covers,
 //! takeovers and split brains go by the plan as ever. A node that is asked and does not lead hands the command on, again until

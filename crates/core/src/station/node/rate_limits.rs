@@ -1,4 +1,4 @@
-//! How much can others make a node send? Each kind of answer has a limit in a sliding second.
+//! Rate limits on the replies that other hosts can cause, each over a sliding second.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What does this node ask others for, and what has it for them?
+//! A node's part in repair: requesting frames, and answering requests.
 //!
 //! A frame that its player misses comes from the node's own copy, if it has one; else the leader is asked, and while that is
 //! silent (or does not answer) the heirs are, so that repair goes on while nobody leads. What is asked for is answered from the

@@ -1,4 +1,4 @@
-//! Which files of this node's own would outlive it?
+//! Replication status: which of this node's own files would survive its loss.
 //!
 //! A node knows best what it holds: in its hellos (as the leader in its heartbeats) it names the last track of the play list up to
 //! which it holds everything that is still to be played. Tracks are copied in play order, so that says it of all of them. Whoever

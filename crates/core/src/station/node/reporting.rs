@@ -1,4 +1,4 @@
-//! How does a leader learn how the others fare? Each of them tells it now and then, by unicast.
+//! Health reports, which each node periodically sends to the leader by unicast.
 //!
 //! Every 5 s, with jitter, so that they do not all speak at once; more seldom in a large audience, so that all of them together
 //! send no more than about 20 reports a second. Soon after a node begins to follow, and after the leader has changed, so that

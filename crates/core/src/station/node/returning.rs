@@ -1,4 +1,4 @@
-//! A sender comes back: what has become of its list?
+//! Reconciliation of a restarted sender's playlist with the queue.
 //!
 //! The others go on with the songs of a sender that is gone, so one that was started again finds them in the programme. It knows them
 //! by their *origin*: a file on this machine, as it was last changed. (Not by their id: what two processes encode need not be the same

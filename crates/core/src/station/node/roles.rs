@@ -1,4 +1,4 @@
-//! What is a node, and what does it remember then? (How the roles follow each other: `transitions`.)
+//! A node's roles and the state of each. `transitions` moves between them.
 
 use std::time::Duration;
 

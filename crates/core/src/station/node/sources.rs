@@ -1,4 +1,4 @@
-//! What did this node itself come to send? Its tracks as they are opened, grow and end.
+//! This node's own tracks, as they are opened, grow and end.
 
 use std::num::NonZeroU16;
 

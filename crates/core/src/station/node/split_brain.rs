@@ -1,4 +1,4 @@
-//! What if two nodes lead one station?
+//! Resolution of a split brain, in which two nodes lead one station.
 //!
 //! After a partition, or when a node that was away returns. Both sides have sent the same frames until somebody changed the plan,
 //! so nobody hears anything if one of them steps down. Which one is decided by those that follow: each side

@@ -1,4 +1,4 @@
-//! Whom does a follower follow, when more than one leads?
+//! A follower's choice of leader when several claim the station.
 //!
 //! A lower term is dropped. A higher one is adopted at once when the followed leader has fallen silent or has named its successor, and
 //! otherwise when it has been heard, from its leader itself, for a grace time: covers of a dead leader must not depose a live one

@@ -1,4 +1,6 @@
-//! When does a node wake? [`Timers::next`] is the one answer: the earliest of its role's deadline and of those that outlast a role.
+//! A node's timers.
+//!
+//! [`Timers::next`] is the earliest of the role's deadline and the deadlines that outlast a role.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! How does what one node has to send come into the programme of another?
+//! Submission of a node's tracks to another node's queue.
 //!
 //! A node that follows submits its own tracks to the leader, again and again until the leader's plan has them: the leader may die
 //! in between, and its successor may never have heard of them. A submission can come twice; a track is known by its id. The

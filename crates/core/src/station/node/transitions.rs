@@ -1,4 +1,4 @@
-//! How do the roles of a node follow each other? Only `become_*` changes the role.
+//! Role transitions. Only the `become_*` functions change the role.
 
 use std::net::SocketAddr;
 use std::time::Duration;

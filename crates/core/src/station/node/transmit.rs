@@ -1,4 +1,4 @@
-//! What does a leader do at each wake?
+//! The leader's work at each wake-up: planning and sending the frames that are due.
 //!
 //! It plans ahead, starts a run when enough is ready, sends the frames that are due, and says that it is there. Heartbeats
 //! stand on every fifth slot of the station clock: while frames are on air they cost no wake-up of their own.

@@ -1,4 +1,6 @@
-//! When does an announcement speak? As soon as the leader holds it, and the one before it is over.
+//! Scheduling of announcements.
+//!
+//! An announcement starts as soon as the leader holds it and the previous one has ended.
 //!
 //! It comes as a command, so it is taken once, whoever leads. That of a microphone begins when its first frame is here, and is a second
 //! behind from then on: in that time it is copied. If nothing more comes, it ends by itself.

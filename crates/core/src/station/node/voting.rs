@@ -1,4 +1,4 @@
-//! Whom does this node vote for, and whom does it confirm?
+//! A node's votes, and its confirmations of a leader.
 //!
 //! A vote and a confirmation are promises: there is one vote for each counter of a station's terms, and
 //! where a quorum has to agree, whoever has confirmed a leader or voted for somebody votes for nobody else for the hold time. They

@@ -1,4 +1,6 @@
-//! How do people change the order of a list? By songs, not by places: those may have moved meanwhile.
+//! Edits to the queue's order.
+//!
+//! An edit names songs rather than positions, because positions may have changed meanwhile.
 
 use std::collections::BTreeMap;
 

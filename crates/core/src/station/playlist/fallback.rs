@@ -1,4 +1,6 @@
-//! What plays when there is nothing else? Tracks of the list that its cursor passes over. They have a cursor of their own, which goes round.
+//! The fallback playlist, which plays when nothing else does.
+//!
+//! Its tracks are in the queue, but the queue's cursor skips them. They have their own cursor, which loops.
 
 use super::{ListedTrack, PlayList};
 use crate::station::hints::Turns;

@@ -1,5 +1,7 @@
-//! Where does a track stand that is played once in a loop, a *guest*? A loop has no end at which it could wait, so it is put before the
-//! next track to plan. From then on it plays where it stands, as any other: the order that people see is the one that they hear.
+//! Placement of a *guest*, a track that plays once within a loop.
+//!
+//! A loop has no end to append to, so a guest is inserted before the next track to be planned. It then plays at its position
+//! like any other track, and the order that people see is the order that they hear.
 
 use super::{ListedTrack, PlayList};
 use crate::station::hints::Turns;

@@ -1,5 +1,6 @@
-//! What if something else is to play than was planned? What was said of frames that may be on air stays true: that is for the caller to
-//! see to.
+//! Changes to what is already planned.
+//!
+//! The caller must not change frames that may already be on air.
 
 use super::{Entry, Programme};
 use crate::station::mix::LIVE;

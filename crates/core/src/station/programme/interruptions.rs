@@ -1,5 +1,7 @@
-//! How does something come before what was planned? Live sound interrupts the queue, and the queue the fallback. What is interrupted fades
-//! out, and is remembered as in a pause.
+//! Interruptions of the plan.
+//!
+//! Live sound interrupts the queue, and the queue interrupts the fallback. The interrupted track fades out, and its position is
+//! kept as in a pause.
 
 use super::{Entry, Programme};
 use crate::station::mix::{LIVE, Overlay, Recipe, SILENCE, is_interlude};

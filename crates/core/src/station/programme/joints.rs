@@ -1,4 +1,4 @@
-//! What lies between two tracks of a plan, and what do people see of it?
+//! Joints between two tracks of a plan, and the position shown to users during one.
 //!
 //! Tracks that were encoded as one sound follow each other as they are. Between others lie the pieces that let each of them sound right
 //! alone (see `apart`), as entries of their own. People see songs: each track with its pieces.

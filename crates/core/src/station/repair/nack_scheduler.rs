@@ -1,4 +1,4 @@
-//! When is which missing frame asked for, and whom?
+//! Scheduling of repair requests: which missing frame to request, when, and from whom.
 //!
 //! A frame that is missing is asked for [`REORDER_WAIT`] after it was first missed, and not before it is later than usual; at once,
 //! if it cannot be on its way. It is asked for again when an answer should have come, but far from its play time when a

@@ -1,4 +1,4 @@
-//! Who gets which repair, and how much may all of them cost?
+//! The answering side of repair, and the budget that limits its traffic.
 //!
 //! A question waits for a moment: if others ask for the same frame, one answer to the group serves them all. What can be answered
 //! is counted in frames: each frame that is on air earns a part of a repair, and what was not needed is saved up to a limit, from

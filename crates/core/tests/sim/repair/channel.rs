@@ -1,4 +1,4 @@
-//! Which packets does a bad network drop?
+//! Packet loss models.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! One sender and one listener on a network that drops packets: what is heard, and what does it cost?
+//! One sender and one listener on a lossy network, with the gaps and the repair traffic that result.
 //!
 //! The same nodes, players and run loops as in the `world`, and of its checks only those about repairs: so a million frames take
 //! seconds.

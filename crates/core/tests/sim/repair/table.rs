@@ -1,4 +1,4 @@
-//! How is the table written down, and what must be true of each of its rows?
+//! The table of repair results, and the bounds for each row.
 
 use super::channel::Loss;
 use super::pair::{Setup, Tally};

@@ -1,5 +1,6 @@
-//! What must always be true, looked at on every packet and every wake. A violation is noted, and the run goes on: tests of broken
-//! nodes ask which one it was.
+//! Safety invariants, checked on every packet and every wake-up.
+//!
+//! A violation is recorded and the run continues, so that tests of flawed nodes can ask which invariant caught them.
 
 use std::collections::{BTreeMap, HashSet};
 

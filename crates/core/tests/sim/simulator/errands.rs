@@ -1,4 +1,4 @@
-//! What does not go by packets: frames that an encoder makes, and what nodes ask of each other by HTTP.
+//! Simulated work other than packets: encoding frames, and HTTP requests between nodes.
 
 use std::net::SocketAddr;
 

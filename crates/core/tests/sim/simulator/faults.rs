@@ -1,4 +1,4 @@
-//! What happens to machines and wires.
+//! Faults of machines and links.
 
 use lanradio_wire::FrameIndex;
 use lanradio_wire::control::State;

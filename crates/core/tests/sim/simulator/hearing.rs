@@ -1,4 +1,4 @@
-//! What did a listener hear, and when was each frame on air? Looked at after a run.
+//! The record of what each listener played and when each frame was on air, checked after a run.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,7 @@
-//! Is what holders answer what was on air? Whoever repairs a frame sends what was, or would have been, on
-//! the media port; nobody repairs what is still to come; and on the media port nothing is said twice.
+//! Invariants of repair.
+//!
+//! A repair carries what was, or would have been, on the media port. No node repairs a future frame, and nothing is sent twice
+//! on the media port.
 
 use lanradio_wire::ids::Numbering;
 use lanradio_wire::media::{Flags, MediaPacket};

@@ -1,4 +1,4 @@
-//! Does somebody lead, one at a time, and for good? Looked at now and then and at each election.
+//! Liveness invariants: one stable leader emerges. They are checked periodically and at each election.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What is a simulated run made of, and what is checked in every one?
+//! The parts of a simulated run, and the invariants that every run checks.
 //!
 //! * `world`: hosts and clocks; a seed makes a run, byte for byte; `network` and `errands`: what is between them
 //! * `faults`: what happens to machines and wires; `adversary`: what somebody does on purpose

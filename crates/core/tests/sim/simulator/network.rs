@@ -1,4 +1,4 @@
-//! How do packets get from one host to another, and which do not?
+//! The virtual network, which delays and drops packets.
 
 use crate::simulator::host::Host;
 use crate::simulator::world::{Channel, Packet, What, World};

@@ -1,5 +1,7 @@
-//! What does a host tell its node of itself? As the program does: what its player counts, once a second, the first time a second after
-//! its start; and when a station is tuned in.
+//! A host's reports to its node.
+//!
+//! As in the program, the host passes on its player's counters once a second, starting a second after launch, and reports when
+//! it tunes in.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What happened, in words that do not depend on random ids, for whoever looks why a rule was broken.
+//! A readable trace of a run, without random ids, for debugging a violation.
 
 use lanradio_core::station::node::Event;
 use lanradio_wire::ids::ShortTerm;

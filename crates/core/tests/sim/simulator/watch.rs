@@ -1,4 +1,4 @@
-//! What is noted of each host, beside what its node knows itself, so that invariants do not trust the code under test.
+//! Independent observations of each host, so that invariants need not trust the code under test.
 
 use std::collections::BTreeMap;
 

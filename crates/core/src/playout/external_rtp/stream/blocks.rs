@@ -1,4 +1,4 @@
-//! What goes into the next block: packets whose time has come, and what is made up where there is none.
+//! Assembly of the next block from packets that are due, with concealment where there are none.
 
 use super::*;
 use crate::playout::adaptive::MAX_OVERDUE;

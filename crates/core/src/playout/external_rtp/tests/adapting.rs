@@ -1,4 +1,4 @@
-//! What a buffer that adapts does to other programs' streams.
+//! Tests of the adaptive buffer with other programs' streams.
 
 use super::*;
 

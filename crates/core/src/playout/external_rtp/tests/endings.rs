@@ -1,4 +1,4 @@
-//! When is it over, and what is told?
+//! Tests of how a foreign stream ends, and what is reported then.
 
 use super::*;
 

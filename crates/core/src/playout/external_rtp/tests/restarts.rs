@@ -1,4 +1,4 @@
-//! What if the sender starts again, or there are two of them?
+//! Tests of a foreign sender that restarts, and of two senders at once.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Does every packet sound where its timestamp says, and nowhere else?
+//! Tests that every foreign packet plays at its timestamp, and nowhere else.
 
 use super::*;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! What a buffer that adapts does to what is played.
+//! Tests of how the adaptive buffer affects playback.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,4 @@
-//! What is decided and what is counted, for any order, loss and duplication.
+//! Tests of decisions and counters under any reordering, loss and duplication.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,4 @@
-//! What somebody can do to a listener who knows the station's numbers and sends a few packets in its name.
+//! Tests of a listener that receives a few forged packets with the station's identifiers.
 
 use proptest::prelude::*;
 

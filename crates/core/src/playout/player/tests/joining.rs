@@ -1,4 +1,4 @@
-//! Where playing starts.
+//! Tests of where playback starts.
 
 use super::super::*;
 use super::harness::*;

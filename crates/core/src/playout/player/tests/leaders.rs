@@ -1,4 +1,4 @@
-//! What changes with the leader, once the node has decided whose frames are played?
+//! Tests of the player across a change of leader.
 
 use super::super::*;
 use super::harness::*;

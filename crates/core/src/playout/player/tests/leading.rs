@@ -1,4 +1,4 @@
-//! What if a frame has to be decided before it is heard, and what if it is to be heard at another time than the others do?
+//! Tests of output latency: frames that are released early, or played at an offset from other rooms.
 
 use std::time::Duration;
 

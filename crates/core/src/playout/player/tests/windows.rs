@@ -1,4 +1,4 @@
-//! What is accepted: the window, runs, wrap-arounds, and whatever a hostile network can send.
+//! Tests of packet acceptance: the window, runs, wrap-around, and hostile input.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,4 @@
-//! How well is the station clock kept, on networks as they are? Delays are drawn by a seeded generator; time is virtual.
+//! Tests of clock synchronisation on realistic networks, with seeded delays in virtual time.
 
 use std::fmt::Write;
 

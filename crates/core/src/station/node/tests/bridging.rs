@@ -1,4 +1,4 @@
-//! What does a bridge repair with, when the leader on its other side changes?
+//! Tests of a bridge's repairs across a change of leader.
 
 use super::*;
 use crate::station::outlet::{Crossing, Outlet};

@@ -1,4 +1,4 @@
-//! Who asks whom what time it is, and what does it go by?
+//! Tests of the exchange of clock probes.
 
 use super::*;
 use lanradio_wire::election::TakeoverReadiness;

@@ -1,4 +1,4 @@
-//! What does a sender encode, and when?
+//! Tests of what a sender encodes, and when.
 
 use super::*;
 use crate::station::hints::Hints;

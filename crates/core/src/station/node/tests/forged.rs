@@ -1,4 +1,4 @@
-//! What can somebody do to a station who sends in its name? Each of these is one message or a few; the song goes on.
+//! Tests that the music continues when somebody forges one or a few of the station's messages.
 
 use super::*;
 use crate::station::node::voting::Voter;

@@ -1,4 +1,4 @@
-//! Whose is the group?
+//! Tests of founding a station, and of two stations on one group.
 
 use super::*;
 use lanradio_wire::rtcp;

@@ -1,4 +1,4 @@
-//! What is played once where others play for ever?
+//! Tests of tracks that play once within a loop.
 
 use super::*;
 use crate::station::hints::Turns;

@@ -1,4 +1,4 @@
-//! A node that its leader's packets do not reach: what does it not do, what does it do instead, and what when that is over?
+//! Tests of a node that its leader's multicast does not reach, and of its recovery.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What is asked for, of whom, and what is answered.
+//! Tests of repair requests and their answers.
 
 use super::*;
 use crate::playout::store::Missing;

@@ -1,4 +1,4 @@
-//! When does a node tell its leader how it fares, and who listens to that?
+//! Tests of when a node sends health reports, and of who accepts them.
 
 use super::*;
 use lanradio_wire::report::{NodeReport, Totals};

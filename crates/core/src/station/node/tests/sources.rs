@@ -1,4 +1,4 @@
-//! What is on air when the source is slow, late, asleep or endless?
+//! Tests of what is on air when the source is slow, late, suspended or endless.
 
 use super::*;
 use crate::station::programme::KEPT_FRAMES;

@@ -1,4 +1,4 @@
-//! What becomes of tracks that one node has and another is to play?
+//! Tests of tracks that one node supplies and another plays.
 
 use super::*;
 use crate::station::playlist::MAX_PLAYED;

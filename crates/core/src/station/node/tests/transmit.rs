@@ -1,4 +1,4 @@
-//! Which packets go out, when, and what do they say?
+//! Tests of the timing and content of the leader's packets.
 
 use super::*;
 use lanradio_wire::ids::RtpTimestamp;
