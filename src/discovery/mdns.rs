@@ -13,8 +13,8 @@ use tokio::time::{Instant, sleep_until};
 use crate::event_loop::{EventLoop, Running};
 use lanradio_sys::interface::Interface;
 use lanradio_sys::random;
-use lanradio_sys::socket_setup::{self as setup, scoped};
 use lanradio_sys::sockets::MAX_DATAGRAM;
+use lanradio_sys::sockets::setup::{self, scoped};
 use lanradio_sys::system::sockets::bind_to_group;
 use lanradio_wire::mdns::{Offer, Reaction, Records, Service};
 

@@ -4,6 +4,9 @@
 //! here, because symphonia's PCM decoder calls a closure for each sample, which costs a tenth of the time that libopus needs for the same
 //! audio.
 
+mod mpeg;
+mod vorbis;
+
 use opus as libopus;
 use symphonia::core::audio::{AudioSpec, Channels};
 use symphonia::core::codecs::audio::well_known::{
@@ -17,9 +20,9 @@ use symphonia::core::packet::Packet;
 
 use super::SAMPLE_RATE;
 use super::format_hints::codec_name;
-use super::mpeg_decoder::MpegTrack;
 use super::source_error::SourceError;
-use super::vorbis::VorbisTrack;
+use mpeg::MpegTrack;
+use vorbis::VorbisTrack;
 
 /// The longest Opus packet: 120 ms (RFC 6716, section 3.2.5).
 const MAX_OPUS_SAMPLES: usize = 5760;

@@ -39,7 +39,6 @@ mod edits;
 mod format_hints;
 mod guard;
 mod matroska;
-mod mpeg_decoder;
 mod passed_over;
 mod readers;
 mod silent;
@@ -47,7 +46,6 @@ mod silent;
 pub mod text;
 #[doc(hidden)]
 pub mod voice;
-mod vorbis;
 
 /// The sample rate of everything behind a `Source`, in Hz.
 pub const SAMPLE_RATE: u32 = 48_000;

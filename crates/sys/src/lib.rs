@@ -11,7 +11,6 @@ pub mod lines;
 pub mod querier;
 pub mod random;
 pub mod signals;
-pub mod socket_setup;
 pub mod sockets;
 pub mod standard_error;
 pub mod system;

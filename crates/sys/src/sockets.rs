@@ -12,6 +12,7 @@
 mod membership;
 mod port;
 pub mod ports;
+pub mod setup;
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
@@ -22,7 +23,6 @@ use socket2::SockAddr;
 use super::clock::Clock;
 use super::datagram::Read;
 use super::interface::{Choice, Interface};
-use super::socket_setup::{self as setup, scoped};
 use super::system::sockets as system;
 use super::system::wait::{Source, poll};
 use super::wait::{Ready, Waiter};
@@ -31,6 +31,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, at_port};
 use port::Port;
 pub use setup::RECEIVE_BUFFER_BYTES;
+use setup::scoped;
 
 /// Longest datagram that is looked at, in bytes; more than any of ours, which fit an Ethernet frame.
 pub const MAX_DATAGRAM: usize = 1_600;

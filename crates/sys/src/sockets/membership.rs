@@ -13,8 +13,8 @@
 use std::net::{IpAddr, SocketAddr};
 
 use super::super::interface::Choice;
-use super::super::socket_setup::{self as setup, scoped};
 use super::super::system::sockets::announces_leaving;
+use super::setup::{self, scoped};
 use super::{
     CONTROL, DIRECTORY, MEDIA, Port, RTCP, SocketConfig, SocketError, StationSockets, UNICAST,
     targets,

@@ -10,15 +10,15 @@ use symphonia::core::audio::{AudioSpec, Channels};
 use symphonia::core::codecs::audio::AudioCodecParameters;
 use symphonia::core::packet::Packet;
 
-use super::decoder::{DecodeFailure, trim};
-use super::format_hints::codec_name;
-use super::source_error::SourceError;
+use super::{DecodeFailure, trim};
+use crate::format_hints::codec_name;
+use crate::source_error::SourceError;
 
 /// The length of the first of the headers that a decoder needs.
 const IDENTIFICATION_BYTES: usize = 30;
 
 /// A track of Vorbis.
-pub(super) struct VorbisTrack {
+pub(crate) struct VorbisTrack {
     identification: IdentHeader,
     setup: SetupHeader,
     /// What the last packet has in common with the next one.
@@ -28,7 +28,7 @@ pub(super) struct VorbisTrack {
 impl VorbisTrack {
     /// # Errors
     /// `Codec`, if its headers cannot be read.
-    pub(super) fn new(params: &AudioCodecParameters) -> Result<VorbisTrack, SourceError> {
+    pub(crate) fn new(params: &AudioCodecParameters) -> Result<VorbisTrack, SourceError> {
         let headers = params.extra_data.as_deref().unwrap_or_default();
         let sound =
             symphonia::default::get_codecs().make_audio_decoder(params, &Default::default());
@@ -49,7 +49,7 @@ impl VorbisTrack {
     }
 
     /// Decodes a packet; the first one gives no samples, only its half of the next one's.
-    pub(super) fn decode(
+    pub(crate) fn decode(
         &mut self,
         packet: &Packet,
         planes: &mut Vec<Vec<f32>>,

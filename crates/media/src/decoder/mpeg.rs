@@ -15,15 +15,15 @@ use symphonia::core::codecs::audio::{AudioCodecParameters, AudioDecoder};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
-use super::decoder::{DecodeFailure, trim};
-use super::readers::{Beginning, MpegHeader};
+use super::{DecodeFailure, trim};
+use crate::readers::{Beginning, MpegHeader};
 
 /// The most bytes of frames before that a frame may begin in.
 const MAX_RESERVOIR: usize = 511;
 
 /// Decodes a track of layer 1, 2 or 3, whose rate and channels may change.
 #[derive(Default)]
-pub(super) struct MpegTrack {
+pub(crate) struct MpegTrack {
     layer_3: Mp3Decode,
     filters: TransformState,
     /// Bytes that the next frame may begin in.
@@ -36,7 +36,7 @@ pub(super) struct MpegTrack {
 
 impl MpegTrack {
     /// Decodes a packet: one frame, in some containers several.
-    pub(super) fn decode(
+    pub(crate) fn decode(
         &mut self,
         packet: &Packet,
         planes: &mut Vec<Vec<f32>>,

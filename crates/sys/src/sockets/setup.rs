@@ -7,9 +7,9 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV6};
 
 use socket2::{Domain, InterfaceIndexOrAddress, Protocol, SockAddr, Socket, Type};
 
-use super::interface::{Interface, is_link_local_v6};
-use super::sockets::{SocketConfig, SocketError, ports};
-use super::system::sockets as system;
+use super::{SocketConfig, SocketError, ports};
+use crate::interface::{Interface, is_link_local_v6};
+use crate::system::sockets as system;
 
 /// Receive buffer to ask for: 20 s of a station, or a long stall under a flood.
 pub const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
