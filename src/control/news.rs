@@ -13,6 +13,7 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use lanradio_sys::wait::Waker;
+use lanradio_wire::FRAME_MICROS;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
@@ -252,6 +253,11 @@ impl Watcher {
             }
         }
     }
+}
+
+/// The duration of `frames` in milliseconds, as the API reports it.
+pub(crate) fn ms_of(frames: u64) -> u64 {
+    frames.saturating_mul(FRAME_MICROS) / 1_000
 }
 
 #[cfg(test)]

@@ -11,7 +11,6 @@ use tokio::sync::oneshot;
 
 use super::news::NewsBoard;
 use crate::key::passphrase::Passphrase;
-use crate::outlets::on_air::{OnAir, Wanted};
 use crate::sources::upload::uploads::Upload;
 use lanradio_media::picture::Picture;
 use lanradio_sys::host;
@@ -19,7 +18,7 @@ use lanradio_sys::wait::Waker;
 use lanradio_wire::command::Change;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::{NodeId, PlanDigest, TrackId};
+use lanradio_wire::{NodeId, PlanDigest, Slot, StationId, TrackId};
 
 /// Questions that wait at a time: more than clients that are let in.
 const MAX_QUESTIONS: usize = 256;
@@ -274,4 +273,30 @@ pub enum Answer {
     },
     /// It cannot be done: the HTTP status, and why, with the remedy.
     Refused(u16, String),
+}
+
+/// The frames that a stream or the web page asks for.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wanted {
+    /// From this slot on, if it is of the station and near; else from the one that is heard.
+    pub from: Option<(StationId, Slot)>,
+    /// How many beyond that one, as far as they are known.
+    pub ahead: u64,
+}
+
+/// A run of consecutive frames on air.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OnAir {
+    /// The station that they belong to.
+    pub station: StationId,
+    /// What is heard now: the station clock less the buffer, in microseconds.
+    pub heard_us: i64,
+    /// Frames that lie ahead hold for as long as this is the same.
+    pub plan: PlanDigest,
+    /// The slot of the first packet.
+    pub first: Slot,
+    /// One for each slot.
+    pub packets: Vec<Vec<u8>>,
+    /// Title and artist of all of them, unless some lie ahead.
+    pub title: Option<(String, String)>,
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use crate::node::member::Member;
+use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
@@ -34,8 +34,8 @@ const OF_NODES: [OfReport; 13] = [
 ];
 
 /// All metrics; there are some also while nothing is on air.
-pub(crate) fn text(member: &Member, now: Instant) -> String {
-    let (engine, node) = (&member.engine, &member.engine.node);
+pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant) -> String {
+    let node = &engine.node;
     let mut out = String::new();
     let term = node.followed_term();
     for (name, help, value) in [
@@ -83,9 +83,7 @@ pub(crate) fn text(member: &Member, now: Instant) -> String {
         "The version of lanradio.",
         [(label("version", env!("CARGO_PKG_VERSION")), 1.0)],
     );
-    let rejected = member
-        .statistics()
-        .rejected
+    let rejected = rejected
         .into_iter()
         .map(|(reason, count)| (label("reason", reason), count as f64));
     family(

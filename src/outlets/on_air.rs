@@ -6,12 +6,12 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::control::request::{Answer, NodeHandle, What};
+use crate::control::request::{Answer, NodeHandle, OnAir, Wanted, What};
 use lanradio_media::ogg_export::OggChain;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, PlanDigest, Slot, StationId};
+use lanradio_wire::{FRAME, Slot, StationId};
 
 /// 20 ms of stereo in which CELT's silence flag is set.
 pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
@@ -19,32 +19,6 @@ pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
 const PAGE: Duration = Duration::from_millis(100);
 /// How long the node may take to answer.
 const PATIENCE: Duration = Duration::from_secs(5);
-
-/// Which frames somebody wants.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Wanted {
-    /// From this slot on, if it is of the station and near; else from the one that is heard.
-    pub from: Option<(StationId, Slot)>,
-    /// How many beyond that one, as far as they are known.
-    pub ahead: u64,
-}
-
-/// A stretch of the station.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OnAir {
-    /// Which.
-    pub station: StationId,
-    /// What is heard now: the station clock less the buffer, in microseconds.
-    pub heard_us: i64,
-    /// Frames that lie ahead hold for as long as this is the same.
-    pub plan: PlanDigest,
-    /// That of the first packet.
-    pub first: Slot,
-    /// One for each slot.
-    pub packets: Vec<Vec<u8>>,
-    /// Title and artist of all of them, unless some lie ahead.
-    pub title: Option<(String, String)>,
-}
 
 /// One listener's stream.
 pub(crate) struct OggStream {

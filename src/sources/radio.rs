@@ -12,9 +12,9 @@ use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::files::music_files::pipe_of;
 use super::files::playlists;
 use connection::Connection;
+use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
 pub use stream::Stream;
 
@@ -228,6 +228,12 @@ fn kind_of_list(head: &[u8], connection: &Connection) -> Option<&'static str> {
     } else {
         is("xspf", ".xspf").then_some("a.xspf")
     }
+}
+
+/// A shell command that plays an address through ffmpeg.
+pub(crate) fn pipe_of(address: &str) -> String {
+    let quoted = console::quoted(address);
+    format!("ffmpeg -nostdin -v error -i {quoted} -f wav - | lanradio send -")
 }
 
 #[cfg(test)]

@@ -14,10 +14,9 @@ use rubato::{
 
 use super::SAMPLE_RATE;
 use super::device_rate::DEVICE_RATES;
-use super::mixer::ramp;
 use super::opus::{FRAME_SAMPLES, FRAME_VALUES};
 use lanradio_wire::FRAME;
-use lanradio_wire::fade::fade_in_5ms;
+use lanradio_wire::fade::{fade_in_5ms, linear_ramp};
 use lanradio_wire::time::Instant;
 use pace::{Pace, Step};
 
@@ -105,7 +104,7 @@ impl LiveBuffer {
         }
         if step != Step::GoOn {
             let mut tail = self.last.repeat(needed / 4);
-            ramp(&mut tail, [1.0, 0.0]);
+            linear_ramp(&mut tail, [1.0, 0.0]);
             input
                 .iter_mut()
                 .zip(tail)

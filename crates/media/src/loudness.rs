@@ -6,7 +6,7 @@
 use ebur128::{EbuR128, Mode};
 
 use super::SAMPLE_RATE;
-use super::mixer::ramp;
+use lanradio_wire::fade::linear_ramp;
 
 /// The level of everything, in LUFS: that of ReplayGain 2.0. Broadcasting's −23 is too little for small loudspeakers.
 pub const TARGET_LUFS: f64 = -18.0;
@@ -173,7 +173,7 @@ impl Leveller {
                 .unwrap_or(pairs as usize)
         };
         let (moving, steady) = samples.split_at_mut(2 * moves_for);
-        ramp(moving, [gain, goal]);
+        linear_ramp(moving, [gain, goal]);
         steady.iter_mut().for_each(|value| *value *= goal);
     }
 }

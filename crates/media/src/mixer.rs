@@ -9,6 +9,7 @@ use super::library::Library;
 use super::live::LiveBuffer;
 use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_PACKET_BYTES};
 use lanradio_wire::cover::Cover;
+use lanradio_wire::fade::linear_ramp;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::frames::Recipe;
 use lanradio_wire::time::Instant;
@@ -62,7 +63,7 @@ impl Mixer {
         }
         if let (Some(buffer), Some(due)) = (&mut self.live, live_due) {
             buffer.take(due, &mut live);
-            ramp(&mut live, recipe(index).gain);
+            linear_ramp(&mut live, recipe(index).gain);
         }
         self.codecs
             .insert(codecs)
@@ -104,7 +105,7 @@ impl Codecs {
             block
         };
         let mut block = decode(&mut self.music, Some(recipe.music));
-        ramp(&mut block, recipe.gain);
+        linear_ramp(&mut block, recipe.gain);
         block
             .iter_mut()
             .zip(decode(&mut self.voice, recipe.voice))
@@ -125,15 +126,6 @@ impl Codecs {
         let mut packet = [0; MAX_PACKET_BYTES];
         let length = self.encoder.encode(&sum, &mut packet).ok()?;
         Some(packet[..length].to_vec())
-    }
-}
-
-/// Multiplies stereo pairs by a factor that goes in a straight line from one value to another.
-pub(super) fn ramp(samples: &mut [f32], [from, to]: [f32; 2]) {
-    let step = (to - from) / (samples.len() / 2).max(1) as f32;
-    for (k, pair) in samples.chunks_exact_mut(2).enumerate() {
-        pair.iter_mut()
-            .for_each(|value| *value *= from + step * k as f32);
     }
 }
 

@@ -4,9 +4,9 @@ use std::f32::consts::TAU;
 
 use super::SAMPLE_RATE;
 use super::loudness::Meter;
-use super::mixer::ramp;
 use super::opus::{Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES, OpusError};
 use super::source::Source;
+use lanradio_wire::fade::linear_ramp;
 
 /// The longest recording, in seconds.
 const MAX_SECONDS: usize = 60;
@@ -36,7 +36,7 @@ pub fn read(mut source: Source, levels: bool) -> Result<Vec<f32>, String> {
     if levels {
         let mut meter = Meter::new(SAMPLE_RATE);
         meter.add(&samples);
-        ramp(&mut samples, [meter.level().gain(); 2]);
+        linear_ramp(&mut samples, [meter.level().gain(); 2]);
     }
     Ok(samples)
 }
@@ -87,7 +87,7 @@ impl VoiceEncoder {
     /// The last packets.
     pub fn finish(mut self) -> Result<Vec<Vec<u8>>, OpusError> {
         let length = self.samples.len();
-        ramp(&mut self.samples[length.saturating_sub(EDGE)..], [1.0, 0.0]);
+        linear_ramp(&mut self.samples[length.saturating_sub(EDGE)..], [1.0, 0.0]);
         self.samples.resize(length + 2 * FRAME_VALUES, 0.0);
         self.encode(self.samples.len())
     }

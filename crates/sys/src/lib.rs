@@ -2,6 +2,7 @@
 //!
 //! Nothing here knows the protocol's rules, and only [`system`] knows which operating system this is.
 
+mod adapter;
 pub mod clock;
 mod datagram;
 pub mod host;

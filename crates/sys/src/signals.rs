@@ -6,16 +6,11 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
+pub use super::system::FORCED_EXIT_CODE;
 pub use super::system::signals::interrupt;
 use super::system::signals::{Handlers, register};
 use super::wait::Waker;
-
-/// Exit code of the second signal (as a shell gives it for SIGINT).
-pub const FORCED_EXIT_CODE: i32 = 130;
-/// Signals that come within this time after the first are one with it.
-pub(crate) const ONE_WISH: Duration = Duration::from_secs(1);
 
 /// Whether somebody asked us to end. Clones share the flag, and the handlers go with the last one.
 #[derive(Clone, Debug)]

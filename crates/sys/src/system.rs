@@ -16,3 +16,8 @@ pub use unix::*;
 mod windows;
 #[cfg(windows)]
 pub use windows::*;
+
+/// Exit code of the second signal (as a shell gives it for SIGINT).
+pub const FORCED_EXIT_CODE: i32 = 130;
+/// Signals that come within this time after the first are one with it.
+pub(crate) const ONE_WISH: std::time::Duration = std::time::Duration::from_secs(1);

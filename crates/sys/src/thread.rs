@@ -5,7 +5,7 @@
 use std::io;
 use std::thread::{Builder, JoinHandle};
 
-use super::system::signals;
+use super::system::signal_mask;
 
 /// The system refused a thread.
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +36,7 @@ where
         name: name.to_owned(),
         source,
     };
-    signals::masked(|| Builder::new().name(name.to_owned()).spawn(body)).map_err(refused)
+    signal_mask::masked(|| Builder::new().name(name.to_owned()).spawn(body)).map_err(refused)
 }
 
 #[cfg(test)]

@@ -3,8 +3,6 @@
 //! A version byte, then one postcard enum, at most [`MAX_BYTES`]. A version or a variant that we do not know is
 //! counted, never guessed at: a newer node on the same network must not disturb an older one.
 
-use std::ops::RangeInclusive;
-
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -18,6 +16,7 @@ use super::presence::{Goodbye, MAX_ABSENCES, Missing, Ping, Pong};
 use super::probe::{Probe, Time};
 use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
+pub use super::report::BUFFER_MS;
 use super::report::NodeReport;
 use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
 
@@ -29,8 +28,6 @@ pub const MAX_BYTES: usize = 1_200;
 pub const MAX_NAME_BYTES: usize = 64;
 /// The longest title or artist, in bytes.
 pub const MAX_TEXT_BYTES: usize = 128;
-/// Buffers that a station can have, in milliseconds.
-pub const BUFFER_MS: RangeInclusive<u32> = 40..=5_000;
 
 /// Everything that a control datagram can say.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

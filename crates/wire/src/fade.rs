@@ -113,6 +113,15 @@ fn ramp(block: &mut [f32], from: f32, to: f32) {
     }
 }
 
+/// Multiplies stereo samples by a gain that moves linearly from one value to another.
+pub fn linear_ramp(samples: &mut [f32], [from, to]: [f32; 2]) {
+    let step = (to - from) / (samples.len() / 2).max(1) as f32;
+    for (k, pair) in samples.chunks_exact_mut(2).enumerate() {
+        pair.iter_mut()
+            .for_each(|value| *value *= from + step * k as f32);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

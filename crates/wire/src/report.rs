@@ -5,14 +5,16 @@
 //! ([`Report::check`]): whoever shows them can add them up and divide by them.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::ser::SerializeTuple;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::control::BUFFER_MS;
 use super::ids::{NodeId, StationId};
 
+/// Buffers that a station can have, in milliseconds.
+pub const BUFFER_MS: RangeInclusive<u32> = 40..=5_000;
 /// A total is below this: 20,000 packets a second for 446 years.
 pub const COUNT_LIMIT: u64 = 1 << 48;
 /// The longest repair latency that can be told, in microseconds: 33 s, longer than the longest buffer.

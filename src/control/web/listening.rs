@@ -13,7 +13,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{Answer, BLOCKS, Client, JSON, What, content, refused};
-use crate::outlets::on_air::{OggStream, OnAir, Wanted};
+use crate::control::request::{OnAir, Wanted};
+use crate::outlets::on_air::OggStream;
 use lanradio_wire::{Slot, StationId};
 
 /// Where the stream is.

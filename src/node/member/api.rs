@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use serde_json::{Value, json};
 
 use super::{Member, news};
+use crate::control::news::ms_of;
 use crate::control::request::{Answer, Question, What};
 use crate::monitor::listener_health::report_json;
 use crate::monitor::{absences, metrics};
@@ -18,7 +19,6 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::apart::{BEGINNING, ENDING, pieces_of};
 use lanradio_wire::control::EndReason;
-use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::report::Report;
 use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
@@ -36,7 +36,7 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
         What::Status => status(member, own, now),
         What::Metrics => Answer::Content {
             kind: metrics::KIND,
-            bytes: metrics::text(member, now).into_bytes(),
+            bytes: metrics::text(&member.engine, member.statistics().rejected, now).into_bytes(),
         },
         What::Dismiss(name) => dismiss(member, name.as_deref()),
         What::Programme => content(programme(member)),
@@ -210,10 +210,6 @@ fn queue(member: &Member, now: Instant) -> Answer {
         );
     }
     content(json!(news::queue(member, now)))
-}
-
-pub(crate) fn ms_of(frames: u64) -> u64 {
-    frames.saturating_mul(FRAME_MICROS) / 1_000
 }
 
 /// `GET /status`, which `status --json` prints as it is: what is on air, and how each node fares.

@@ -10,8 +10,7 @@ use std::time::Duration;
 
 use super::Member;
 use super::covers::Covers;
-use crate::control::news::{News, Queue, Role, Room, Rooms, Song, SongState};
-use crate::node::member::api::ms_of;
+use crate::control::news::{News, Queue, Role, Room, Rooms, Song, SongState, ms_of};
 use crate::node::session::Session;
 use lanradio_core::station::Node;
 use lanradio_core::station::mix::LIVE;

@@ -3,7 +3,8 @@
 //! A frame comes from the player if it has one, and otherwise from the plan.
 
 use super::Member;
-use crate::outlets::on_air::{OnAir, SILENT_PACKET, Wanted};
+use crate::control::request::{OnAir, Wanted};
+use crate::outlets::on_air::SILENT_PACKET;
 use lanradio_core::station::programme::KEPT_FRAMES;
 use lanradio_media::mixer::Desk;
 use lanradio_sys::terminal::sanitize;

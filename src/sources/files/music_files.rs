@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 
 use walkdir::{DirEntry, WalkDir};
 
-use super::playlists;
+use super::playlists::{self, ends_in};
+use crate::sources::radio::{address_of, pipe_of};
 use lanradio_media::text::{code_page, decode};
-use lanradio_sys::system::console;
 use lanradio_sys::system::files::{is_marked_hidden, path_of};
 
 /// Endings of files with sound in them, also of a kind that cannot be played: whoever has such files is told.
@@ -116,8 +116,7 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
 
 /// The path that a word means.
 fn meant(word: &Path) -> Result<PathBuf, MusicError> {
-    if word == Path::new("-") || crate::sources::radio::address_of(word).is_some() || word.exists()
-    {
+    if word == Path::new("-") || address_of(word).is_some() || word.exists() {
         return Ok(word.to_owned());
     }
     let text = word.to_string_lossy();
@@ -161,12 +160,6 @@ fn is_address(text: &str) -> bool {
     scheme.is_some_and(|scheme| {
         !scheme.is_empty() && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric())
     })
-}
-
-/// What plays an address, ready to be pasted into a shell.
-pub(crate) fn pipe_of(address: &str) -> String {
-    let quoted = console::quoted(address);
-    format!("ffmpeg -nostdin -v error -i {quoted} -f wav - | lanradio send -")
 }
 
 /// All music in a folder and in the folders in it.
@@ -241,11 +234,6 @@ fn files_of(playlist: &Path) -> Result<(Vec<PathBuf>, Vec<PathBuf>), MusicError>
         }
     }
     Ok((files, elsewhere))
-}
-
-pub(crate) fn ends_in(path: &Path, endings: &[&str]) -> bool {
-    let ending = path.extension().and_then(OsStr::to_str);
-    ending.is_some_and(|ending| endings.iter().any(|one| one.eq_ignore_ascii_case(ending)))
 }
 
 #[cfg(test)]

@@ -2,11 +2,11 @@
 //!
 //! Entries are returned as written; the caller resolves them.
 
+use std::ffi::OsStr;
 use std::path::Path;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-use super::music_files::ends_in;
 use lanradio_media::text::utf_16;
 
 /// Endings of playlists.
@@ -69,4 +69,10 @@ fn decoded(bytes: &[u8]) -> String {
     let is_old = |encoding: &&Encoding| ![UTF_16LE, UTF_16BE].contains(encoding);
     let encoding = encoding.filter(is_old).unwrap_or(UTF_8);
     encoding.decode(bytes).0.into_owned()
+}
+
+/// True if the path has one of these extensions, in any letter case.
+pub(crate) fn ends_in(path: &Path, endings: &[&str]) -> bool {
+    let ending = path.extension().and_then(OsStr::to_str);
+    ending.is_some_and(|ending| endings.iter().any(|one| one.eq_ignore_ascii_case(ending)))
 }

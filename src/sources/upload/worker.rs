@@ -131,7 +131,7 @@ fn announce(upload: &Upload, chimes: bool, config: SendConfig, target: &Target, 
             id,
             title: "Announcement".into(),
             artist: String::new(),
-            duration_ms: frames.map(crate::node::member::api::ms_of),
+            duration_ms: frames.map(crate::control::news::ms_of),
         })
     };
     let encoding = options.encoding(config.encoder);

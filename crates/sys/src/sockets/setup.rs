@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV6};
 use socket2::{Domain, InterfaceIndexOrAddress, Protocol, SockAddr, Socket, Type};
 
 use super::{SocketConfig, SocketError, ports};
-use crate::interface::{Interface, is_link_local_v6};
+use crate::adapter::{Interface, is_link_local_v6};
 use crate::system::sockets as system;
 
 /// Receive buffer to ask for: 20 s of a station, or a long stall under a flood.

@@ -9,7 +9,7 @@ use socket2::Socket;
 
 use super::interfaces::list;
 use super::wait::{Event, Source};
-use crate::interface::Interface;
+use crate::adapter::Interface;
 use crate::thread;
 
 /// How often the interfaces are listed.

@@ -4,7 +4,8 @@ pub mod console;
 pub mod files;
 pub mod interfaces;
 pub mod keys;
-pub mod signals;
+pub(crate) mod signal_mask;
+pub(crate) mod signals;
 pub mod sockets;
 pub mod wait;
 

@@ -10,7 +10,7 @@ use nix::sys::socket::SockaddrStorage;
 use super::kernel;
 pub(crate) use super::kernel::Changes;
 use super::sockets::socket_address;
-use crate::interface::Interface;
+use crate::adapter::Interface;
 
 /// All interfaces, in any order.
 pub fn list() -> io::Result<Vec<Interface>> {

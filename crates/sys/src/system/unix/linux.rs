@@ -17,7 +17,7 @@ use nix::sys::socket::{setsockopt, sockopt};
 use nix::time::ClockId;
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::interface::Interface;
+use crate::adapter::Interface;
 pub(crate) use igmp::announces_leaving;
 pub use igmp::has_old_querier;
 pub(crate) use netlink::Changes;

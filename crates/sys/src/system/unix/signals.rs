@@ -9,11 +9,10 @@ use std::io::{self, PipeReader, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use nix::sys::signal::{SigSet, SigmaskHow, Signal};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::{SigId, flag, low_level};
 
-use crate::signals::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::system::{FORCED_EXIT_CODE, ONE_WISH};
 use crate::thread;
 use crate::wait::Waker;
 
@@ -66,17 +65,6 @@ pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Han
     Ok(handlers)
 }
 
-/// Starts a thread that gets none of these signals: two that come at once would otherwise be handled side by side, and neither would see
-/// that it is the second one.
-pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-    // A thread inherits the mask of the one that starts it.
-    let ending = SigSet::from_iter([Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP]);
-    let mask = ending.thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
-    let started = start();
-    mask.thread_set_mask()?;
-    started
-}
-
 /// The same as Ctrl-C.
 pub fn interrupt() {
     let _no_such_signal = low_level::raise(SIGINT);
@@ -121,7 +109,7 @@ mod tests {
         child
             .args([
                 "--exact",
-                &format!("io::system::unix::signals::tests::{test}"),
+                &format!("system::unix::signals::tests::{test}"),
                 "--nocapture",
             ])
             .env(CHILD, test);

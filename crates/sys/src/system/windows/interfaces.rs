@@ -8,7 +8,7 @@ use std::sync::{PoisonError, RwLock};
 
 use netdev::interface::types::InterfaceType;
 
-use crate::interface::Interface;
+use crate::adapter::Interface;
 pub(crate) use crate::system::portable::Changes;
 
 /// Parts of the names and descriptions of adapters that lead to virtual machines or a VPN: many are called `Ethernet 2`. Hyper-V's other

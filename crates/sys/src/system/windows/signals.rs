@@ -14,7 +14,7 @@ use std::time::Duration;
 use windows_sys::Win32::System::Console::{CTRL_BREAK_EVENT, CTRL_C_EVENT, SetConsoleCtrlHandler};
 
 use super::{succeeded, uptime};
-use crate::signals::{FORCED_EXIT_CODE, ONE_WISH};
+use crate::system::{FORCED_EXIT_CODE, ONE_WISH};
 use crate::wait::Waker;
 
 /// A node of this process that wants to be told.
@@ -56,11 +56,6 @@ pub(crate) fn register(asked: &Arc<AtomicBool>, waker: &Waker) -> io::Result<Han
         typed_at: None,
     });
     Ok(Handlers(Arc::clone(asked)))
-}
-
-/// Starts a thread. No signal interrupts one here.
-pub(crate) fn masked<T>(start: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-    start()
 }
 
 /// The same as Ctrl-C.

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::interface::Interface;
+use crate::adapter::Interface;
 
 /// Whether others would be told that this node leaves `group`, if it did. Where that is not known it counts as so.
 pub(crate) fn announces_leaving(group: IpAddr, interface: &Interface) -> bool {

@@ -1,0 +1,142 @@
+//! One network interface, as the operating system describes it.
+
+use std::fmt;
+use std::net::{IpAddr, Ipv6Addr};
+
+use lanradio_wire::link::Link;
+
+/// Interfaces that lead to containers, virtual machines or a VPN rather than to the neighbours.
+const VIRTUAL_PREFIXES: [&str; 16] = [
+    "br-",
+    "cilium",
+    "cni",
+    "docker",
+    "flannel",
+    "incusbr",
+    "lxcbr",
+    "lxdbr",
+    "podman",
+    "tailscale",
+    "tap",
+    "vboxnet",
+    "veth",
+    "virbr",
+    "vmnet",
+    "zt",
+];
+
+/// A network interface as the kernel describes it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Interface {
+    /// `eth0`.
+    pub name: String,
+    /// The kernel's number of it, which changes when it is removed and made again.
+    pub index: u32,
+    /// IPv4 and IPv6, in the kernel's order.
+    pub addresses: Vec<IpAddr>,
+    /// Switched on. (A cable that is out does not switch it off.)
+    pub up: bool,
+    /// A cable is in it, or an access point there.
+    pub running: bool,
+    /// Can send to groups, says its driver.
+    pub multicast: bool,
+    /// `lo`.
+    pub loopback: bool,
+    /// A tunnel or dial-up line with one machine at the other end.
+    pub point_to_point: bool,
+    /// Its driver is that of a virtual machine or a VPN, whatever it is called.
+    pub virtual_driver: bool,
+    /// Wi-Fi, as far as the system says.
+    pub wireless: bool,
+}
+
+impl Interface {
+    /// The address to send from to `group`: of its family, and not link-local if there is another.
+    pub fn source_for(&self, group: IpAddr) -> Option<IpAddr> {
+        let mut candidates = self
+            .addresses
+            .iter()
+            .filter(|address| address.is_ipv4() == group.is_ipv4());
+        let first = candidates.clone().next();
+        candidates
+            .find(|address| !is_link_local(address))
+            .or(first)
+            .copied()
+    }
+
+    /// How it is, for `group`.
+    pub fn link(&self, group: IpAddr) -> Link {
+        match self {
+            _ if !self.up => Link::SwitchedOff,
+            _ if !self.running => Link::NoCarrier,
+            _ if self.source_for(group).is_none() => Link::NoAddress,
+            _ => Link::There,
+        }
+    }
+
+    /// Why it is not used for `group` unless it is asked for; `None`: it would do.
+    pub fn why_skipped(&self, group: IpAddr) -> Option<&'static str> {
+        let reasons = [
+            (self.loopback, "reaches this computer only"),
+            (
+                self.point_to_point,
+                "point-to-point (a VPN or dial-up line)",
+            ),
+            (self.is_virtual(), "leads to containers or virtual machines"),
+            (!self.up, "switched off"),
+            (!self.multicast, "does not support multicast"),
+            (
+                self.source_for(group).is_none(),
+                "has no address of the group's IP version",
+            ),
+        ];
+        let first = reasons.into_iter().find(|(applies, _)| *applies);
+        first.map(|(_, reason)| reason)
+    }
+
+    /// True if it would do for `group` without being asked for.
+    pub(crate) fn is_suitable(&self, group: IpAddr) -> bool {
+        self.why_skipped(group).is_none()
+    }
+
+    pub(crate) fn is_excluded(&self) -> bool {
+        self.point_to_point || self.is_virtual()
+    }
+
+    pub(crate) fn is_virtual(&self) -> bool {
+        self.virtual_driver
+            || VIRTUAL_PREFIXES
+                .iter()
+                .any(|prefix| self.name.starts_with(prefix))
+    }
+}
+
+impl fmt::Display for Interface {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let addresses: Vec<String> = self.addresses.iter().map(IpAddr::to_string).collect();
+        let addresses = if addresses.is_empty() {
+            "no address".to_owned()
+        } else {
+            addresses.join(", ")
+        };
+        write!(
+            f,
+            "{} ({addresses}{})",
+            self.name,
+            if self.up { "" } else { ", down" }
+        )
+    }
+}
+
+/// `169.254.0.0/16` or `fe80::/10`.
+pub(crate) fn is_link_local(address: &IpAddr) -> bool {
+    match address {
+        IpAddr::V4(v4) => v4.is_link_local(),
+        IpAddr::V6(v6) => is_link_local_v6(v6),
+    }
+}
+
+/// `fe80::/10`.
+pub(crate) fn is_link_local_v6(address: &Ipv6Addr) -> bool {
+    address.segments()[0] & 0xffc0 == 0xfe80
+}
