@@ -8,7 +8,7 @@
 //! Needs what the LAN tests need, `ffplay`, and `gst-launch-1.0` with the base and good plugins. Where mpv is missing, only its
 //! part is skipped, which is said. `LANRADIO_KEEP=1` keeps the recordings.
 
-pub(crate) mod judge;
+pub(crate) use testkit::alignment as judge;
 mod ours;
 mod theirs;
 pub(crate) mod tools;

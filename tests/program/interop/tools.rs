@@ -1,103 +1,48 @@
-//! Programs of others on a host of the test network, and what they recorded.
+//! Third-party players and senders on a virtual network, and their recordings.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
-use std::process::{Child, Command};
-use std::sync::OnceLock;
+use std::process::Command;
 
-use nix::sys::signal::{self, Signal};
-use nix::unistd::Pid;
+use testkit::{Lan, Process, wait_until};
 
-use crate::lan::net::Lan;
-use crate::lan::process::{on, wait_until};
-
-/// Another program. Dropping it kills it, and in a panic shows what it had to say.
-pub(crate) struct Tool {
-    name: String,
-    child: Child,
-    log: std::path::PathBuf,
+/// Starts `program` on host number `host`, with the words of `line` as arguments.
+pub(crate) fn start(lan: &Lan, host: usize, name: &str, program: &str, line: &str) -> Process {
+    let words: Vec<_> = line.split_whitespace().collect();
+    lan.start_tool(host, name, program, &words)
 }
 
-impl Tool {
-    /// Starts `program` with `arguments` (separated by blanks) on host number `host`.
-    pub(crate) fn start(
-        lan: &Lan,
-        host: usize,
-        name: &str,
-        program: &str,
-        arguments: &str,
-    ) -> Tool {
-        Tool::with_words(
-            lan,
-            host,
-            name,
-            program,
-            &arguments.split_whitespace().collect::<Vec<_>>(),
-        )
-    }
-
-    /// The same with arguments that may have blanks.
-    pub(crate) fn with_words(
-        lan: &Lan,
-        host: usize,
-        name: &str,
-        program: &str,
-        words: &[&str],
-    ) -> Tool {
-        let log = lan.dir.join(format!("{name}.log"));
-        let mut command: Command = on(&lan.hosts[host], program);
-        command.args(words);
-        command
-            .stdout(File::create(&log).unwrap())
-            .stderr(File::options().append(true).open(&log).unwrap());
-        let child = command.spawn().unwrap();
-        Tool {
-            name: name.into(),
-            child,
-            log,
-        }
-    }
-
-    pub(crate) fn signal(&self, signal: Signal) {
-        signal::kill(Pid::from_raw(self.child.id().cast_signed()), signal).unwrap();
-    }
-
-    /// Kills it as the loss of its machine would: no goodbye.
-    pub(crate) fn kill(mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
-
-    /// Waits for its end.
-    pub(crate) fn wait(&mut self) {
-        let what = format!("the end of {}", self.name);
-        wait_until(&what, || !self.is_running());
-    }
-
-    pub(crate) fn is_running(&mut self) -> bool {
-        self.child.try_wait().unwrap().is_none()
-    }
-}
-
-impl Drop for Tool {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-        if std::thread::panicking() {
-            let log = fs::read_to_string(&self.log).unwrap_or_default();
-            println!(
-                "--- {}\n{}",
-                self.name,
-                &log[log.len().saturating_sub(2_000)..]
-            );
-        }
+/// Panics unless GStreamer is installed with the elements that the tests use.
+pub(crate) fn require_gstreamer() {
+    testkit::require("gst-launch-1.0");
+    for element in [
+        "udpsrc",
+        "rtpjitterbuffer",
+        "rtpopuspay",
+        "opusdec",
+        "wavparse",
+    ] {
+        let mut inspect = Command::new("gst-inspect-1.0");
+        // This also fills the shared registry, so that a player does not have to scan its plugins while the music runs.
+        inspect.env(
+            "GST_REGISTRY",
+            testkit::cache_folder().join("gstreamer.bin"),
+        );
+        assert!(
+            inspect
+                .args(["--exists", element])
+                .status()
+                .unwrap()
+                .success(),
+            "this test needs GStreamer's `{element}` (on Debian: apt install gstreamer1.0-plugins-base gstreamer1.0-plugins-good)"
+        );
     }
 }
 
 /// Bytes of a second of raw 16-bit stereo at 48 kHz.
 const SECOND: u64 = 48_000 * 4;
 
-/// Waits until a file has so many seconds of sound.
+/// Waits until the file holds `seconds` of sound.
 pub(crate) fn await_sound(path: &Path, seconds: u64) {
     wait_until(&format!("{seconds} s in {}", path.display()), || {
         fs::metadata(path).is_ok_and(|about| about.len() >= seconds * SECOND)
@@ -116,50 +61,55 @@ pub(crate) fn raw_stereo(path: &Path) -> Vec<Vec<f32>> {
     vec![side(0), side(1)]
 }
 
-/// Says why these tests cannot run, once per test; fails instead where tests must run (`CI=true`).
-pub(crate) fn require() -> Option<()> {
-    static MISSING: OnceLock<bool> = OnceLock::new();
-    let missing = *MISSING.get_or_init(|| {
-        let elements = [
-            "udpsrc",
-            "rtpjitterbuffer",
-            "rtpopuspay",
-            "opusdec",
-            "wavparse",
-        ];
-        let exists = |element: &&str| {
-            let asked = Command::new("gst-inspect-1.0")
-                .args(["--exists", element])
-                .status();
-            asked.is_ok_and(|status| status.success())
-        };
-        !has("ffplay") || !elements.iter().all(exists)
-    });
-    if missing {
-        let what = "ffplay, and gst-launch-1.0 with the base and good plugins of GStreamer (scripts/setup.sh test)";
-        assert!(
-            !in_ci(),
-            "interop tests need {what}, and CI=true forbids skipping them"
-        );
-        say(&format!("SKIPPED: interop tests need {what}"));
-        return None;
+#[allow(unused_imports, reason = "temporary")]
+pub(crate) use old_names::*;
+
+/// Former names, kept until all suites use the current ones.
+#[allow(dead_code, reason = "temporary")]
+mod old_names {
+    use testkit::{Lan, Process};
+
+    pub(crate) struct Tool(Process);
+
+    impl Tool {
+        pub(crate) fn start(lan: &Lan, host: usize, name: &str, program: &str, line: &str) -> Tool {
+            Tool(super::start(lan, host, name, program, line))
+        }
+
+        pub(crate) fn with_words(
+            lan: &Lan,
+            host: usize,
+            name: &str,
+            program: &str,
+            words: &[&str],
+        ) -> Tool {
+            Tool(lan.start_tool(host, name, program, words))
+        }
     }
-    crate::lan::net::require()
-}
 
-/// Whether tests must run (`CI=true`).
-pub(crate) fn in_ci() -> bool {
-    std::env::var_os("CI").is_some_and(|value| value == "true")
-}
+    impl std::ops::Deref for Tool {
+        type Target = Process;
 
-/// Whether there is such a program.
-pub(crate) fn has(program: &str) -> bool {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&folders).any(|folder| folder.join(program).is_file())
-}
+        fn deref(&self) -> &Process {
+            &self.0
+        }
+    }
 
-/// A line that is seen also when the test passes (which swallows what `eprintln!` says).
-pub(crate) fn say(line: &str) {
-    use std::io::Write as _;
-    let _ = writeln!(std::io::stderr(), "{line}");
+    pub(crate) fn require() -> Option<()> {
+        super::require_gstreamer();
+        Some(())
+    }
+
+    pub(crate) fn in_ci() -> bool {
+        true
+    }
+
+    pub(crate) fn has(program: &str) -> bool {
+        testkit::require(program);
+        true
+    }
+
+    pub(crate) fn say(line: &str) {
+        println!("{line}");
+    }
 }

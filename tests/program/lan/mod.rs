@@ -8,14 +8,8 @@
 //! Needs root and `ip`, `nft`, `ffmpeg`, `unshare`. Without them each test says so in one line; under `CI=true` it fails.
 //! `LANRADIO_PROOF=1` runs the long versions, `LANRADIO_KEEP=1` keeps the folder with logs and WAV files.
 
-pub(crate) mod capture;
-pub(crate) mod garbage;
-pub(crate) mod measure;
-pub(crate) mod music;
-pub(crate) mod net;
-pub(crate) mod process;
-pub(crate) mod reference;
-pub(crate) mod wav;
+mod old_paths;
+pub(crate) use old_paths::*;
 
 mod faults;
 mod formats;

@@ -10,17 +10,7 @@ use crate::lan::process::on;
 use crate::lan::{measure, music, reference, wav};
 use crate::takeover::stalls::again_after_a_stall;
 
-/// How far each arrival is off the 20 ms grid, in ms, by index; the grid's phase is the median.
-pub(crate) fn deviations_ms(frames: &[capture::Frame]) -> Vec<f64> {
-    let offsets = reference::offsets(frames);
-    let first = frames[0].at_ns;
-    let late = |(frame, offset): (&capture::Frame, &i64)| {
-        (frame.at_ns - first - offset * 20_000_000) as f64 / 1e6
-    };
-    let raw: Vec<_> = frames.iter().zip(&offsets).map(late).collect();
-    let phase = measure::percentile(&raw, 50.0);
-    raw.iter().map(|value| value - phase).collect()
-}
+pub(crate) use testkit::reference::deviations_ms;
 
 #[test]
 fn packets_leave_in_order_from_one_socket_and_nothing_else_is_on_the_media_port() {

@@ -1,21 +1,60 @@
-//! What should the listeners have played? The captured packets, decoded straight with libopus.
+//! Reference sound and packets, made directly with libopus, and assertions that compare against them.
 //!
-//! No jitter buffer, no clock, no concealment: frame after frame into one decoder.
+//! Frames go through one decoder in order, with no jitter buffer, clock or concealment.
 
 use std::collections::BTreeSet;
+use std::fs;
 
-use opus::{Channels, Decoder};
+use opus::{Application, Bitrate, Channels, Decoder, Encoder};
 
-use crate::lan::capture::Frame;
-use crate::lan::wav::Block;
+use crate::capture::Frame;
+use crate::music::Music;
+pub use crate::sound::frames_of;
+use crate::wav::Block;
+use crate::{cache_folder, measure, seed};
 
-/// The blocks of `frames`, in their order.
-pub(crate) fn decode(frames: &[Frame]) -> Vec<Block> {
+/// The Opus packets that `send` must produce by default from a 16-bit file of `music` (48 kHz, stereo).
+///
+/// libopus gives the same bytes for the same samples on one machine. Encoding takes seconds and every test is a process of its own, so
+/// the result is cached on disk. The key covers the samples, the version of libopus and this source file.
+pub fn encode(music: &Music) -> Vec<Vec<u8>> {
+    let file = music.wav();
+    let mut key = blake3::Hasher::new();
+    key.update(include_bytes!("reference.rs"))
+        .update(opus::version().as_bytes())
+        .update(&file);
+    let path = cache_folder().join(format!("{}.packets", key.finalize()));
+    let cached = fs::read(&path).ok();
+    if let Some(packets) = cached.and_then(|bytes| postcard::from_bytes(&bytes).ok()) {
+        return packets;
+    }
+    let packets = encode_samples(&crate::sound::raw_samples(&file[44..]));
+    // Renamed into place, so that a concurrent test never reads half a file.
+    let partial = path.with_extension(seed::fresh().to_string());
+    fs::write(&partial, postcard::to_stdvec(&packets).unwrap()).unwrap();
+    fs::rename(partial, path).unwrap();
+    packets
+}
+
+/// Frames of 20 ms at 128 kbit/s without inter-frame prediction, padded with silence for the encoder's look-ahead.
+fn encode_samples(stereo: &[i16]) -> Vec<Vec<u8>> {
+    let mut encoder = Encoder::new(48_000, Channels::Stereo, Application::Audio).unwrap();
+    encoder.set_bitrate(Bitrate::Bits(128_000)).unwrap();
+    encoder.set_complexity(10).unwrap();
+    encoder.set_prediction_disabled(true).unwrap();
+    let mut samples: Vec<f32> = stereo.iter().map(|s| f32::from(*s) / 32_768.0).collect();
+    samples.resize(frames_of(stereo.len() / 2) * 1920, 0.0);
+    let encode = |frame| encoder.encode_vec_float(frame, 1_275).unwrap();
+    samples.chunks_exact(1920).map(encode).collect()
+}
+
+/// Decodes `frames` in the given order.
+pub fn decode(frames: &[Frame]) -> Vec<Block> {
     decode_payloads(frames.iter().map(|frame| &frame.opus))
 }
 
-/// The same of bare Opus packets.
-pub(crate) fn decode_payloads<'a>(payloads: impl Iterator<Item = &'a Vec<u8>>) -> Vec<Block> {
+/// Like [`decode`], for bare Opus packets.
+pub fn decode_payloads<'a>(payloads: impl Iterator<Item = &'a Vec<u8>>) -> Vec<Block> {
     let mut decoder = Decoder::new(48_000, Channels::Stereo).unwrap();
     let mut blocks = Vec::new();
     for payload in payloads {
@@ -35,7 +74,7 @@ fn to_integer(sample: f32) -> i16 {
 }
 
 /// How far each frame is behind the first one, by sequence number; wraps are followed, order need not be kept.
-pub(crate) fn offsets(frames: &[Frame]) -> Vec<i64> {
+pub fn offsets(frames: &[Frame]) -> Vec<i64> {
     let mut newest = 0_i64;
     let mut offsets = Vec::with_capacity(frames.len());
     for frame in frames {
@@ -49,14 +88,25 @@ pub(crate) fn offsets(frames: &[Frame]) -> Vec<i64> {
     offsets
 }
 
-/// The same as [`assert_one_timeline`], all of it sent by one leader.
-pub(crate) fn assert_one_run(frames: &[Frame]) {
+/// How far each arrival is off the 20 ms grid, in ms, by index; the grid's phase is the median.
+pub fn deviations_ms(frames: &[Frame]) -> Vec<f64> {
+    let offsets = offsets(frames);
+    let first = frames[0].at_ns;
+    let late =
+        |(frame, offset): (&Frame, &i64)| (frame.at_ns - first - offset * 20_000_000) as f64 / 1e6;
+    let raw: Vec<_> = frames.iter().zip(&offsets).map(late).collect();
+    let phase = measure::percentile(&raw, 50.0);
+    raw.iter().map(|value| value - phase).collect()
+}
+
+/// Like [`assert_one_timeline`], and one leader must have sent all frames.
+pub fn assert_one_run(frames: &[Frame]) {
     assert_one_timeline(frames);
     assert_eq!(terms(frames).len(), 1, "one term: {:?}", terms(frames));
 }
 
 /// The terms of these frames in the order in which they came, each with its first frame.
-pub(crate) fn terms(frames: &[Frame]) -> Vec<(usize, (u32, u32))> {
+pub fn terms(frames: &[Frame]) -> Vec<(usize, (u32, u32))> {
     let mut terms: Vec<(usize, (u32, u32))> = Vec::new();
     for (index, frame) in frames.iter().enumerate() {
         let term = (frame.term_counter, frame.leader);
@@ -69,7 +119,7 @@ pub(crate) fn terms(frames: &[Frame]) -> Vec<(usize, (u32, u32))> {
 
 /// Panics unless `frames` are one station's frames, one after the other, with nothing missing and nothing twice, on
 /// one timeline of one run: the marker on the first only, the timestamp 960 further each time, one source.
-pub(crate) fn assert_one_timeline(frames: &[Frame]) {
+pub fn assert_one_timeline(frames: &[Frame]) {
     let first = frames.first().expect("some frames");
     assert!(first.marker, "the first frame of a run carries the marker");
     for (index, pair) in frames.windows(2).enumerate() {
@@ -96,7 +146,7 @@ pub(crate) fn assert_one_timeline(frames: &[Frame]) {
 }
 
 /// Panics unless bits 16 and up of the index in each header agree with a count from `first`.
-pub(crate) fn assert_high_bits(frames: &[Frame], first: u64) {
+pub fn assert_high_bits(frames: &[Frame], first: u64) {
     for (index, offset) in offsets(frames).into_iter().enumerate() {
         let n = first.checked_add_signed(offset).unwrap();
         assert_eq!(
@@ -107,17 +157,8 @@ pub(crate) fn assert_high_bits(frames: &[Frame], first: u64) {
     }
 }
 
-/// How many frames a 48 kHz source of `samples` samples makes: the padding flushes the encoder's 312 samples.
-pub(crate) fn frames_of(samples: usize) -> usize {
-    if samples < 960 {
-        1
-    } else {
-        (samples + 312).div_ceil(960)
-    }
-}
-
 /// Panics, naming the places, unless the two are the same sound.
-pub(crate) fn assert_same(heard: &[Block], expected: &[Block], whose: &str) {
+pub fn assert_same(heard: &[Block], expected: &[Block], whose: &str) {
     let wrong = different(heard, expected);
     assert!(
         wrong.is_empty() && heard.len() == expected.len(),
@@ -130,7 +171,7 @@ pub(crate) fn assert_same(heard: &[Block], expected: &[Block], whose: &str) {
 }
 
 /// The blocks that are not the same in both, as far as both reach.
-pub(crate) fn different(heard: &[Block], expected: &[Block]) -> Vec<usize> {
+pub fn different(heard: &[Block], expected: &[Block]) -> Vec<usize> {
     let pairs = heard.iter().zip(expected).enumerate();
     pairs
         .filter(|(_, (heard, expected))| heard != expected)
@@ -140,7 +181,7 @@ pub(crate) fn different(heard: &[Block], expected: &[Block]) -> Vec<usize> {
 
 /// Panics unless `heard` is `expected` everywhere but in the holes and the three frames after each of them. Returns how
 /// many of the missing blocks sound different, as they must.
-pub(crate) fn assert_same_around_holes(
+pub fn assert_same_around_holes(
     heard: &[Block],
     expected: &[Block],
     holes: &BTreeSet<usize>,

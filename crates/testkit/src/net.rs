@@ -1,123 +1,75 @@
-//! A local network that exists only for one test: hosts are network namespaces, the switch is a bridge in another.
+//! A virtual local network for one test.
 //!
-//! Everything is named after this process, so that dropping a [`Lan`] (also in a panic) removes exactly what it made, and
-//! the next run can remove what a killed one left behind.
+//! Each host is a network namespace, and the switch is a bridge in another one. Their names contain the id of the test process and a
+//! random number. Dropping a [`Lan`], even in a panic, removes exactly what it created, and a later run removes what a killed one left.
 
 use std::fs;
-use std::io::Write as _;
 use std::net::{Ipv4Addr, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
+use std::process::{Command, Stdio};
+use std::sync::Once;
 
 use nix::sched::{CloneFlags, setns};
 
-use crate::in_full;
+use crate::environment::{remove_folder, require, require_root, run};
+use crate::process::Process;
+use crate::seed;
+use crate::wait::wait_until;
 
-/// Networks that share the machine now, or [`ALONE`]: tests that measure time have it alone. (No `RwLock`: a test may make two networks,
-/// and its second one must not wait for a test that waits for its first one to go.)
-static USERS: Mutex<usize> = Mutex::new(0);
-static FEWER: Condvar = Condvar::new();
-const ALONE: usize = usize::MAX;
-
-/// Hosts have clocks that disagree by up to a million seconds: a program that compares them fails here.
+/// The clocks of hosts differ by up to a million seconds, so a program that compares them directly fails.
 const CLOCK_OFFSETS_S: [u32; 5] = [1_000, 999_983, 47_111, 333_333, 700_001];
 
-/// Whether every network has a passphrase (`LANRADIO_LOCKED=1`): any test of takeover and repair is one of the gate, too.
-pub(crate) fn is_always_locked() -> bool {
+/// Whether every network has a passphrase (`LANRADIO_LOCKED=1`), so that any test also exercises authentication.
+pub fn is_always_locked() -> bool {
     std::env::var_os("LANRADIO_LOCKED").is_some()
-}
-
-/// One network's use of the machine.
-struct Quiet {
-    is_alone: bool,
-}
-
-impl Quiet {
-    fn wait(is_alone: bool) -> Quiet {
-        let is_busy = |users: &mut usize| *users == ALONE || (is_alone && *users > 0);
-        let users = USERS.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut users = FEWER
-            .wait_while(users, is_busy)
-            .unwrap_or_else(PoisonError::into_inner);
-        *users = if is_alone { ALONE } else { *users + 1 };
-        Quiet { is_alone }
-    }
-}
-
-impl Drop for Quiet {
-    fn drop(&mut self) {
-        let mut users = USERS.lock().unwrap_or_else(PoisonError::into_inner);
-        *users = if self.is_alone { 0 } else { *users - 1 };
-        FEWER.notify_all();
-    }
 }
 
 /// One host: a namespace with the interface `lan0`.
 #[derive(Debug, Clone)]
-pub(crate) struct Host {
+pub struct Host {
     /// The name of its network namespace.
-    pub(crate) namespace: String,
+    pub namespace: String,
     /// The name of its port on the switch.
-    pub(crate) port: String,
+    pub port: String,
     /// The name of the switch's namespace.
-    pub(crate) switch: String,
+    pub switch: String,
     /// Its IPv4 address on `lan0`.
-    pub(crate) ip: Ipv4Addr,
-    /// Where its user's settings and key are: its network's folder.
-    pub(crate) settings: PathBuf,
-    /// How far its monotonic clock is ahead of the machine's, in seconds; its boot clock even more.
-    pub(crate) clock_offset_s: u32,
+    pub ip: Ipv4Addr,
+    /// The folder of its settings and key file, which all hosts of the network share.
+    pub settings: PathBuf,
+    /// How far its monotonic clock is ahead of the machine's, in seconds.
+    pub clock_offset_s: u32,
 }
 
 /// A switch and its hosts. Dropping it removes them.
-pub(crate) struct Lan {
+#[derive(Debug)]
+pub struct Lan {
     /// The hosts, in the order asked for.
-    pub(crate) hosts: Vec<Host>,
+    pub hosts: Vec<Host>,
     /// A folder for this test's files.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
     /// The namespace of the bridge `sw`.
-    pub(crate) switch: String,
-    _quiet: Quiet,
+    pub switch: String,
 }
 
 impl Lan {
-    /// A network of `hosts` hosts, or nothing (said in one line) where this machine cannot make one.
-    pub(crate) fn new(hosts: usize) -> Option<Lan> {
-        require()?;
-        Some(Lan::build(hosts, Quiet::wait(false)))
-    }
-
-    /// The same, with the machine to itself where figures are made (`LANRADIO_PROOF=1`).
-    pub(crate) fn measured(hosts: usize) -> Option<Lan> {
-        if in_full() {
-            Lan::alone(hosts)
-        } else {
-            Lan::new(hosts)
+    /// Creates a network of `count` hosts. Panics without root.
+    #[track_caller]
+    pub fn new(count: usize) -> Lan {
+        require_root("network and time namespaces");
+        for program in ["ip", "nft", "nsenter", "unshare"] {
+            require(program);
         }
-    }
+        static CLEAN_UP: Once = Once::new();
+        CLEAN_UP.call_once(remove_leftovers);
 
-    /// The same, while no other test of this binary uses the machine: for tests that keep it busy.
-    pub(crate) fn alone(hosts: usize) -> Option<Lan> {
-        require()?;
-        Some(Lan::build(hosts, Quiet::wait(true)))
-    }
-
-    fn build(count: usize, quiet: Quiet) -> Lan {
-        static NUMBER: AtomicU32 = AtomicU32::new(0);
-        let name = format!(
-            "lr-{}-{}",
-            std::process::id(),
-            NUMBER.fetch_add(1, Ordering::Relaxed)
-        );
+        let name = format!("lr-{}-{:08x}", std::process::id(), seed::fresh() as u32);
         let dir = std::env::temp_dir().join(&name);
         fs::create_dir_all(&dir).unwrap();
         let mut lan = Lan {
             hosts: Vec::new(),
             dir,
             switch: format!("{name}-switch"),
-            _quiet: quiet,
         };
         if is_always_locked() {
             lan.lock();
@@ -129,8 +81,8 @@ impl Lan {
         lan
     }
 
-    /// All nodes that are started from now on have one passphrase.
-    pub(crate) fn lock(&self) {
+    /// Gives a shared passphrase to all nodes that are started afterwards.
+    pub fn lock(&self) {
         fs::write(
             self.dir.join("lanradio.key"),
             "six words that all hosts know\n",
@@ -170,7 +122,7 @@ impl Lan {
             ip: Ipv4Addr::new(10, 77, 0, last_byte),
             clock_offset_s: CLOCK_OFFSETS_S[index % CLOCK_OFFSETS_S.len()],
         };
-        // Registered before it is whole: whatever fails below is removed all the same.
+        // Registered first, so that it is removed even if a step below fails.
         self.hosts.push(host.clone());
         let space = host.namespace.as_str();
         ip(&["netns", "add", space]);
@@ -179,12 +131,12 @@ impl Lan {
         host.plug_in();
     }
 
-    /// Waits until the first host and the others hear each other: a link that was just made drops the first packets.
-    pub(crate) fn await_links(&self) {
+    /// Waits until the first host and the others receive each other's packets. A new link drops the first ones.
+    pub fn wait_links(&self) {
         const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(239, 255, 77, 77), 5_100);
         let hear = |from: &Host, to: &Host| {
             let (socket, ear) = (from.socket(), to.ear(GROUP.0, GROUP.1));
-            crate::lan::process::wait_until("a link", || {
+            wait_until("a link", || {
                 socket.send_to(b"ping", GROUP).unwrap();
                 ear.recv(&mut [0; 4]).is_ok()
             });
@@ -195,9 +147,9 @@ impl Lan {
         }
     }
 
-    /// From now on the switch sends a group only where somebody wants it (IGMP and MLD snooping): it is the querier, and asks so
-    /// seldom that it may as well not. In which version, decides what hosts speak.
-    pub(crate) fn snoop(&self, igmp_version: u8) {
+    /// Turns on IGMP and MLD snooping, so that the switch forwards a group only to its members. The switch is the querier, but
+    /// practically never asks. The version of its queries decides which version the hosts use.
+    pub fn snoop(&self, igmp_version: u8) {
         let (igmp, mld) = (igmp_version.to_string(), (igmp_version - 1).to_string());
         let bridge = ["link", "set", "sw", "type", "bridge"];
         let options = [
@@ -205,7 +157,7 @@ impl Lan {
             ["mcast_mld_version", &mld],
             ["mcast_query_interval", "360000"],
             ["mcast_startup_query_interval", "360000"],
-            // As long as answers may take, it lets everything through.
+            // The switch floods for as long as answers may take.
             ["mcast_query_response_interval", "100"],
             ["mcast_snooping", "1"],
             ["mcast_querier", "1"],
@@ -213,7 +165,7 @@ impl Lan {
         for option in options {
             ip_inside(&self.switch, &[&bridge[..], &option[..]].concat());
         }
-        // Until then it floods, reports as well; and who hears another's report does not send its own.
+        // Until then it also floods membership reports, and a host that hears another's report suppresses its own.
         std::thread::sleep(std::time::Duration::from_millis(1_300));
     }
 }
@@ -228,17 +180,13 @@ impl Drop for Lan {
         {
             remove_namespace(space);
         }
-        if std::env::var_os("LANRADIO_KEEP").is_some() {
-            eprintln!("kept {}", self.dir.display());
-        } else {
-            let _ = fs::remove_dir_all(&self.dir);
-        }
+        remove_folder(&self.dir);
     }
 }
 
 impl Host {
     /// Gives the host its interface `lan0`, with a cable to the switch.
-    pub(crate) fn plug_in(&self) {
+    pub fn plug_in(&self) {
         let (space, switch) = (self.namespace.as_str(), self.switch.as_str());
         ip(&[
             "link", "add", "lan0", "netns", space, "type", "veth", "peer", "name", &self.port,
@@ -257,23 +205,22 @@ impl Host {
     }
 
     /// Removes the interface `lan0` as if its adapter was pulled out.
-    pub(crate) fn pull_out(&self) {
+    pub fn pull_out(&self) {
         ip_inside(&self.namespace, &["link", "del", "lan0"]);
     }
 
     /// Gives the host another IPv4 address in place of its own.
-    pub(crate) fn move_to(&mut self, address: Ipv4Addr) {
+    pub fn move_to(&mut self, address: Ipv4Addr) {
         let before = std::mem::replace(&mut self.ip, address);
-        for (change, address) in [("del", before), ("add", address)] {
-            let address = format!("{address}/24");
-            ip_inside(&self.namespace, &["addr", change, &address, "dev", "lan0"]);
-        }
-        let route = ["route", "replace", "224.0.0.0/4", "dev", "lan0"];
-        ip_inside(&self.namespace, &route);
+        // One process makes all changes, so that the host is without an address only for an instant.
+        let script = format!(
+            "addr del {before}/24 dev lan0\naddr add {address}/24 dev lan0\nroute replace 224.0.0.0/4 dev lan0\n"
+        );
+        self.run_script("ip", &["-batch", "-"], &script);
     }
 
-    /// From now on nothing that is sent to the group on these ports gets in here. What is sent to this host alone does.
-    pub(crate) fn drop_group(&self, ports: &str) {
+    /// Drops incoming multicast on these ports. Unicast still arrives.
+    pub fn drop_group(&self, ports: &str) {
         self.nft(&format!(
             "table inet deaf {{
                 chain input {{
@@ -284,25 +231,25 @@ impl Host {
         ));
     }
 
-    /// Ends it.
-    pub(crate) fn let_group_in(&self) {
+    /// Undoes [`Host::drop_group`].
+    pub fn let_group_in(&self) {
         self.nft("delete table inet deaf");
     }
 
-    /// From now on this host says only once that it joins a group; else it repeats that at some time in the ten seconds after.
-    pub(crate) fn report_once(&self) {
+    /// Makes this host report a join only once. By default it repeats the report within ten seconds.
+    pub fn report_once(&self) {
         let script = "echo 1 > /proc/sys/net/ipv4/igmp_qrv";
         run(inside(&self.namespace, "sh").args(["-c", script]));
     }
 
-    /// The switch forgets that this host wants the group.
-    pub(crate) fn be_forgotten(&self, group: &str) {
+    /// Makes the switch forget this host's membership of the group.
+    pub fn be_forgotten(&self, group: &str) {
         let command = ["mdb", "del", "dev", "sw", "port", &self.port, "grp", group];
         run(inside(&self.switch, "bridge").args(command));
     }
 
-    /// Whether the switch knows that this host wants the group.
-    pub(crate) fn is_known(&self, group: &str) -> bool {
+    /// Whether the switch lists this host as a member of the group.
+    pub fn is_known(&self, group: &str) -> bool {
         let listing = run(inside(&self.switch, "bridge").args(["mdb", "show", "dev", "sw"]));
         let text = String::from_utf8(listing.stdout).unwrap();
         let entry = format!("port {} grp {group} ", self.port);
@@ -310,30 +257,37 @@ impl Host {
     }
 
     /// Pulls the cable: the carrier is gone at the host, addresses and memberships stay.
-    pub(crate) fn cut_cable(&self) {
+    pub fn cut_cable(&self) {
         ip_inside(&self.switch, &["link", "set", &self.port, "down"]);
     }
 
     /// Plugs the cable in again.
-    pub(crate) fn mend_cable(&self) {
+    pub fn mend_cable(&self) {
         ip_inside(&self.switch, &["link", "set", &self.port, "up"]);
     }
 
-    /// From now on `per_mille` of the media packets (port 5004) vanish at random on their way in.
-    pub(crate) fn start_loss(&self, per_mille: u32) {
+    /// Drops `per_mille` of the incoming media packets (port 5004), chosen by the test's [`seed`].
+    pub fn start_loss(&self, per_mille: u32) {
         self.lose("udp dport 5004", per_mille);
     }
 
-    /// The same for all that comes by UDP: media, reports and control.
-    pub(crate) fn start_loss_of_all(&self, per_mille: u32) {
+    /// Like [`Host::start_loss`], for all UDP: media, reports and control.
+    pub fn start_loss_of_all(&self, per_mille: u32) {
         self.lose("meta l4proto udp", per_mille);
     }
 
     fn lose(&self, what: &str, per_mille: u32) {
+        // nft's own random numbers cannot be seeded, so it counts packets and drops those at positions that we draw.
+        const PERIOD: u32 = 10_000;
+        let mut rng = seed::rng();
+        let drawn = (0..PERIOD - 1).filter(|_| rng.below(1_000) < per_mille as usize);
+        // The last position is always included, because nft refuses an empty set.
+        let positions: Vec<_> = drawn.chain([PERIOD - 1]).map(|at| at.to_string()).collect();
+        let positions = positions.join(", ");
         self.nft(&format!(
             "table inet loss {{
                 chain lottery {{
-                    numgen random mod 1000 < {per_mille} counter drop
+                    numgen inc mod {PERIOD} {{ {positions} }} counter drop
                 }}
                 chain input {{
                     type filter hook input priority 0
@@ -343,8 +297,8 @@ impl Host {
         ));
     }
 
-    /// From now on nothing comes in by UDP that is for this host alone: whatever it asks for, it gets no answer.
-    pub(crate) fn stop_answers(&self) {
+    /// Drops all incoming unicast UDP, so that this host's requests get no answer.
+    pub fn stop_answers(&self) {
         self.nft(&format!(
             "table ip unanswered {{
                 chain input {{
@@ -356,8 +310,8 @@ impl Host {
         ));
     }
 
-    /// From now on nothing that these hosts send gets in here. (Nothing gets out to them if they do the same.)
-    pub(crate) fn part_from<'a>(&self, others: impl IntoIterator<Item = &'a Host>) {
+    /// Drops all incoming IPv4 packets from `others`. For a full partition, call it on both sides.
+    pub fn part_from<'a>(&self, others: impl IntoIterator<Item = &'a Host>) {
         let addresses: Vec<_> = others.into_iter().map(|host| host.ip.to_string()).collect();
         self.nft(&format!(
             "table ip parted {{
@@ -370,20 +324,20 @@ impl Host {
         ));
     }
 
-    /// Ends it.
-    pub(crate) fn join_again(&self) {
+    /// Undoes [`Host::part_from`].
+    pub fn join_again(&self) {
         self.nft("delete table ip parted");
     }
 
-    /// Ends the loss and says how many packets the kernel dropped.
-    pub(crate) fn stop_loss(&self) -> usize {
-        // The way to the rule goes first and the rule with its counter outlives it: no drop is missed between the two.
+    /// Ends the loss and returns how many packets the kernel dropped.
+    pub fn stop_loss(&self) -> usize {
+        // Only the jump is removed. The rule and its counter stay, so no drop is missed.
         self.nft("flush chain inet loss input");
         self.lost()
     }
 
     /// How many packets the kernel has dropped since the loss began.
-    pub(crate) fn lost(&self) -> usize {
+    pub fn lost(&self) -> usize {
         let mut list = inside(&self.namespace, "nft");
         let listing = run(list.args(["list", "chain", "inet", "loss", "lottery"]));
         let text = String::from_utf8(listing.stdout).unwrap();
@@ -395,28 +349,25 @@ impl Host {
     }
 
     /// Feeds `script` to `nft` on this host.
-    pub(crate) fn nft(&self, script: &str) {
-        let mut child = inside(&self.namespace, "nft")
-            .args(["-f", "-"])
-            .stdin(Stdio::piped())
-            .spawn()
-            .unwrap();
-        child
-            .stdin
-            .take()
-            .unwrap()
-            .write_all(script.as_bytes())
-            .unwrap();
-        assert!(child.wait().unwrap().success(), "nft refused: {script}");
+    pub fn nft(&self, script: &str) {
+        self.run_script("nft", &["-f", "-"], script);
+    }
+
+    fn run_script(&self, program: &str, arguments: &[&str], script: &str) {
+        let mut command = inside(&self.namespace, program);
+        command.args(arguments).stdin(Stdio::piped());
+        let mut process = Process::spawn_piped(command);
+        process.feed(script.into());
+        process.wait_for_code(0);
     }
 
     /// Runs `make` inside this host's network; sockets made there stay there.
-    pub(crate) fn enter<T: Send + 'static>(&self, make: impl FnOnce() -> T + Send + 'static) -> T {
+    pub fn enter<T: Send + 'static>(&self, make: impl FnOnce() -> T + Send + 'static) -> T {
         enter(&self.namespace, make)
     }
 
     /// A UDP socket of this host that sends multicast out of `lan0`.
-    pub(crate) fn socket(&self) -> UdpSocket {
+    pub fn socket(&self) -> UdpSocket {
         let ip = self.ip;
         self.enter(move || {
             let socket = UdpSocket::bind((ip, 0)).unwrap();
@@ -427,8 +378,8 @@ impl Host {
         })
     }
 
-    /// A second member of the group on this host: hears exactly what passed this host's firewall.
-    pub(crate) fn ear(&self, group: Ipv4Addr, port: u16) -> UdpSocket {
+    /// A non-blocking member of the group on this host. It receives exactly what passes this host's firewall.
+    pub fn ear(&self, group: Ipv4Addr, port: u16) -> UdpSocket {
         use socket2::{Domain, Protocol, Socket, Type};
         let ip = self.ip;
         self.enter(move || {
@@ -450,10 +401,7 @@ impl Host {
 }
 
 /// Runs `make` in a thread that moved into the network namespace `space`.
-pub(crate) fn enter<T: Send + 'static>(
-    space: &str,
-    make: impl FnOnce() -> T + Send + 'static,
-) -> T {
+pub fn enter<T: Send + 'static>(space: &str, make: impl FnOnce() -> T + Send + 'static) -> T {
     let path = Path::new("/run/netns").join(space);
     let inside = std::thread::spawn(move || {
         let file = fs::File::open(&path).unwrap();
@@ -464,7 +412,7 @@ pub(crate) fn enter<T: Send + 'static>(
 }
 
 /// A command that will run in the network of namespace `space`. (`ip netns exec` also changes mounts, which it cannot in a chroot.)
-pub(crate) fn inside(space: &str, program: &str) -> Command {
+pub fn inside(space: &str, program: &str) -> Command {
     let mut command = Command::new("nsenter");
     command
         .arg(format!("--net=/run/netns/{space}"))
@@ -472,64 +420,28 @@ pub(crate) fn inside(space: &str, program: &str) -> Command {
     command
 }
 
-/// Says why this machine cannot run LAN tests, once per test; fails instead where tests must run (`CI=true`).
-pub(crate) fn require() -> Option<()> {
-    static MISSING: OnceLock<Option<String>> = OnceLock::new();
-    let missing = MISSING.get_or_init(|| {
-        let missing = find_missing();
-        if missing.is_none() {
-            remove_leftovers();
-        }
-        missing
-    });
-    let Some(missing) = missing else {
-        return Some(());
-    };
-    let in_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
-    assert!(
-        !in_ci,
-        "LAN tests need {missing}, and CI=true forbids skipping them"
-    );
-    // Not `eprintln!`, which a test that passes swallows.
-    let _ = writeln!(std::io::stderr(), "SKIPPED: LAN tests need {missing}");
-    None
-}
-
-fn find_missing() -> Option<String> {
-    if !nix::unistd::geteuid().is_root() {
-        return Some("root (network and time namespaces)".into());
-    }
-    let has = |tool: &&str| {
-        let mut folders = ["/usr/sbin", "/sbin", "/usr/bin", "/bin", "/usr/local/bin"].into_iter();
-        folders.any(|folder| Path::new(folder).join(tool).exists())
-    };
-    let missing: Vec<_> = ["ip", "nft", "ffmpeg", "unshare", "nsenter"]
-        .into_iter()
-        .filter(|tool| !has(tool))
-        .collect();
-    (!missing.is_empty()).then(|| format!("these programs: {}", missing.join(", ")))
-}
-
-/// Removes the networks of test processes that are dead: killed ones cannot clean up after themselves.
+/// Removes the networks of test processes that were killed and could not clean up.
+///
+/// Other test processes may be running. A name is never used twice, so a namespace whose owner is dead stays unused, and two processes
+/// that remove it at once do no harm.
 fn remove_leftovers() {
     let Ok(spaces) = fs::read_dir("/run/netns") else {
         return;
     };
     for space in spaces.flatten() {
         let name = space.file_name().to_string_lossy().into_owned();
-        let owner = name
-            .strip_prefix("lr-")
-            .and_then(|rest| rest.split('-').next());
-        let Some(owner) = owner.and_then(|pid| pid.parse::<u32>().ok()) else {
-            continue;
-        };
-        if !Path::new(&format!("/proc/{owner}")).exists() {
+        if let ["lr", owner, token, _] = name.split('-').collect::<Vec<_>>()[..]
+            && owner.parse::<u32>().is_ok()
+            && token.len() == 8
+            && !Path::new("/proc").join(owner).exists()
+        {
             remove_namespace(&name);
+            remove_folder(&std::env::temp_dir().join(format!("lr-{owner}-{token}")));
         }
     }
 }
 
-/// Ends what still runs in a namespace of ours, by pid, and removes it.
+/// Kills the processes in one of our namespaces, by their ids, and removes it.
 fn remove_namespace(space: &str) {
     let Ok(output) = Command::new("ip").args(["netns", "pids", space]).output() else {
         return;
@@ -549,30 +461,18 @@ fn remove_namespace(space: &str) {
         .status();
 }
 
-/// Addresses are usable at once: there is nobody on these networks to collide with.
+/// Turns off duplicate address detection, so that IPv6 addresses are usable at once.
 fn no_address_detection(space: &str) {
     let script = "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad";
     run(inside(space, "sh").args(["-c", script]));
 }
 
-pub(crate) fn ip(arguments: &[&str]) {
+/// Runs `ip` outside the namespaces.
+pub fn ip(arguments: &[&str]) {
     run(Command::new("ip").args(arguments));
 }
 
 /// `ip` in the network of namespace `space`. (`ip -n` has the same trouble in a chroot as `ip netns exec`, see [`inside`].)
-pub(crate) fn ip_inside(space: &str, arguments: &[&str]) {
+pub fn ip_inside(space: &str, arguments: &[&str]) {
     run(inside(space, "ip").args(arguments));
-}
-
-/// Runs a tool to its end; its complaint is the panic.
-pub(crate) fn run(command: &mut Command) -> Output {
-    let output = command
-        .output()
-        .unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    assert!(
-        output.status.success(),
-        "{command:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    output
 }

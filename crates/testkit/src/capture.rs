@@ -1,7 +1,7 @@
-//! What was really on the wire? Every UDP packet that crossed the switch, with the kernel's time stamp.
+//! Packet capture on a virtual network, with the kernel's time stamps.
 //!
-//! The reader of RTP below is a second opinion, written from RFC 3550 and sharing no line with the
-//! library: it accepts the one shape that the protocol names and panics at anything else.
+//! The RTP parser is written from RFC 3550 and shares no code with lanradio. It accepts only the packet layout that the protocol
+//! specifies, and panics at anything else.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd as _;
@@ -13,26 +13,28 @@ use std::time::Duration;
 use nix::sys::socket::{self, ControlMessageOwned, LinkAddr, MsgFlags, sockopt};
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::lan::net::{Host, Lan};
+use crate::net::{Host, Lan};
 
 /// The media port of the default group.
-pub(crate) const MEDIA_PORT: u16 = 5004;
+pub const MEDIA_PORT: u16 = 5004;
 
 /// One UDP datagram as it crossed the switch.
 #[derive(Debug, Clone)]
-pub(crate) struct Packet {
+pub struct Packet {
     /// The kernel's stamp at reception, in nanoseconds of its real-time clock.
-    pub(crate) at_ns: i64,
-    pub(crate) from: SocketAddr,
-    pub(crate) to: SocketAddr,
+    pub at_ns: i64,
+    /// The source address.
+    pub from: SocketAddr,
+    /// The destination address.
+    pub to: SocketAddr,
     /// Time to live, or IPv6's hop limit.
-    pub(crate) ttl: u8,
-    pub(crate) payload: Vec<u8>,
+    pub ttl: u8,
+    /// The UDP payload.
+    pub payload: Vec<u8>,
 }
 
-/// A running capture. The kernel stamps and keeps each packet; they are fetched when somebody asks, and now and then so that the
-/// kernel never runs out of room.
-pub(crate) struct Capture {
+/// A running capture. The kernel stamps and queues each packet. The queue is read on demand, and regularly so that it never overflows.
+pub struct Capture {
     tap: Arc<Mutex<Tap>>,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -43,17 +45,17 @@ const FETCHED_EVERY: Duration = Duration::from_millis(100);
 
 impl Capture {
     /// Listens on the bridge itself, which sees each flooded frame exactly once.
-    pub(crate) fn start(lan: &Lan) -> Capture {
+    pub fn start(lan: &Lan) -> Capture {
         Capture::on(&lan.switch, "sw")
     }
 
-    /// Listens where the cable of `host` ends: what any machine at that place could hear, whatever its firewall says.
-    pub(crate) fn at(host: &Host) -> Capture {
+    /// Listens on the interface of `host`, in front of its firewall.
+    pub fn at(host: &Host) -> Capture {
         Capture::on(&host.namespace, "lan0")
     }
 
     fn on(space: &str, interface: &'static str) -> Capture {
-        let socket = crate::lan::net::enter(space, move || open_tap(interface));
+        let socket = crate::net::enter(space, move || open_tap(interface));
         let tap = Arc::new(Mutex::new(Tap {
             socket,
             packets: Vec::new(),
@@ -79,13 +81,13 @@ impl Capture {
         look(&mut tap.packets)
     }
 
-    /// All that was on the cable up to now.
-    pub(crate) fn so_far(&self) -> Vec<Packet> {
+    /// All packets so far.
+    pub fn so_far(&self) -> Vec<Packet> {
         self.packets(|packets| packets.clone())
     }
 
-    /// How many media packets were on the cable up to now.
-    pub(crate) fn media_count(&self) -> usize {
+    /// The number of media packets so far.
+    pub fn media_count(&self) -> usize {
         self.packets(|packets| {
             let media = packets
                 .iter()
@@ -95,7 +97,7 @@ impl Capture {
     }
 
     /// Ends the capture and hands over all packets in order of arrival.
-    pub(crate) fn stop(self) -> Vec<Packet> {
+    pub fn stop(self) -> Vec<Packet> {
         self.packets(std::mem::take)
     }
 }
@@ -111,7 +113,7 @@ impl Drop for Capture {
 }
 
 /// A socket that gets every frame on an interface of this thread's network, whatever is in it.
-pub(crate) fn open_tap(interface: &str) -> Socket {
+pub fn open_tap(interface: &str) -> Socket {
     const ETH_P_ALL: u16 = 3;
     let protocol = Protocol::from(i32::from(ETH_P_ALL.to_be()));
     let socket = Socket::new(Domain::PACKET, Type::RAW, Some(protocol)).unwrap();
@@ -135,7 +137,7 @@ struct Tap {
 }
 
 impl Tap {
-    /// Takes all that the kernel has.
+    /// Empties the kernel's queue.
     fn fetch(&mut self) {
         let mut buffer = vec![0; 65_536];
         let mut control = nix::cmsg_space!(nix::sys::time::TimeSpec);
@@ -153,7 +155,7 @@ impl Tap {
                     message.cmsgs().unwrap().find_map(stamp).unwrap_or(0),
                 ),
                 Err(nix::errno::Errno::EAGAIN) => return,
-                // That a link went down is told once.
+                // A link that goes down is reported once, as an error.
                 Err(_) => continue,
             };
             self.packets.extend(read_ethernet(at_ns, &buffer[..length]));
@@ -176,7 +178,7 @@ fn be32(bytes: &[u8], at: usize) -> Option<u32> {
     Some(u32::from_be_bytes(bytes.get(at..at + 4)?.try_into().ok()?))
 }
 
-/// Ethernet → IPv4 or IPv6 → UDP; everything else on the bridge is none of our business.
+/// Ethernet → IPv4 or IPv6 → UDP; everything else on the bridge is ignored.
 fn read_ethernet(at_ns: i64, frame: &[u8]) -> Option<Packet> {
     let ip = frame.get(14..)?;
     let (from, to, ttl, udp): (IpAddr, IpAddr, u8, _) = match be16(frame, 12)? {
@@ -214,32 +216,43 @@ fn read_ethernet(at_ns: i64, frame: &[u8]) -> Option<Packet> {
     })
 }
 
-/// One media packet, read by the book.
+/// One parsed media packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Frame {
-    pub(crate) at_ns: i64,
-    pub(crate) from: SocketAddr,
-    pub(crate) marker: bool,
-    pub(crate) seq: u16,
-    pub(crate) ts: u32,
-    pub(crate) ssrc: u32,
-    pub(crate) term_counter: u32,
-    pub(crate) leader: u32,
-    pub(crate) plan_digest: [u8; 3],
-    pub(crate) flags: u8,
+pub struct Frame {
+    /// See [`Packet::at_ns`].
+    pub at_ns: i64,
+    /// The source address.
+    pub from: SocketAddr,
+    /// The RTP marker bit, which is set on the first frame of a run.
+    pub marker: bool,
+    /// The RTP sequence number.
+    pub seq: u16,
+    /// The RTP timestamp.
+    pub ts: u32,
+    /// The RTP source, which identifies the station.
+    pub ssrc: u32,
+    /// The number of the leader's term.
+    pub term_counter: u32,
+    /// The id of the leader.
+    pub leader: u32,
+    /// The digest of the leader's timeline.
+    pub plan_digest: [u8; 3],
+    /// The flags of lanradio's header extension.
+    pub flags: u8,
     /// Bits 16 to 39 of the frame index.
-    pub(crate) n_high: u32,
-    pub(crate) opus: Vec<u8>,
+    pub n_high: u32,
+    /// The Opus packet.
+    pub opus: Vec<u8>,
 }
 
 impl Frame {
-    /// The last frame of its track.
-    pub(crate) fn is_last_of_sound(&self) -> bool {
+    /// Whether this is the last frame of its track.
+    pub fn is_last_of_sound(&self) -> bool {
         self.flags & 8 != 0
     }
 
     /// Reads one packet; panics with what is wrong with it.
-    pub(crate) fn read(packet: &Packet) -> Frame {
+    pub fn read(packet: &Packet) -> Frame {
         let bytes = &packet.payload;
         assert!(bytes.len() > 32, "a media packet of {} bytes", bytes.len());
         // Version 2, no padding, an extension, no contributing sources.
@@ -271,15 +284,15 @@ impl Frame {
 }
 
 /// The frames of the media port, in order of arrival.
-pub(crate) fn media(packets: &[Packet]) -> Vec<Frame> {
+pub fn media(packets: &[Packet]) -> Vec<Frame> {
     let media = packets
         .iter()
         .filter(|packet| packet.to.port() == MEDIA_PORT);
     media.map(Frame::read).collect()
 }
 
-/// Each frame once, in order, as its first copy was: when the machine stalls, a standby covers for the leader.
-pub(crate) fn first_copies(mut frames: Vec<Frame>) -> Vec<Frame> {
+/// The first copy of each frame, in sequence. There may be a second copy, because a standby covers for a stalled leader.
+pub fn first_copies(mut frames: Vec<Frame>) -> Vec<Frame> {
     let first = frames[0].seq;
     frames.sort_by_key(|frame| frame.seq.wrapping_sub(first));
     frames.dedup_by_key(|frame| frame.seq);
@@ -287,7 +300,7 @@ pub(crate) fn first_copies(mut frames: Vec<Frame>) -> Vec<Frame> {
 }
 
 /// The frames of the media port that came from `from`.
-pub(crate) fn media_from(packets: &[Packet], from: impl Into<IpAddr>) -> Vec<Frame> {
+pub fn media_from(packets: &[Packet], from: impl Into<IpAddr>) -> Vec<Frame> {
     let from = from.into();
     let ours = packets.iter().filter(|packet| packet.from.ip() == from);
     media(&ours.cloned().collect::<Vec<_>>())

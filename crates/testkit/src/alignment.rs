@@ -1,4 +1,4 @@
-//! Is the recording the music, without a hole? Where in the source does each second of it come from?
+//! Alignment of a recording with its source, second by second, to find gaps and repeats.
 
 /// Samples of a window: a second.
 const WINDOW: usize = 48_000;
@@ -13,25 +13,26 @@ const EDGE: usize = 9_600;
 
 /// A stretch of a recording that has one distance from its source.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Stretch {
+pub struct Stretch {
     /// Its first sample in the recording.
-    pub(crate) from: usize,
+    pub from: usize,
     /// The sample after its last one.
-    pub(crate) to: usize,
+    pub to: usize,
     /// How many samples earlier the same sound stands in the source.
-    pub(crate) distance: isize,
+    pub distance: isize,
     /// The worst correlation of its windows.
-    pub(crate) worst: f64,
+    pub worst: f64,
 }
 
 impl Stretch {
-    pub(crate) fn seconds(&self) -> f64 {
+    /// Its length.
+    pub fn seconds(&self) -> f64 {
         (self.to - self.from) as f64 / 48_000.0
     }
 }
 
 /// The stretches of `heard` that are `source`, in order. Both have the same number of channels.
-pub(crate) fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch> {
+pub fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch> {
     let coarse = (average(&source[0]), average(&heard[0]));
     let mut found: Vec<Stretch> = Vec::new();
     let mut at = EDGE;
@@ -65,12 +66,7 @@ pub(crate) fn stretches(source: &[Vec<f32>], heard: &[Vec<f32>]) -> Vec<Stretch>
 }
 
 /// Panics unless `heard` is one unbroken stretch of `source` of at least `seconds`.
-pub(crate) fn assert_whole(
-    source: &[Vec<f32>],
-    heard: &[Vec<f32>],
-    seconds: f64,
-    whose: &str,
-) -> Stretch {
+pub fn assert_whole(source: &[Vec<f32>], heard: &[Vec<f32>], seconds: f64, whose: &str) -> Stretch {
     let found = stretches(source, heard);
     let [only] = found[..] else {
         panic!(
@@ -134,7 +130,7 @@ fn search(
 ) -> Option<isize> {
     let part = WINDOW / 4;
     let window = &coarse.1[at / COARSE..(at + part) / COARSE];
-    let rough = crate::lan::measure::find(&coarse.0, window, 0, isize::MAX)? * COARSE as isize;
+    let rough = crate::measure::find(&coarse.0, window, 0, isize::MAX)? * COARSE as isize;
     let fine = |from: isize| {
         let from = usize::try_from(from).ok()?;
         let there = source[0].get(from..from + part)?;
@@ -151,7 +147,7 @@ fn search(
 
 #[test]
 fn the_judge_finds_a_missing_block_a_repeated_one_and_a_wrong_pitch() {
-    let music = crate::lan::music::piece(48_000, 2, 8.0).channels;
+    let music = crate::music::piece(48_000, 2, 8.0).channels;
     let part = |range: std::ops::Range<usize>| {
         music
             .iter()

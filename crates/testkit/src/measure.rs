@@ -1,16 +1,16 @@
-//! Is it the music, at the right pitch? Numbers for sound that went through an encoder and a resampler.
+//! Signal measurements: similarity, delay and pitch of sound that went through an encoder and a resampler.
 
 use std::f64::consts::TAU;
 
 /// How well one sound follows another.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Likeness {
+pub struct Likeness {
     /// Energy of the reference over the energy of the difference, in dB.
-    pub(crate) snr_db: f64,
+    pub snr_db: f64,
     /// How far the heard sound is behind, in samples.
-    pub(crate) delay: f64,
+    pub delay: f64,
     /// The factor on the reference that fits best.
-    pub(crate) gain: f64,
+    pub gain: f64,
 }
 
 /// Samples at both ends that are not judged: codecs differ in how they start.
@@ -20,12 +20,7 @@ const HALF: isize = 16;
 
 /// Compares `heard` with `reference` over all that both have, after finding the delay (−`max_delay`..=`max_delay`
 /// samples, to a sixteenth). `with_gain` also fits the volume; else the volume has to be right.
-pub(crate) fn likeness(
-    reference: &[f32],
-    heard: &[f32],
-    max_delay: isize,
-    with_gain: bool,
-) -> Likeness {
+pub fn likeness(reference: &[f32], heard: &[f32], max_delay: isize, with_gain: bool) -> Likeness {
     let whole = coarse_delay(reference, heard, max_delay);
     let middle = heard.len() / 2;
     let probe = middle..(middle + 24_000).min(heard.len());
@@ -61,7 +56,7 @@ fn coarse_delay(reference: &[f32], heard: &[f32], max_delay: isize) -> isize {
 }
 
 /// Where in `sound` (first sample between `from` and `to`) the `window` fits best.
-pub(crate) fn find(sound: &[f32], window: &[f32], from: isize, to: isize) -> Option<isize> {
+pub fn find(sound: &[f32], window: &[f32], from: isize, to: isize) -> Option<isize> {
     let last = (sound.len() as isize - window.len() as isize).min(to);
     let score = |at: isize| {
         let other = &sound[at as usize..at as usize + window.len()];
@@ -124,8 +119,8 @@ fn kernel(fraction: f64) -> [f32; 2 * HALF as usize] {
     kernel
 }
 
-/// How much of the energy of `sound` a pure tone of `frequency_hz` explains, with its phase.
-pub(crate) fn tone(sound: &[f32], frequency_hz: f64) -> (f64, f64) {
+/// The magnitude and phase of `frequency_hz` in `sound`, at 48 kHz.
+pub fn tone(sound: &[f32], frequency_hz: f64) -> (f64, f64) {
     let step = TAU * frequency_hz / 48_000.0;
     let (mut re, mut im) = (0.0, 0.0);
     for (index, sample) in sound.iter().enumerate() {
@@ -139,7 +134,7 @@ pub(crate) fn tone(sound: &[f32], frequency_hz: f64) -> (f64, f64) {
 }
 
 /// How far a tone that should have `frequency_hz` is off, in parts per million: the slope of its phase over the sound.
-pub(crate) fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
+pub fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
     const WINDOW: usize = 12_000;
     let mut points = Vec::new();
     let mut unwrapped = 0.0;
@@ -171,7 +166,7 @@ fn slope(points: &[(f64, f64)]) -> f64 {
 }
 
 /// The value below which `percent` of the values are.
-pub(crate) fn percentile(values: &[f64], percent: f64) -> f64 {
+pub fn percentile(values: &[f64], percent: f64) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let rank = (percent / 100.0 * sorted.len() as f64).ceil() as usize;

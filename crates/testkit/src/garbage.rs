@@ -1,10 +1,10 @@
-//! An enemy on the network: what does it send, and how much of it?
+//! Invalid datagrams, and a paced sender for them.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::time::{Duration, Instant};
 
-/// Datagrams that no station sends, some of them close to what one does.
-pub(crate) fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
+/// Invalid datagram number `number`. Most kinds are a damaged copy of the `genuine` media packet.
+pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
     let mut dice = number.wrapping_mul(2_654_435_761);
     let mut random = move || {
         dice ^= dice << 13;
@@ -32,7 +32,7 @@ pub(crate) fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
                 .collect()
         }
     }
-    // Bytes at random must not hit the station's own source: that would be another attack.
+    // The result must not be a valid packet of the station itself. Forged packets have their own tests.
     if bytes.get(8..12) == Some(&genuine[8..12])
         && bytes.first() == genuine.first()
         && bytes.get(14..17) == Some(&genuine[14..17])
@@ -42,24 +42,20 @@ pub(crate) fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
     bytes
 }
 
-/// So many datagrams in 10 ms: 20,000 a second in `make proof`, which asks what the program stands. Any machine carries a tenth.
-fn at_a_time() -> u32 {
-    if crate::in_full() { 200 } else { 20 }
-}
-
-/// Datagrams for `seconds`, ten at a time to each of `targets` in turn. Says how many were sent.
-pub(crate) fn flood(
+/// Sends `per_second` datagrams a second for `seconds`, ten to each of `targets` in turn. Returns how many it sent.
+pub fn flood(
     socket: &UdpSocket,
     targets: &[SocketAddr],
     seconds: f64,
+    per_second: u32,
     mut datagram: impl FnMut(u32) -> Vec<u8>,
 ) -> u32 {
     let started = Instant::now();
     let mut sent = 0;
     for tick in 1..=(seconds * 100.0) as u64 {
-        for _ in 0..at_a_time() {
+        for _ in 0..per_second.div_ceil(100) {
             let target = targets[(sent / 10) as usize % targets.len()];
-            // A port that nobody serves answers with an ICMP error: that is the next send's failure, not ours.
+            // A closed port answers with an ICMP error, which fails the next send.
             let _ = socket.send_to(&datagram(sent), target);
             sent += 1;
         }

@@ -1,10 +1,10 @@
-//! WAV files, read and written by a few lines of our own: no shared code, no shared mistakes.
+//! A minimal WAV reader and writer that shares no code, and so no bugs, with lanradio.
 
 use std::fs;
 use std::path::Path;
 
 /// One frame's worth of sound: 960 stereo samples, interleaved.
-pub(crate) type Block = [i16; 1920];
+pub type Block = [i16; 1920];
 
 fn le16(bytes: &[u8], at: usize) -> u16 {
     u16::from_le_bytes(bytes[at..at + 2].try_into().unwrap())
@@ -16,7 +16,7 @@ fn le32(bytes: &[u8], at: usize) -> usize {
 
 /// The blocks of a WAV file that `listen --output file:` wrote. Panics unless the header is what the contract says
 /// (48 kHz, 16 bit, stereo), the sizes agree with the file, and the sound is a whole number of blocks.
-pub(crate) fn read_blocks(path: &Path) -> Vec<Block> {
+pub fn read_blocks(path: &Path) -> Vec<Block> {
     let bytes = fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     assert!(
         bytes.len() >= 44,
@@ -62,7 +62,7 @@ fn block(bytes: &[u8]) -> Block {
 }
 
 /// One channel (0 left, 1 right) of blocks, as numbers around ±1.
-pub(crate) fn channel(blocks: &[Block], side: usize) -> Vec<f32> {
+pub fn channel(blocks: &[Block], side: usize) -> Vec<f32> {
     let samples = blocks
         .iter()
         .flat_map(|block| block[side..].iter().step_by(2));
@@ -72,7 +72,7 @@ pub(crate) fn channel(blocks: &[Block], side: usize) -> Vec<f32> {
 }
 
 /// A 16-bit WAV file of the given channels (each a list of samples around ±1), with a channel mask where there are six.
-pub(crate) fn bytes(rate_hz: u32, channels: &[Vec<f32>]) -> Vec<u8> {
+pub fn bytes(rate_hz: u32, channels: &[Vec<f32>]) -> Vec<u8> {
     let count = u16::try_from(channels.len()).unwrap();
     let frames = channels[0].len();
     let data_size = u32::try_from(frames * channels.len() * 2).unwrap();

@@ -1,0 +1,54 @@
+//! CPU time and memory of a process, on Linux.
+//!
+//! The process's CPU clock counts nanoseconds and includes threads that have ended. `/proc/PID/stat` counts ticks of 10 ms, which is
+//! too coarse for 0.8 % of a core, and `/proc/PID/schedstat` covers only the first thread.
+
+use std::time::{Duration, Instant};
+
+use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
+use nix::time::{ClockId, clock_gettime};
+
+use super::Process;
+use crate::wait::wait_until_within;
+
+impl Process {
+    /// The CPU time that all its threads have used so far.
+    #[track_caller]
+    pub fn cpu_time(&self) -> Duration {
+        match ClockId::pid_cpu_clock_id(self.unix_pid()).and_then(clock_gettime) {
+            Ok(time) => time.into(),
+            Err(error) => self.fail(&format!("has no CPU clock ({error})")),
+        }
+    }
+
+    /// Sleeps for `span`, and returns the percentage of one core that the process used meanwhile.
+    #[track_caller]
+    pub fn cpu_percent(&self, span: Duration) -> f64 {
+        let (began, before) = (Instant::now(), self.cpu_time());
+        std::thread::sleep(span);
+        100.0 * (self.cpu_time() - before).as_secs_f64() / began.elapsed().as_secs_f64()
+    }
+
+    /// Waits until the process ends by itself, and returns its total CPU time. Call it before any other wait for the end.
+    #[track_caller]
+    pub fn cpu_time_at_exit(&self) -> Duration {
+        // WNOWAIT leaves a zombie, whose clock can still be read.
+        let flags = WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT | WaitPidFlag::WNOHANG;
+        wait_until_within(self.timeout, &format!("the end of `{}`", self.name), || {
+            waitid(Id::Pid(self.unix_pid()), flags) != Ok(WaitStatus::StillAlive)
+        });
+        self.cpu_time()
+    }
+
+    /// The most memory that the running process has ever had resident, in KiB.
+    #[track_caller]
+    pub fn peak_memory_kib(&self) -> u64 {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid));
+        let status = status.unwrap_or_default();
+        let line = status.lines().find(|line| line.starts_with("VmHWM:"));
+        match line.and_then(|line| line.split_whitespace().nth(1)?.parse().ok()) {
+            Some(kib) => kib,
+            None => self.fail("has ended, so its memory cannot be read"),
+        }
+    }
+}

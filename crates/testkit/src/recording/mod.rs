@@ -1,0 +1,1 @@
+//! Analysis of recordings of a sound device.
