@@ -646,7 +646,7 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
     for body in [0, 3_000_000] {
         let long = begin(&server, &put(most * 4), &vec![7; body]);
         let (status, why) = refusal_of(&read_all(&long));
-        assert!(status == 413 && why.contains("a file can have"), "{why}");
+        assert!(status == 413 && why.contains("upload limit"), "{why}");
     }
     let endless = begin(
         &server,
