@@ -330,6 +330,14 @@ impl PlayList {
             .chain(self.fallback())
     }
 
+    /// Whether [`PlayList::take_next`] would return a track.
+    pub(super) fn has_next(&self, is_there: impl Fn(TrackId) -> bool) -> bool {
+        let at = self.settled();
+        self.tracks.get(at).is_some_and(|next| {
+            is_there(next.id) || self.lap_track_after_guests(at, is_there).is_some()
+        })
+    }
+
     /// Takes the next track to plan: one of which a frame is there. Empty tracks are passed over.
     pub(super) fn take_next(&mut self, is_there: impl Fn(TrackId) -> bool) -> Option<ListedTrack> {
         self.settle();
@@ -455,8 +463,13 @@ impl PlayList {
         !track.is_shown() || self.looped && !track.hints.turns.comes()
     }
 
+    /// Whether [`PlayList::settle`] would leave the cursor where it is.
+    pub(super) fn is_settled(&self) -> bool {
+        self.cursor == self.settled()
+    }
+
     /// Moves the cursor over tracks that have no turn, and back to the start of a lap.
-    fn settle(&mut self) {
+    pub(super) fn settle(&mut self) {
         self.cursor = self.settled();
     }
 

@@ -6,10 +6,10 @@
 //! different terms can both make "version 4" (trace 1).
 
 mod changes;
+mod digested;
 mod interruptions;
 mod joints;
 
-use std::cell::OnceCell;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -19,6 +19,7 @@ use thiserror::Error;
 use super::hints;
 use super::playlist::{ListedTrack, PlayList};
 use super::wishes::Wishes;
+use digested::DigestedList;
 use lanradio_wire::apart::{BEGINNING, LAP};
 use lanradio_wire::control::{MAX_TEXT_BYTES, RunInfo, TrackInfo};
 use lanradio_wire::ids::{FRAME_MICROS, FrameIndex, PlanDigest, Slot, TrackId};
@@ -118,9 +119,7 @@ pub struct Programme {
     entries: VecDeque<Entry>,
     /// Where the next entry begins; while the last one is open, where that begins.
     end: FrameIndex,
-    list: PlayList,
-    #[serde(skip)]
-    digest: OnceCell<PlanDigest>,
+    list: DigestedList,
     /// Named by its version: wrong, and there to be caught by the simulator.
     #[cfg(debug_assertions)]
     #[serde(skip)]
@@ -135,8 +134,7 @@ impl Programme {
             runs: VecDeque::new(),
             entries: VecDeque::new(),
             end: first,
-            list: PlayList::default(),
-            digest: OnceCell::new(),
+            list: DigestedList::default(),
             #[cfg(debug_assertions)]
             is_named_by_version: false,
         }
@@ -153,7 +151,7 @@ impl Programme {
         if self.is_named_by_version {
             return PlanDigest(self.version as u32 & 0x00ff_ffff);
         }
-        *self.digest.get_or_init(|| {
+        self.list.digest_or(|| {
             let hash = blake3::hash(&self.known_bytes());
             let [a, b, c] = [0, 1, 2].map(|at| u32::from(hash.as_bytes()[at]));
             PlanDigest(a << 16 | b << 8 | c)
@@ -203,7 +201,7 @@ impl Programme {
         let malformed = |_| PlanError::Malformed(bytes.len());
         let (mut programme, rest): (Programme, _) =
             postcard::take_from_bytes(bytes).map_err(malformed)?;
-        programme.list.read_hints(rest);
+        programme.list.edit().read_hints(rest);
         programme.check()?;
         let (asked, got) = (digest.0, programme.digest().0);
         if asked != got {
@@ -339,9 +337,9 @@ impl Programme {
         &self.list
     }
 
-    /// Changes the list; `change` says whether it did.
+    /// Changes the list. `change` says whether it did, which raises the version; the digest follows the bytes either way.
     pub fn change_list(&mut self, change: impl FnOnce(&mut PlayList) -> bool) -> bool {
-        let changed = change(&mut self.list);
+        let changed = change(self.list.edit());
         if changed {
             self.changed();
         }
@@ -393,7 +391,8 @@ impl Programme {
             changed = true;
         }
         let entries = &self.entries;
-        changed |= (self.list).prune(|track| entries.iter().any(|entry| entry.track == track));
+        changed |=
+            (self.list.edit()).prune(|track| entries.iter().any(|entry| entry.track == track));
         if changed {
             self.changed();
         }
@@ -458,7 +457,7 @@ impl Programme {
 
     fn changed(&mut self) {
         self.version += 1;
-        self.digest.take();
+        self.list.forget_digest();
     }
 }
 
@@ -564,6 +563,18 @@ mod tests {
         programme.end_run(FrameIndex(1_015));
         programme.prune(FrameIndex(1_015));
         assert_eq!(programme.version(), version, "nothing has changed");
+    }
+
+    #[test]
+    fn the_digest_follows_a_change_that_the_caller_overlooks() {
+        let mut programme = programme();
+        let before = programme.digest();
+        programme.change_list(|list| {
+            list.set_looped(true);
+            false
+        });
+        assert_ne!(programme.digest(), before);
+        assert!(Programme::from_bytes(&programme.to_bytes(), programme.digest()).is_ok());
     }
 
     /// The plan 5a5ab7 of `send --loop a.wav b.wav`, as the first release handed it out.

@@ -38,10 +38,8 @@ impl PlayList {
     /// A guest of which nothing has come yet holds up nobody: it goes behind the next track of the lap, with the guests after it, and the
     /// cursor to that track. None if that is not there either.
     pub(super) fn defer_guests(&mut self, is_there: impl Fn(TrackId) -> bool) -> Option<()> {
-        let later = self.lap_from(self.cursor);
-        let next = later.or_else(|| self.lap_from(0).filter(|_| !self.is_lap_open()));
-        let next = next.filter(|at| self.looped && is_there(self.tracks[*at].id))?;
-        if later.is_some() {
+        let next = self.lap_track_after_guests(self.cursor, is_there)?;
+        if next >= self.cursor {
             self.tracks[self.cursor..=next].rotate_right(1);
         } else {
             let guests = self.tracks.len() - self.cursor;
@@ -49,6 +47,17 @@ impl PlayList {
             self.cursor = next;
         }
         Some(())
+    }
+
+    /// The place of the loop's track that plays instead of the guests at `first`, if a frame of it is there.
+    pub(super) fn lap_track_after_guests(
+        &self,
+        first: usize,
+        is_there: impl Fn(TrackId) -> bool,
+    ) -> Option<usize> {
+        let next_lap = || self.lap_from(0).filter(|_| !self.is_lap_open());
+        let next = self.lap_from(first).or_else(next_lap);
+        next.filter(|at| self.looped && is_there(self.tracks[*at].id))
     }
 
     /// The first track of the lap from this place on.

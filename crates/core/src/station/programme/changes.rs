@@ -10,7 +10,7 @@ use lanradio_wire::{FrameIndex, TrackId};
 impl Programme {
     /// Cuts the entry that `index` belongs to, and all after it, so that the plan ends before `index`.
     pub fn cut(&mut self, index: FrameIndex) {
-        self.list.wishes.overlay.cut(index);
+        self.list.edit_overlay().cut(index);
         while self
             .entries
             .back()
@@ -43,10 +43,10 @@ impl Programme {
             return;
         };
         self.end = self.entries[at].first;
-        self.list.wishes.overlay.cut(self.end);
+        self.list.edit_overlay().cut(self.end);
         for entry in self.entries.split_off(at).iter().rev() {
             if self.is_fallback(entry) {
-                self.list.want(
+                self.list.edit().want(
                     entry.track,
                     if entry.from > BEGINNING_FRAMES {
                         entry.from
@@ -55,7 +55,7 @@ impl Programme {
                     },
                 );
             }
-            self.list.put_back(entry.track); // but for pieces, which it does not know
+            self.list.edit().put_back(entry.track); // but for pieces, which it does not know
         }
         self.changed();
     }
@@ -96,7 +96,7 @@ impl Programme {
             end = entry.end().unwrap_or(end);
         }
         self.end = end;
-        self.list.shorten_track(track, held);
+        self.list.edit().shorten_track(track, held);
         self.changed();
     }
 }

@@ -25,7 +25,11 @@ impl Programme {
         &mut self,
         change: impl FnOnce(&mut Overlay) -> bool,
     ) -> bool {
-        self.change_list(|list| change(&mut list.wishes.overlay))
+        let changed = change(self.list.edit_overlay());
+        if changed {
+            self.changed();
+        }
+        changed
     }
 
     /// What frame `index` is made of; of silence, if it is not planned.
@@ -72,10 +76,10 @@ impl Programme {
         self.unplan(end);
         self.cut(end);
         if let Some((song, frame)) = goes_on {
-            self.list.want(song, frame);
+            self.list.edit().want(song, frame);
         }
         if end > from {
-            self.list.wishes.overlay.fade(from..end, false);
+            self.list.edit_overlay().fade(from..end, false);
         }
     }
 
@@ -114,7 +118,7 @@ impl Programme {
             return false;
         };
         let track = track.clone();
-        self.list.pass_fallback(track.id);
+        self.list.edit().pass_fallback(track.id);
         self.append_from(&track, from, frames);
         true
     }

@@ -20,20 +20,20 @@ impl Programme {
             return self.append_fallback(frames);
         }
         if let (None, Some(again)) = (self.list.wishes.next, self.list.wishes.repeated) {
-            self.list.want(again, 0);
+            self.change_list(|list| list.want(again, 0));
         }
         let is_over = |(id, from): &(TrackId, u64)| {
             let length = self.listed(*id).and_then(|track| track.frames);
             length.is_some_and(|length| *from >= length)
         };
         if self.list.wishes.next.as_ref().is_some_and(is_over) {
-            self.list.wishes.next = None; // it has turned out to be shorter
+            self.list.edit().wishes.next = None; // it has turned out to be shorter
             self.changed();
         }
         if let Some((id, from)) = self.list.wishes.next {
             return frames.end(id) > from && self.append_wanted(frames);
         }
-        let Some(track) = self.list.take_next(|track| frames.end(track) > 0) else {
+        let Some(track) = self.take_next(frames) else {
             return self.list.waiting().next().is_none() && self.append_fallback(frames)
                 || self.list.is_exhausted() && self.end_alone(frames);
         };
@@ -41,9 +41,23 @@ impl Programme {
         true
     }
 
+    /// Takes the next track of the list, if a frame of it is there.
+    fn take_next(&mut self, frames: &dyn Frames) -> Option<ListedTrack> {
+        let is_there = |track| frames.end(track) > 0;
+        if self.list.has_next(is_there) {
+            return self.list.edit().take_next(is_there);
+        }
+        // Nodes of the first release know no hints: only the cursor keeps them from playing a removed track.
+        if !self.list.is_settled() {
+            self.list.edit().settle();
+            self.changed();
+        }
+        None
+    }
+
     /// Appends what somebody wants to hear next, from one of its frames on.
     fn append_wanted(&mut self, frames: &dyn Frames) -> bool {
-        let wanted = self.list.wishes.next.take();
+        let wanted = self.list.edit().wishes.next.take();
         let Some((track, from)) =
             wanted.and_then(|(id, from)| Some((self.listed(id)?.clone(), from)))
         else {
@@ -60,8 +74,7 @@ impl Programme {
             from > 0 && (track.is_fallback() || self.ends_in_fallback() || last == Some(SILENCE));
         if was_interrupted || last == Some(LIVE) {
             self.list
-                .wishes
-                .overlay
+                .edit_overlay()
                 .fade(self.end..self.end.plus(FADE), true);
         }
         match from {
