@@ -25,6 +25,12 @@ use lanradio_wire::{NodeId, PlanDigest, TrackId, at_port};
 const FETCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// How soon it is asked again when nothing new was there.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// The pause before a plan is requested again. It is short at first, because a standby cannot cover without the plan.
+const PLAN_AGAIN: Duration = Duration::from_millis(200);
+/// The number of pauses of that length. Each further one is twice as long as the one before.
+const PLAN_QUICK_TRIES: u32 = 3;
+/// The longest pause: a plan can have 2 MiB, and a leader of an older release may serve one that never matches its digest.
+const PLAN_AGAIN_AT_MOST: Duration = Duration::from_secs(2);
 /// Tracks looked at in one wake for something that is missing.
 const LOOK_AT: usize = 64;
 /// So often a holder is asked for a frame in vain before it counts as one that has not got it: answers can be lost, too.
@@ -37,7 +43,7 @@ const MAX_HOLDERS: usize = 8;
 /// What was asked for.
 #[derive(Debug, Default)]
 pub(super) struct Copying {
-    plan: Option<(PlanDigest, Instant)>,
+    plan: Option<PlanRequests>,
     candidate_plan: Option<(SocketAddr, PlanDigest)>,
     frames: Option<Asked>,
     /// The track that was asked for last.
@@ -48,6 +54,22 @@ pub(super) struct Copying {
     whole_until: Option<Instant>,
     /// Who was asked in vain for the first missing frame of a track; of as many tracks as are looked at.
     vain: BTreeMap<TrackId, Vain>,
+}
+
+/// The requests for one plan, none of which has succeeded yet.
+#[derive(Clone, Copy, Debug)]
+struct PlanRequests {
+    digest: PlanDigest,
+    count: u32,
+    last_at: Instant,
+}
+
+impl PlanRequests {
+    /// When the next one is due.
+    fn again_at(self) -> Instant {
+        let factor = 2_u32.saturating_pow(self.count.saturating_sub(PLAN_QUICK_TRIES));
+        self.last_at + PLAN_AGAIN.saturating_mul(factor).min(PLAN_AGAIN_AT_MOST)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,10 +88,6 @@ struct Vain {
 }
 
 impl Copying {
-    pub(super) fn plan_answered(&mut self) {
-        self.plan = None;
-    }
-
     pub(super) fn frames_answered(&mut self, came: bool, now: Instant) {
         let Some(asked) = self.frames.take() else {
             return;
@@ -136,14 +154,9 @@ impl Node {
         };
         #[cfg(not(debug_assertions))]
         let plan = Programme::from_bytes(bytes, digest);
-        self.copying.plan_answered();
-        match plan {
-            Ok(plan) => self.take_plan(plan),
-            Err(error) => {
-                self.count_rejected(error.reason());
-                return Err(error);
-            }
-        }
+        let plan = plan.inspect_err(|error| self.count_rejected(error.reason()))?;
+        self.copying.plan = None;
+        self.take_plan(plan);
         Ok(())
     }
 
@@ -181,17 +194,18 @@ impl Node {
             return None;
         }
         let from = following.http?;
-        let waits = match self.copying.plan {
-            Some((asked, at)) if asked == digest => Some(at + ASK_AGAIN * 2).filter(|at| now < *at),
-            _ => None,
-        };
-        if waits.is_some() {
-            return waits;
+        let failed = self.copying.plan.filter(|asked| asked.digest == digest);
+        if let Some(at) = failed.map(PlanRequests::again_at).filter(|at| now < *at) {
+            return Some(at);
         }
-        self.copying.plan = Some((digest, now));
+        self.copying.plan = Some(PlanRequests {
+            digest,
+            count: failed.map_or(1, |failed| failed.count.saturating_add(1)),
+            last_at: now,
+        });
         self.outputs
             .push_back(super::Output::Fetch(Fetch::Plan { from, digest }));
-        Some(now + ASK_AGAIN * 2)
+        self.copying.plan.map(PlanRequests::again_at)
     }
 
     fn copy_frames(&mut self, frames: &dyn Frames) -> Option<Instant> {
