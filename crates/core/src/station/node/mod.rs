@@ -370,6 +370,9 @@ impl Node {
         self.say_what_is_due();
         self.go_on_founding();
         let attended = self.attend(frames);
+        if self.awaits_leader() {
+            self.lead_if_alone();
+        }
         let relieved = self.keep_relieved();
         self.lead(frames);
         self.wind_up();
@@ -411,9 +414,10 @@ impl Node {
         }
     }
 
-    /// Ends the programme for everybody; `false` if this node does not lead.
+    /// Ends the programme for everybody; `false` if this node does not lead, and is not the last one.
     pub fn handle_stop(&mut self, reason: EndReason, now: Instant) -> bool {
         self.latest = self.latest.max(now);
+        self.lead_if_alone();
         let leads = matches!(self.role, Role::Leading(_));
         if leads {
             self.become_over(reason);

@@ -104,6 +104,12 @@ impl Node {
         !self.queue_control.own.is_empty()
     }
 
+    /// Whether a command given here is unanswered, and only a leader can carry it out.
+    pub(super) fn awaits_leader(&self) -> bool {
+        let mut own = self.queue_control.own.iter();
+        own.any(|own| matches!(own.wish, Wish::Queue(_)))
+    }
+
     /// Another node hands on what somebody there wants.
     pub(super) fn hear_command(&mut self, from: SocketAddr, command: &Command) {
         let Role::Leading(leader) = &mut self.role else {
