@@ -130,6 +130,9 @@ const MAX_WARNED_OF: usize = 16;
 #[derive(Debug)]
 pub struct Node {
     config: Config,
+    /// The buffer and the quorum of a station that this node founds. Those in `config` become the station's when it takes over.
+    own_buffer: Duration,
+    own_quorum: u16,
     numbering: Numbering,
     role: Role,
     /// The plan: the leader's own, or a follower's copy of it.
@@ -210,6 +213,8 @@ impl Node {
             ..config
         };
         let mut node = Node {
+            own_buffer: config.buffer,
+            own_quorum: config.quorum,
             numbering: Numbering::of(config.station),
             role: if config.sends {
                 Role::founding(now)

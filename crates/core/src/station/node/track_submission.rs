@@ -18,7 +18,6 @@ use crate::station::hints::{self, Hints, Turns};
 use crate::station::playlist::{ListedTrack, MAX_TRACKS, PlayList};
 use crate::station::programme::Programme;
 use lanradio_wire::control::{EndReason, MAX_TEXT_BYTES};
-use lanradio_wire::ids::Numbering;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
 
@@ -126,8 +125,8 @@ impl Node {
     fn become_founding_again(&mut self, played_at: Instant) {
         debug_assert!(matches!(self.role, Role::Waiting { .. }));
         tracing::debug!("founding again: what is sent from here was in no plan");
-        self.config.station = StationId(self.random.bits() as u32);
-        self.numbering = Numbering::of(self.config.station);
+        let station = StationId(self.random.bits() as u32);
+        self.enter_station(station);
         self.programme = Programme::new(self.config.first_frame);
         self.begin_list();
         for own in &mut self.own.tracks {

@@ -1,6 +1,7 @@
 //! Role transitions. Only the `become_*` functions change the role.
 
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::time::Duration;
 
 use super::copying::Copying;
@@ -233,8 +234,7 @@ impl Node {
         if self.config.station != beat.station {
             self.become_waiting(Some(beat.station));
             self.submit_anew();
-            self.config.station = beat.station;
-            self.numbering = Numbering::of(beat.station);
+            self.enter_station(beat.station);
         }
         let mut following = Follower::new(beat.term, arrived);
         following.joined_at = Some(arrived);
@@ -247,11 +247,27 @@ impl Node {
         self.hear_beat(from, beat, arrived);
     }
 
+    /// This waiting node joins or founds another station. Frame indices start afresh there, so it drops what it has kept of the last
+    /// station for playing out its end, and what it has learned from it.
+    pub(super) fn enter_station(&mut self, station: StationId) {
+        debug_assert!(matches!(self.role, Role::Waiting { .. }));
+        self.config.station = station;
+        self.numbering = Numbering::of(station);
+        (self.config.buffer, self.config.quorum) = (self.own_buffer, self.own_quorum);
+        self.repairing = Repairing::default();
+        self.hushed = Range::default();
+        (self.standing, self.held_to, self.timers.assessed_at) = Default::default();
+    }
+
     /// This node follows no station any more.
     pub(super) fn become_waiting(&mut self, station: Option<StationId>) {
         debug_assert!(!matches!(self.role, Role::Gone));
         self.stop_covering();
         self.role = Role::waiting(station, self.latest);
+        // The last buffer of a station that has ended is still being played.
+        if station != Some(self.config.station) {
+            self.hushed = Range::default();
+        }
         // Its leader says more within 100 ms, if it has one; until then there is nobody to ask for what is lost.
         self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
         (self.timers.wake_at, self.told.track) = (None, None);
