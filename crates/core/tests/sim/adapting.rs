@@ -6,6 +6,7 @@ use lanradio_core::playout::player::{BufferChoice, Config};
 use lanradio_core::playout::station_selector::StationSelector;
 
 use crate::directed::runs;
+use crate::scale::seeds;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -68,13 +69,13 @@ fn slow<const LOSS: u64, const MIN_MS: u128, const MAX_MS: u128>(world: &mut Wor
 
 #[test]
 fn it_stays_short_where_nothing_is_lost() {
-    runs(fast::<0, 60, 60>, 0..2);
+    runs(fast::<0, 60, 60>, seeds(1, 2));
 }
 
 #[test]
 fn it_becomes_as_long_as_repairs_need_and_a_twentieth_of_the_holes_is_left() {
-    runs(fast::<50, 60, 90>, 0..3);
-    runs(fast::<100, 70, 130>, 0..3);
-    runs(slow::<100, 130, 260>, 0..3);
-    runs(slow::<200, 200, 550>, 0..3);
+    runs(fast::<50, 60, 90>, seeds(1, 3));
+    runs(fast::<100, 70, 130>, seeds(1, 3));
+    runs(slow::<100, 130, 260>, seeds(1, 3));
+    runs(slow::<200, 200, 550>, seeds(1, 3));
 }

@@ -1,5 +1,6 @@
 //! Named runs of stations with a quorum: at most one side speaks.
 
+use crate::scale::size;
 use crate::scenarios::{all_hear, finish, nobody_hears};
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Heard;
@@ -150,7 +151,7 @@ fn voters_that_are_started_again_vote_again() {
 /// All three that are left have to agree, and the first heir is so late that the second one claims with it.
 #[test]
 fn two_who_claim_at_once_do_not_split_the_vote() {
-    for late_ms in (0..120).step_by(3) {
+    for late_ms in (0..120).step_by(size(6, 3)) {
         let mut world = station(late_ms, 3, 3);
         let first = world
             .host_of(world.hosts[0].engine.node.roster().heirs()[0])

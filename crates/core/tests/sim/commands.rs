@@ -7,6 +7,7 @@ use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
 use lanradio_wire::room::{Volume, VolumeChange};
 
 use crate::directed::runs;
+use crate::scale::{seeds, size};
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{Heard, Sound};
 use crate::simulator::world::{Feed, World};
@@ -27,7 +28,7 @@ impl World {
     }
 
     /// The same, and waits for the answer.
-    fn ask(&mut self, host: usize, change: Change) -> Outcome {
+    pub(crate) fn ask(&mut self, host: usize, change: Change) -> Outcome {
         let number = self.command(host, change);
         let until = self.now_us + 6 * SECOND;
         while self.now_us < until {
@@ -48,7 +49,7 @@ impl World {
         tracks.map(|track| track.id.0[15]).collect()
     }
 
-    fn track(&self, song: u8) -> TrackId {
+    pub(crate) fn track(&self, song: u8) -> TrackId {
         let leader = self.leaders()[0];
         let tracks = self.hosts[leader].engine.node.programme().list().tracks();
         let track = tracks.iter().find(|track| track.id.0[15] == song);
@@ -87,7 +88,7 @@ pub(crate) fn station(tracks: &[u64], seed: u64) -> World {
     world
 }
 
-fn is_sound(world: &mut World) {
+pub(crate) fn is_sound(world: &mut World) {
     for number in 0..world.hosts.len() {
         world.concealed(number);
     }
@@ -121,7 +122,7 @@ fn the_next_song_is_heard_soon_whoever_is_asked() {
 
 #[test]
 fn a_room_is_turned_down_from_another_one_once() {
-    for seed in 0..20 {
+    for seed in seeds(4, 20) {
         let mut world = station(&[3_000], seed);
         world.network.loss_permille = 300;
         let volume = |percent, is_muted| Volume { percent, is_muted };
@@ -169,14 +170,14 @@ fn two_who_skip_the_same_song_skip_one() {
 
 #[test]
 fn a_pause_outlasts_its_leader_and_nothing_is_missing_after_it() {
-    for seed in 0..3 {
+    for seed in seeds(1, 3) {
         let mut world = station(&[3_000, 3_000], seed);
         assert_eq!(world.ask(4, Change::Pause), Ok(()));
         world.run_for(SECOND);
         let before = sounds(&world, 2);
         world.strike(&Fault::Crash(0));
-        world.run_for(3_600 * SECOND);
-        assert_eq!(sounds(&world, 2), before, "an hour of silence");
+        world.run_for(size(300, 3_600) * SECOND);
+        assert_eq!(sounds(&world, 2), before, "the pause is silent");
         let [leader] = world.leaders()[..] else {
             panic!("{}", world.told());
         };
@@ -228,7 +229,7 @@ fn a_command_soon_after_another_is_about_what_that_one_chose() {
     assert!((950..1_150).contains(&(after - before)), "{before} {after}");
     let next = name(world.track(1));
     // However far the change has come by then.
-    for wait in (0..1_500_000).step_by(40_000) {
+    for wait in (0..1_500_000).step_by(size(120_000, 40_000)) {
         let mut world = station(&[3_000; 3], 5);
         assert_eq!(world.ask(4, Change::Next(None)), Ok(()));
         world.run_for(wait);
@@ -331,7 +332,7 @@ fn toggles(world: &mut World) {
 
 #[test]
 fn no_command_is_lost_or_done_twice() {
-    runs(toggles, 0..30);
+    runs(toggles, seeds(6, 30));
 }
 
 /// The plans that standbys and their leader hold.
@@ -422,7 +423,7 @@ fn edits(world: &mut World) {
 
 #[test]
 fn the_rules_hold_whatever_people_ask_for() {
-    runs(edits, 0..60);
+    runs(edits, seeds(30, 60));
 }
 
 #[test]

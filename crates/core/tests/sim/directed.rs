@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::scale::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
 
@@ -163,22 +164,22 @@ fn a_moment_without_a_network(world: &mut World) {
 
 #[test]
 fn a_listener_that_was_alone_for_a_moment_leaves_the_lead_to_its_sender() {
-    runs(a_moment_without_a_network, 0..100);
+    runs(a_moment_without_a_network, seeds(20, 100));
 }
 
 #[test]
 fn one_crash_is_not_heard() {
-    runs(a_crash, 0..150);
+    runs(a_crash, seeds(24, 150));
 }
 
 #[test]
 fn what_was_copied_of_a_song_is_played() {
-    runs(copied_in_part, 0..100);
+    runs(copied_in_part, seeds(16, 100));
 }
 
 #[test]
 fn crash_after_crash_is_not_heard() {
-    runs(crash_after_crash, 0..100);
+    runs(crash_after_crash, seeds(16, 100));
 }
 
 #[test]
@@ -201,8 +202,7 @@ fn ten_minutes_of_loss(world: &mut World) {
 
 #[test]
 fn a_tenth_of_all_packets_lost_for_ten_minutes_is_no_reason_to_claim() {
-    let in_full = std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1");
-    runs(ten_minutes_of_loss, 0..if in_full { 20 } else { 2 });
+    runs(ten_minutes_of_loss, seeds(1, 20));
 }
 
 /// Terms and the numbers of heartbeats begin anew with each station.

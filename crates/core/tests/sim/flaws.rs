@@ -11,94 +11,86 @@ use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-/// Random runs that are tried at most.
+/// Seeds that are searched when the pinned one misses its flaw.
 const TRIES: u64 = 600;
 
 /// How a run is made.
 type Make = fn(&mut World);
 
-/// Runs with whole and with broken nodes until the flaw shows in `invariant`.
-fn catches(flaw: Flaw, invariant: &str, make: Make, seeds: std::ops::Range<u64>) {
-    for seed in seeds.clone() {
-        let run = |flaw| {
-            let mut world = World::new(seed);
-            world.flaw = flaw;
-            make(&mut world);
-            world.run_to_the_end(20 * SECOND);
-            world
-        };
-        let broken = run(Some(flaw));
-        if broken
-            .violations
-            .iter()
-            .any(|violation| violation.invariant == invariant)
-        {
-            let whole = run(None);
-            assert!(
-                whole.violations.is_empty(),
-                "{flaw:?}, seed {seed}: {:?}\n{}",
-                whole.violations,
-                whole.told()
-            );
-            return;
-        }
+/// Asserts that `flaw` breaks `invariant` in a run in which correct nodes break nothing.
+///
+/// `pinned` is a seed that is known to show the flaw. Any change to the protocol can shift the random choices of a run, so the other
+/// seeds are searched if it misses. Pin the seed that is printed then, to keep the test fast.
+fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
+    let run = |seed, flaw| {
+        let mut world = World::new(seed);
+        world.flaw = flaw;
+        make(&mut world);
+        world.run_to_the_end(20 * SECOND);
+        world
+    };
+    let shows_flaw = |seed: &u64| {
+        let broken = run(*seed, Some(flaw));
+        (broken.violations.iter()).any(|violation| violation.invariant == invariant)
+    };
+    let Some(seed) = std::iter::once(pinned).chain(0..TRIES).find(shows_flaw) else {
+        panic!("{flaw:?} breaks {invariant} with none of the first {TRIES} seeds");
+    };
+    if seed != pinned {
+        println!("{flaw:?}: pin seed {seed} instead of {pinned}");
     }
-    panic!("{flaw:?} breaks {invariant} in none of the runs {seeds:?}");
-}
-
-/// Somebody caught it in a random run.
-fn random_runs_catch(flaw: Flaw, invariant: &str) {
-    catches(flaw, invariant, seeds::prepare, 0..TRIES);
-}
-
-#[test]
-fn without_terms_a_nodes_term_falls() {
-    random_runs_catch(Flaw::NoTerms, "S2");
-}
-
-#[test]
-fn plans_named_by_their_version_are_confused() {
-    catches(
-        Flaw::VersionNotDigest,
-        "S3",
-        two_plans_of_one_version,
-        0..40,
+    let whole = run(seed, None);
+    assert!(
+        whole.violations.is_empty(),
+        "{flaw:?}, seed {seed}: {:?}\n{}",
+        whole.violations,
+        whole.told()
     );
 }
 
 #[test]
+fn without_terms_a_nodes_term_falls() {
+    catches(Flaw::NoTerms, "S2", seeds::prepare, 26);
+}
+
+#[test]
+fn plans_named_by_their_version_are_confused() {
+    catches(Flaw::VersionNotDigest, "S3", two_plans_of_one_version, 5);
+}
+
+#[test]
 fn without_a_horizon_a_changed_run_is_covered_as_it_was() {
-    catches(Flaw::NoHorizon, "S3", a_deaf_heir_and_a_slow_source, 0..8);
+    catches(Flaw::NoHorizon, "S3", a_deaf_heir_and_a_slow_source, 0);
 }
 
 #[test]
 fn without_a_pre_vote_two_deaf_nodes_depose_a_leader() {
-    catches(Flaw::NoPreVote, "L4", two_deaf_nodes, 0..8);
+    catches(Flaw::NoPreVote, "L4", two_deaf_nodes, 0);
 }
 
 #[test]
 fn who_votes_twice_is_seen() {
-    catches(Flaw::VoteTwice, "S1", a_crowded_election, 0..200);
+    catches(Flaw::VoteTwice, "S1", a_crowded_election, 4);
 }
 
 #[test]
 fn without_a_veto_two_deaf_nodes_depose_a_leader() {
-    catches(Flaw::NoVeto, "L4", two_deaf_nodes, 0..8);
+    catches(Flaw::NoVeto, "L4", two_deaf_nodes, 0);
 }
 
 #[test]
 fn who_stood_still_and_speaks_at_once_is_seen() {
-    random_runs_catch(Flaw::ResumeAtOnce, "S5");
+    catches(Flaw::ResumeAtOnce, "S5", seeds::prepare, 0);
 }
 
 #[test]
 fn when_covers_are_life_nobody_claims_before_they_end() {
-    catches(Flaw::CoverIsLife, "L1", directed::a_crash, 0..8);
+    catches(Flaw::CoverIsLife, "L1", directed::a_crash, 0);
 }
 
 #[test]
 fn a_covered_leader_that_is_silent_never_speaks_again() {
-    catches(Flaw::CoveredLeaderIsSilent, "L3", a_late_leader, 0..8);
+    catches(Flaw::CoveredLeaderIsSilent, "L3", a_late_leader, 0);
 }
 
 #[test]
@@ -107,43 +99,38 @@ fn a_change_of_plan_without_notice_contradicts_covers() {
         Flaw::ChangeFromNow,
         "S3",
         a_source_that_just_fails_to_keep_up,
-        0..8,
+        0,
     );
 }
 
 #[test]
 fn when_any_other_term_deposes_a_nodes_term_falls() {
-    random_runs_catch(Flaw::LowerTermDeposes, "S2");
+    catches(Flaw::LowerTermDeposes, "S2", seeds::prepare, 26);
 }
 
 #[test]
 fn when_the_higher_term_is_right_a_lone_node_deposes() {
-    random_runs_catch(Flaw::HigherTermWins, "L5");
+    catches(Flaw::HigherTermWins, "L5", seeds::prepare, 161);
 }
 
 #[test]
 fn takeovers_that_keep_no_grid_move_the_timeline() {
-    catches(Flaw::OwnGrid, "L7", directed::takeovers, 0..1);
+    catches(Flaw::OwnGrid, "L7", directed::takeovers, 0);
 }
 
 #[test]
 fn a_lease_from_reception_outlasts_the_promises() {
-    catches(
-        Flaw::LeaseFromReception,
-        "S8",
-        a_leader_that_stood_still,
-        0..40,
-    );
+    catches(Flaw::LeaseFromReception, "S8", a_leader_that_stood_still, 1);
 }
 
 #[test]
 fn a_voter_that_was_started_again_and_votes_at_once_breaks_its_promise() {
-    catches(Flaw::VotesAtOnce, "S8", a_restarted_voter, 0..40);
+    catches(Flaw::VotesAtOnce, "S8", a_restarted_voter, 0);
 }
 
 #[test]
 fn who_repairs_what_nobody_has_sent_is_seen() {
-    catches(Flaw::RepairsTheFuture, "R1", nobody_goes_on, 0..40);
+    catches(Flaw::RepairsTheFuture, "R1", nobody_goes_on, 0);
 }
 
 #[test]
@@ -152,13 +139,13 @@ fn who_repairs_with_a_plan_that_may_be_over_contradicts_the_stream() {
         Flaw::RepairsPastTheHorizon,
         "S3",
         a_deaf_heir_and_a_slow_source,
-        0..8,
+        0,
     );
 }
 
 #[test]
 fn repairs_on_the_media_port_are_seen() {
-    catches(Flaw::RepairsOnTheMediaPort, "R2", a_bad_network, 0..8);
+    catches(Flaw::RepairsOnTheMediaPort, "R2", a_bad_network, 0);
 }
 
 /// Those that are left are too few to lead: they cover as far as they may, and then nobody sends.

@@ -127,5 +127,5 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
 
 #[test]
 fn what_cannot_be_true_is_not_heard() {
-    crate::directed::runs(a_forger, 0..64);
+    crate::directed::runs(a_forger, crate::scale::seeds(12, 64));
 }

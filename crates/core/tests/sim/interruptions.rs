@@ -5,6 +5,7 @@ use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
 
 use crate::commands::{name, sounds, station};
+use crate::scale::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{Heard, payload};
 use crate::simulator::world::{Feed, World};
@@ -14,7 +15,7 @@ const SECOND: u64 = 1_000_000;
 const ROOM: usize = 4;
 
 impl World {
-    fn set_live(&mut self, host: usize, sounds: bool) {
+    pub(crate) fn set_live(&mut self, host: usize, sounds: bool) {
         self.say(&format!("{host} has live sound: {sounds}"));
         let now = self.hosts[host].clock.local(self.now_us);
         self.hosts[host]
@@ -81,7 +82,7 @@ impl World {
 
 #[test]
 fn after_live_sound_the_song_goes_on_where_it_was_without_a_gap() {
-    for seed in 0..60 {
+    for seed in seeds(15, 60) {
         let mut world = World::new(seed);
         world.quorum = world.pick(&[1, 1, 3]);
         world.add_sender(&Feed::of(&[3_000]));
@@ -101,7 +102,7 @@ fn after_live_sound_the_song_goes_on_where_it_was_without_a_gap() {
 
 #[test]
 fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
-    for seed in 0..40 {
+    for seed in seeds(10, 40) {
         let mut world = station(&[3_000], seed);
         world.network.loss_permille = world.pick(&[0, 50]);
         let first = world.speak(1, 150);
@@ -119,11 +120,7 @@ fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
 /// Nothing is left stuck: in the end the queue plays, or the fallback.
 #[test]
 fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
-    for seed in 0..if std::env::var_os("LANRADIO_PROOF").is_some() {
-        1_000
-    } else {
-        60
-    } {
+    for seed in seeds(12, 1_000) {
         let mut world = station(&[400, 300], seed);
         let spare = world.record(0, 500);
         let node = &mut world.hosts[0].engine.node;

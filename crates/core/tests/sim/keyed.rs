@@ -3,6 +3,7 @@
 use lanradio_wire::keys::Key;
 
 use crate::directed::{a_crash, crash_after_crash, runs};
+use crate::scale::{seeds, size};
 use crate::seeds::{no_invariant_breaks, prepare, prepare_with_quorum};
 use crate::simulator::adversary::Adversary;
 use crate::simulator::faults::Fault;
@@ -41,7 +42,7 @@ fn played(world: &World, host: usize) -> usize {
 fn replay_yesterday(world: &mut World) {
     let mut yesterday = station(besieged(world.seed + 1_000));
     yesterday.run_for(14 * SECOND);
-    for (to, packet) in yesterday.adversary.unwrap().tape {
+    for (to, packet) in yesterday.adversary.take().unwrap().tape {
         let at_us = packet.arrived_us;
         world.inject(to, packet, at_us);
     }
@@ -59,7 +60,6 @@ fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
         world.run_to_the_end(25 * SECOND);
         world
     };
-    let in_full = std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1");
     let coverage = [
         "covers",
         "claims",
@@ -71,7 +71,7 @@ fn no_invariant_breaks_in_any_random_run_with_an_adversary() {
         "replayed",
         "unproven",
     ];
-    no_invariant_breaks(if in_full { 2_000 } else { 200 }, run, &coverage);
+    no_invariant_breaks(size(40, 2_000), run, &coverage);
 }
 
 #[test]
@@ -81,14 +81,14 @@ fn crashes_are_not_heard_with_an_adversary_either() {
             besiege(world);
             a_crash(world)
         },
-        0..80,
+        seeds(6, 80),
     );
     runs(
         |world| {
             besiege(world);
             crash_after_crash(world)
         },
-        0..30,
+        seeds(4, 30),
     );
 }
 
@@ -111,7 +111,7 @@ fn the_recording_of_an_old_evening_is_nobodys_station() {
 
 #[test]
 fn an_adversary_costs_no_frame_no_time_and_no_message_but_some_greetings() {
-    for seed in 0..10 {
+    for seed in seeds(2, 10) {
         let (mut alone, mut beset) = (station(besieged(seed)), station(besieged(seed)));
         alone.adversary = None;
         replay_yesterday(&mut beset);

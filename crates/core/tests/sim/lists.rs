@@ -7,6 +7,7 @@ use lanradio_core::station::playlist::ListedTrack;
 use lanradio_wire::{NodeId, TrackId};
 
 use crate::directed::runs;
+use crate::scale::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Heard;
 use crate::simulator::world::{Feed, World};
@@ -52,7 +53,7 @@ fn after_a_lost_founder(world: &mut World) {
 
 #[test]
 fn who_came_after_a_lost_founder_leaves_when_its_own_songs_are_safe() {
-    runs(after_a_lost_founder, 0..10);
+    runs(after_a_lost_founder, seeds(3, 10));
 }
 
 /// Ctrl-Z and `fg`: a process stands still, and hears all at once what the others did meanwhile.
@@ -76,7 +77,7 @@ fn a_process_that_was_stopped(world: &mut World) {
 
 #[test]
 fn nobody_is_accused_because_a_process_was_stopped() {
-    runs(a_process_that_was_stopped, 0..20);
+    runs(a_process_that_was_stopped, seeds(4, 20));
 }
 
 /// Tracks that the programme still plays, as its leader knows it.
@@ -156,7 +157,7 @@ fn a_loop_that_is_started_again_and_again(world: &mut World) {
 
 #[test]
 fn a_sender_that_returns_finds_its_loop() {
-    runs(a_loop_that_is_started_again_and_again, 0..12);
+    runs(a_loop_that_is_started_again_and_again, seeds(3, 12));
 }
 
 /// The last frame that was on air.
@@ -182,7 +183,7 @@ fn a_list_that_is_started_again(world: &mut World) {
 
 #[test]
 fn a_sender_that_returns_to_its_songs_does_not_play_them_twice() {
-    runs(a_list_that_is_started_again, 0..12);
+    runs(a_list_that_is_started_again, seeds(3, 12));
 }
 
 fn the_same_song_again(world: &mut World) {
@@ -212,7 +213,7 @@ fn the_same_song_again(world: &mut World) {
 
 #[test]
 fn who_sends_a_song_again_hears_it_again() {
-    runs(the_same_song_again, 0..12);
+    runs(the_same_song_again, seeds(3, 12));
 }
 
 fn another_list_in_its_place(world: &mut World) {
@@ -242,7 +243,7 @@ fn another_list_in_its_place(world: &mut World) {
 
 #[test]
 fn a_list_takes_the_place_of_one_without_a_sender() {
-    runs(another_list_in_its_place, 0..25);
+    runs(another_list_in_its_place, seeds(5, 25));
 }
 
 /// Tracks that come again and are shorter than they were made.
@@ -284,7 +285,7 @@ fn a_loop_that_was_left_before_it_was_copied(world: &mut World) {
 
 #[test]
 fn a_sender_that_returns_brings_what_was_lost_of_its_loop() {
-    runs(a_loop_that_was_left_before_it_was_copied, 0..20);
+    runs(a_loop_that_was_left_before_it_was_copied, seeds(4, 20));
 }
 
 /// Somebody corrects the titles of some songs, and starts the sender again.
@@ -307,7 +308,7 @@ fn a_loop_whose_files_were_changed(world: &mut World) {
 
 #[test]
 fn a_file_that_was_changed_takes_the_place_of_its_old_self() {
-    runs(a_loop_whose_files_were_changed, 0..12);
+    runs(a_loop_whose_files_were_changed, seeds(3, 12));
 }
 
 /// The only other node goes while it is not known yet whether the song of the one that came back goes on.
@@ -339,7 +340,7 @@ fn a_sender_that_leads_as_soon_as_it_returns(world: &mut World) {
 
 #[test]
 fn a_sender_that_leads_as_soon_as_it_returns_plays_its_song() {
-    runs(a_sender_that_leads_as_soon_as_it_returns, 0..12);
+    runs(a_sender_that_leads_as_soon_as_it_returns, seeds(3, 12));
 }
 
 /// A sender whose list is longer than what it encodes ahead dies.
@@ -375,5 +376,5 @@ fn a_long_list_without_its_sender(world: &mut World) {
 
 #[test]
 fn a_list_that_is_longer_than_what_is_held_outlives_its_sender() {
-    runs(a_long_list_without_its_sender, 0..40);
+    runs(a_long_list_without_its_sender, seeds(8, 40));
 }

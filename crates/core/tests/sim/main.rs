@@ -9,7 +9,8 @@
 //! * `scenarios`: named runs; `agreement`: those with a quorum
 //! * `repair`: what the network drops, and what of it is heard: a table
 //! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
-//! * `seeds`: random runs by the thousand
+//! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
+//! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
 //! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
 //! * `flaws`: deliberately broken nodes, each caught by an invariant
 
@@ -27,12 +28,13 @@ mod forged;
 mod interruptions;
 mod keyed;
 mod lists;
+mod next_station;
 mod repair;
-#[path = "../../../../benches/figures/report.rs"]
-mod report;
 mod reporting;
+mod scale;
 mod scenarios;
 mod seeds;
 mod simulator;
+mod survivors;
 mod syncing;
 mod traffic;

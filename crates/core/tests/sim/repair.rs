@@ -1,6 +1,6 @@
 //! Tests that lost packets are repaired in time, for a table of loss patterns and buffer lengths.
 //!
-//! `cargo test --test sim repaired_in_time -- --nocapture` shows it; `LANRADIO_PROOF=1` plays a million frames for each line.
+//! `cargo test -p lanradio-core --test sim repaired_in_time -- --nocapture` shows it; `LANRADIO_SOAK=1` plays a million frames for each line.
 //!
 //! * `channel`: what the network drops
 //! * `pair`: a sender and a listener on such a network
@@ -12,6 +12,7 @@ mod table;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::scale::size;
 use channel::Loss;
 use pair::{Setup, Tally, run};
 use table::Row;
@@ -41,6 +42,9 @@ const TO_BEAT: [[f64; 3]; 6] = [
 
 /// Repairs are not more than what is lost times this.
 const MOST_REPAIRS: f64 = 1.5;
+
+/// Of the frames that are lost, at most this share is concealed although a repair could have got through.
+const MOST_UNREPAIRED: f64 = 0.2;
 
 /// A part of the table: cells that have something in common.
 struct Part {
@@ -76,12 +80,12 @@ const PARTS: [Part; 3] = [
 ];
 
 /// Each cell twice, without and with a replica.
-fn setups(part: &Part, in_full: bool) -> Vec<Setup> {
-    let frames = |loss, replica: bool| match (in_full, loss) {
-        (false, _) => 10_000,
-        (true, _) if replica || part.both_ways => 500_000,
-        (true, Loss::Random(_)) => 1_000_000,
-        (true, Loss::Bursts(_)) => 2_000_000,
+fn setups(part: &Part) -> Vec<Setup> {
+    let frames = |loss, replica: bool| match loss {
+        _ if replica => size(2_000, 500_000),
+        _ if part.both_ways => size(3_000, 500_000),
+        Loss::Random(_) => size(10_000, 1_000_000),
+        Loss::Bursts(_) => size(10_000, 2_000_000),
     };
     let mut setups = Vec::new();
     for (seed, &loss) in (1..).zip(part.losses) {
@@ -139,11 +143,10 @@ fn to_beat(setup: &Setup) -> Option<f64> {
 
 #[test]
 fn what_is_lost_is_repaired_in_time_and_a_replica_misses_nothing() {
-    let in_full = std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1");
     let mut text = table::head();
     let mut faults = Vec::new();
     for part in &PARTS {
-        let setups = setups(part, in_full);
+        let setups = setups(part);
         let tallies = run_all(&setups);
         text += &table::title(part.what);
         for (setup, pair) in setups.chunks(2).map(|pair| pair[0]).zip(tallies.chunks(2)) {
@@ -154,7 +157,7 @@ fn what_is_lost_is_repaired_in_time_and_a_replica_misses_nothing() {
                 with: &pair[1],
             };
             text += &row.line();
-            faults.extend(row.faults(in_full));
+            faults.extend(row.faults());
         }
     }
     println!("{text}");

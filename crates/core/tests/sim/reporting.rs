@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use lanradio_wire::report::Report;
 
+use crate::scale::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Host;
 use crate::simulator::world::{Feed, World};
@@ -32,7 +33,7 @@ fn with_holes(world: &mut World, seconds: u64, from: usize, to: usize) {
 
 #[test]
 fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
-    for seed in 0..10 {
+    for seed in seeds(3, 10) {
         let mut world = World::new(seed);
         world.add_sender(&Feed::of(&[3_000]));
         world.add_listener(true);
@@ -93,7 +94,7 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
 
 #[test]
 fn whatever_a_listener_tells_it_listens_and_has_a_buffer() {
-    for seed in 0..10 {
+    for seed in seeds(3, 10) {
         let mut world = World::new(seed);
         // One that waits for a station, and one that joins it.
         world.add_listener(true);

@@ -1,6 +1,7 @@
 //! Named runs: the traces that comments in `src/` name by number, and what users do. `--nocapture` shows what happens in them.
 
 use crate::simulator::faults::Fault;
+use crate::simulator::host::Host;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -25,6 +26,8 @@ pub(crate) fn finish(mut world: World, us: u64) -> World {
 
 /// Nobody conceals a frame.
 pub(crate) fn nobody_hears(world: &mut World) {
+    let has_heard = |host: &Host| host.up && !host.heard.is_empty();
+    assert!(world.hosts.iter().any(has_heard), "{}", world.told());
     for number in 0..world.hosts.len() {
         let concealed = world.concealed(number);
         let listens = world.hosts[number].up && world.hosts[number].engine.plays();

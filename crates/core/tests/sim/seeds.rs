@@ -1,17 +1,20 @@
-//! Random runs by the thousand: `LANRADIO_SEED=n` runs one and prints what happened, `LANRADIO_SOAK=1` runs until stopped.
+//! Random runs, checked against every invariant.
+//!
+//! `LANRADIO_SEED=n` runs one and prints what happened, `LANRADIO_SEEDS=n` sets how many run.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::scale::{chosen_seed, number_in, size};
 use crate::simulator::checks::wraps;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::config;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-/// Runs of one test.
-const SEEDS: u64 = 2_000;
+/// Runs of one test in `make soak`.
+const SOAK_SEEDS: u64 = 2_000;
 
 /// What has to have happened in so many runs, each at least once.
 const COVERAGE: [&str; 12] = [
@@ -134,10 +137,6 @@ fn random_fault(world: &mut World, hosts: usize) -> Fault {
     }
 }
 
-fn asked() -> Option<u64> {
-    std::env::var("LANRADIO_SEED").ok()?.parse().ok()
-}
-
 /// Runs seeds on all cores until one fails or there are no more; what was counted, and the failures.
 fn run_all(
     from: u64,
@@ -187,13 +186,13 @@ fn run_all(
 
 #[test]
 fn no_invariant_breaks_in_any_random_run() {
-    no_invariant_breaks(SEEDS, run, &COVERAGE);
+    no_invariant_breaks(size(200, SOAK_SEEDS), run, &COVERAGE);
 }
 
 #[test]
 fn no_invariant_breaks_in_any_random_run_with_a_quorum() {
     let coverage = ["covers", "claims", "hand-overs", "heals", "leases lost"];
-    no_invariant_breaks(SEEDS / 4, run_with_quorum, &coverage);
+    no_invariant_breaks(size(50, SOAK_SEEDS / 4), run_with_quorum, &coverage);
 }
 
 /// Runs beyond those, in each of which something broke once.
@@ -211,7 +210,7 @@ fn what_broke_once_does_not_break_again() {
 }
 
 pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &[&str]) {
-    if let Some(seed) = asked() {
+    if let Some(seed) = chosen_seed() {
         let world = run(seed);
         println!("{}", world.told());
         assert!(
@@ -221,10 +220,7 @@ pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &
         );
         return;
     }
-    let seeds = std::env::var("LANRADIO_SEEDS")
-        .ok()
-        .and_then(|seeds| seeds.parse().ok())
-        .unwrap_or(seeds);
+    let seeds = number_in("LANRADIO_SEEDS").unwrap_or(seeds);
     let (counts, failures) = run_all(0, seeds, false, run);
     println!("{counts:?}");
     assert!(
@@ -258,9 +254,9 @@ fn the_same_seed_gives_the_same_run_byte_for_byte() {
 }
 
 #[test]
-#[ignore = "runs until it is stopped or a seed fails: make soak"]
-fn soak() {
-    let mut from = asked().unwrap_or(SEEDS);
+#[ignore = "never ends: runs until it is stopped or a seed fails"]
+fn until_stopped() {
+    let mut from = chosen_seed().unwrap_or(SOAK_SEEDS);
     loop {
         let (counts, failures) = run_all(from, from + 2_000, true, run);
         from += 2_000;

@@ -2,11 +2,11 @@
 
 use lanradio_wire::FrameIndex;
 
+use crate::scale::{seeds, size};
 use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
-const SEEDS: u64 = 12;
 /// When clocks are known.
 const SETTLED: u64 = 30 * SECOND;
 /// What a switched network takes, in µs.
@@ -31,7 +31,8 @@ fn shown(world: &World, host: usize) -> Option<f64> {
 
 /// How far apart are what the hosts say, in µs?
 fn spread_us(world: &World) -> f64 {
-    let shown = (0..world.hosts.len()).filter_map(|host| shown(world, host));
+    let up = (0..world.hosts.len()).filter(|host| world.hosts[*host].up);
+    let shown = up.map(|host| shown(world, host).expect("every host knows the station clock"));
     let (least, most) = shown.fold((f64::MAX, f64::MIN), |(least, most), us| {
         (least.min(us), most.max(us))
     });
@@ -40,7 +41,7 @@ fn spread_us(world: &World) -> f64 {
 
 #[test]
 fn half_a_minute_after_it_tuned_in_everybody_shows_the_same_time() {
-    for seed in 0..SEEDS {
+    for seed in seeds(3, 12) {
         let mut world = station(seed, 3_000);
         world.run_for(SETTLED);
         for _ in 0..20 {
@@ -53,7 +54,7 @@ fn half_a_minute_after_it_tuned_in_everybody_shows_the_same_time() {
 
 #[test]
 fn a_frame_is_played_at_the_same_instant_everywhere() {
-    for seed in 0..SEEDS {
+    for seed in seeds(3, 12) {
         let mut world = station(seed, 3_000);
         world.run_for(SETTLED);
         let index = FrameIndex(world.now_us / 20_000);
@@ -71,7 +72,7 @@ fn a_frame_is_played_at_the_same_instant_everywhere() {
 #[test]
 fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
     let mut all_off_us = Vec::new();
-    for seed in 0..SEEDS {
+    for seed in 0..size(4, 12) {
         let mut world = station(seed, 12_000);
         world.run_for(SETTLED);
         // The founder's clock, had it lived.
@@ -115,7 +116,8 @@ fn ten_leaders_killed_in_a_row_step_no_clock_and_add_up_to_no_bias() {
         all_off_us.push(off_us);
     }
     // Each leader errs by some 80 us, this way or that way: only what all have in common adds up.
-    let mean = |values: &mut dyn Iterator<Item = f64>| values.sum::<f64>() / SEEDS as f64;
+    let mean =
+        |values: &mut dyn Iterator<Item = f64>| values.sum::<f64>() / all_off_us.len() as f64;
     let bias_us = mean(&mut all_off_us.iter().copied());
     let rms_us = mean(&mut all_off_us.iter().map(|us| us * us)).sqrt();
     assert!(
@@ -159,7 +161,7 @@ fn a_leader_whose_clock_is_set_is_replaced_and_nobody_hears_it() {
 
 #[test]
 fn a_listener_whose_clock_stood_still_is_in_step_again_soon() {
-    for seed in 0..4 {
+    for seed in seeds(2, 4) {
         let mut world = station(seed, 6_000);
         world.run_for(SETTLED);
         world.strike(&Fault::Freeze(5, 3 * SECOND));

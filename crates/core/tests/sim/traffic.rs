@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::report::{Figure, Goal};
+use crate::scale::size;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -36,7 +36,7 @@ fn minute_of(nodes: usize) -> Sent {
     world.run_for(MINUTE_S * SECOND);
     assert!(world.violations.is_empty(), "{:?}", world.violations);
     assert_eq!(world.leaders(), [0]);
-    world.sent
+    std::mem::take(&mut world.sent)
 }
 
 fn per_second(sent: &Sent, kind: &str) -> f64 {
@@ -46,7 +46,7 @@ fn per_second(sent: &Sent, kind: &str) -> f64 {
 
 #[test]
 fn hellos_and_reports_of_all_nodes_together_stay_at_20_a_second_and_heirs_are_eight() {
-    for nodes in [50, 200] {
+    for &nodes in size(&[50][..], &[50, 200]) {
         let sent = minute_of(nodes);
         let hellos = per_second(&sent, "hellos");
         println!("{nodes} nodes: {hellos:.1} hellos a second; {sent:?}");
@@ -66,7 +66,7 @@ fn hellos_and_reports_of_all_nodes_together_stay_at_20_a_second_and_heirs_are_ei
 }
 
 #[test]
-fn control_traffic_of_a_settled_station_is_counted() {
+fn control_traffic_of_a_settled_station_is_less_than_half_of_the_music() {
     for nodes in [2, 5, 50] {
         let sent = minute_of(nodes);
         let (count, bytes) = sent
@@ -78,17 +78,9 @@ fn control_traffic_of_a_settled_station_is_counted() {
             bytes < MUSIC_BYTES / 2.0,
             "half of the music: {nodes} nodes: {sent:?}"
         );
-        let figure = Figure {
-            what: format!("control traffic of {nodes} nodes, UDP payload (virtual time, exact)"),
-            unit: "B/s",
-            values: vec![bytes],
-            goal: None,
-            note: format!(
-                "{count:.0} messages a second; {on_wire:.0} B/s with UDP and IPv4 headers; the music: 16,000 B/s"
-            ),
-            made_by: "cargo test --test sim -- --nocapture control_traffic".into(),
-        };
-        figure.write().unwrap();
+        println!(
+            "{nodes} nodes: {count:.0} messages, {bytes:.0} B/s, {on_wire:.0} B/s with headers"
+        );
     }
 }
 
@@ -148,29 +140,16 @@ fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_mos
         (1, 0, 0.0),
         (3, 0, 0.0),
         (10, 0, 0.01),
+        (50, 8, 1.9),
         (20, 2, 1.4),
         (50, 0, 1.9),
-        (50, 8, 1.9),
     ];
-    for (listeners, standbys, most) in table {
+    for (listeners, standbys, most) in table.into_iter().take(size(4, table.len())) {
         let (repaired, residual) = a_minute_of_loss(listeners, standbys);
         assert!(
             repaired <= 50.0,
             "{repaired} % repairs for {listeners} and {standbys}"
         );
         assert!(residual <= most, "{residual} % concealed of {listeners}");
-        let figure = Figure {
-            what: format!(
-                "repairs for {listeners} listeners that lose 5 % each by itself, with {standbys} heirs (virtual time)"
-            ),
-            unit: "%",
-            values: vec![repaired],
-            goal: Some(Goal::AtMost(50.0)),
-            note: format!("of the stream; {residual:.2} % of the frames concealed"),
-            made_by: "cargo test --test sim -- --nocapture repairs_for_a_crowd".into(),
-        };
-        if listeners == 50 {
-            figure.write().unwrap();
-        }
     }
 }

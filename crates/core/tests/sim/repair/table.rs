@@ -2,7 +2,7 @@
 
 use super::channel::Loss;
 use super::pair::{Setup, Tally};
-use super::{MOST_REPAIRS, TO_BEAT};
+use super::{MOST_REPAIRS, MOST_UNREPAIRED, TO_BEAT};
 
 /// One row: a cell without and with a replica.
 pub(crate) struct Row<'a> {
@@ -80,13 +80,21 @@ impl Row<'_> {
         )
     }
 
-    /// What is not as it must be. A short run says little of what is rare.
-    pub(crate) fn faults(&self, in_full: bool) -> Vec<String> {
+    /// What is not as it must be.
+    pub(crate) fn faults(&self) -> Vec<String> {
         let Row { setup, without, .. } = self;
         let mut faults = Vec::new();
         let residual = percent(without.concealed, without.decided);
-        let judged = in_full || matches!(setup.loss, Loss::Random(_));
-        if let Some(most) = self.to_beat.filter(|most| judged && residual > *most) {
+        if without.lost == 0 || self.with.lost == 0 {
+            faults.push(format!("{setup:?}: nothing was lost"));
+        }
+        let unrepaired = ratio(without.concealed - without.hopeless, without.lost);
+        if unrepaired > MOST_UNREPAIRED {
+            faults.push(format!(
+                "{setup:?}: {unrepaired} of the loss is not repaired"
+            ));
+        }
+        if let Some(most) = self.to_beat.filter(|most| residual > *most) {
             faults.push(format!("{setup:?}: {residual} %, and {most} is to beat"));
         }
         if self.with.concealed > 0 || self.with.nacks > 0 {

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use lanradio_core::station::node::{Event, Frames};
+use lanradio_core::station::programme::Programme;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::election::{Refusal, Round, VoteResponse};
 use lanradio_wire::ids::{Numbering, ShortTerm};
@@ -290,8 +291,28 @@ impl World {
         }
     }
 
+    /// S9: a plan's bytes have the digest that its holder announces. They change only with its version, because the digest covers
+    /// the hints only through the version.
+    fn digest_matches(&mut self, number: usize) {
+        let Host { engine, watch, .. } = &mut self.hosts[number];
+        let plan = engine.node.programme();
+        let now = (plan.digest(), plan.version(), plan.to_bytes());
+        if watch.plan.as_ref() == Some(&now) {
+            return;
+        }
+        let (digest, version) = (now.0, now.1);
+        let error = Programme::from_bytes(&now.2, digest).err();
+        let before = watch.plan.replace(now);
+        if let Some(error) = error {
+            self.violate("S9", format!("{number} has a stale digest: {error}"));
+        } else if before.is_some_and(|before| (before.0, before.1) == (digest, version)) {
+            self.violate("S9", format!("{number} changes plan version {version}"));
+        }
+    }
+
     /// A host has had its turn.
     pub(crate) fn woken(&mut self, number: usize) {
+        self.digest_matches(number);
         self.leases(number);
         let host = &mut self.hosts[number];
         if host.engine.node.term().is_none()

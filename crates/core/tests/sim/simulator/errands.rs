@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use lanradio_core::station::hints::Origin;
 use lanradio_core::station::node::Frames;
-use lanradio_wire::TrackId;
+use lanradio_wire::{PlanDigest, TrackId};
 
 use crate::simulator::host::{Host, payload};
 use crate::simulator::world::{Feed, What, World};
@@ -106,6 +106,22 @@ impl World {
             gone.for_each(|track| host.shelf.drop_track(track.id));
         }
         self.at(self.now_us + 100_000, What::Encode(errand, most_ready));
+    }
+
+    pub(crate) fn copy_plan(&mut self, errand: Errand, digest: PlanDigest) {
+        let holder = &self.hosts[errand.holder].engine.node;
+        let bytes = (self.plan_answer.clone()).unwrap_or_else(|| holder.plan_bytes(digest));
+        let Some(bytes) = bytes.filter(|_| self.is_reachable(errand)) else {
+            return;
+        };
+        let host = &mut self.hosts[errand.host];
+        let now = host.clock.local(self.now_us);
+        if let Err(error) = host.engine.node.handle_plan(digest, &bytes, now)
+            && self.plan_answer.is_none()
+        {
+            self.violate("S9", format!("{} rejects a plan: {error}", errand.host));
+        }
+        self.wake_if_awake(errand.host);
     }
 
     pub(crate) fn copy(&mut self, errand: Errand, track: TrackId, first: u64) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lanradio_wire::ids::ShortTerm;
-use lanradio_wire::{FrameIndex, StationId};
+use lanradio_wire::{FrameIndex, PlanDigest, StationId};
 
 /// Gaps shorter than this do not end a stretch of progress.
 const STRETCH_GAP_US: u64 = 100_000;
@@ -28,6 +28,8 @@ pub(crate) struct Watch {
     pub(crate) must_refuse: Vec<(u32, usize)>,
     /// Refusals of those that were delivered: attempt and time.
     pub(crate) refused: Vec<(u32, u64)>,
+    /// Its plan after its last turn: digest, version and bytes.
+    pub(crate) plan: Option<(PlanDigest, u64, Vec<u8>)>,
     /// It goes on alone.
     pub(crate) is_solo: bool,
     pub(crate) stepped_down_at: Option<u64>,

@@ -119,6 +119,8 @@ pub(crate) struct World {
     pub(crate) muffled: Vec<(usize, usize)>,
     /// Hosts from which no frames can be copied.
     pub(crate) stingy: Vec<usize>,
+    /// Replaces the response to every request for a plan: with these bytes, or with none at all.
+    pub(crate) plan_answer: Option<Option<Vec<u8>>>,
     pub(crate) parts: Vec<u8>,
     pub(crate) seed: u64,
     queue: BinaryHeap<Reverse<(u64, u64)>>,
@@ -130,6 +132,15 @@ pub(crate) struct World {
     pub(crate) commands: usize,
     /// What came of that, by number.
     pub(crate) outcomes: BTreeMap<u64, Outcome>,
+}
+
+/// A failed test names its seed, whichever assertion failed.
+impl Drop for World {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("the failed run has seed {}", self.seed);
+        }
+    }
 }
 
 impl World {
@@ -163,6 +174,7 @@ impl World {
             cuts: Vec::new(),
             muffled: Vec::new(),
             stingy: Vec::new(),
+            plan_answer: None,
             parts: Vec::new(),
             seed,
             queue: BinaryHeap::new(),
@@ -340,16 +352,7 @@ impl World {
                 self.look();
                 self.at(self.now_us + LOOK_EVERY_US, What::Look);
             }
-            What::Plan(errand, digest) => {
-                let bytes = self.hosts[errand.holder].engine.node.plan_bytes(digest);
-                if let Some(bytes) = bytes.filter(|_| self.is_reachable(errand)) {
-                    let host = &mut self.hosts[errand.host];
-                    let now = host.clock.local(self.now_us);
-                    let result = host.engine.node.handle_plan(digest, &bytes, now);
-                    assert!(result.is_ok(), "seed {}: {result:?}", self.seed);
-                    self.wake_if_awake(errand.host);
-                }
-            }
+            What::Plan(errand, digest) => self.copy_plan(errand, digest),
             What::Frames(errand, track, first) => self.copy(errand, track, first),
             What::Submission(errand, bytes) => {
                 if self.is_reachable(errand) {
@@ -439,6 +442,7 @@ impl World {
             Output::Repair(frame) => self.has_repaired(number, &frame.packet()),
             Output::Rtcp(_) => {}
             Output::Fetch(Fetch::Plan { from, digest }) => {
+                self.count("plan requests", 1);
                 let errand = self.errand(number, from);
                 self.later(What::Plan(errand, digest));
             }

@@ -1,0 +1,33 @@
+//! Size of a simulator run: a sample for `make test`, or the full counts for `make soak`.
+//!
+//! `LANRADIO_SOAK=1` selects the full counts. `LANRADIO_SEED=n` repeats one seed of every test that loops over seeds.
+
+use std::ops::Range;
+
+/// The size for this run.
+pub(crate) fn size<T>(quick: T, soak: T) -> T {
+    match std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
+        true => soak,
+        false => quick,
+    }
+}
+
+/// The seeds for this run.
+pub(crate) fn seeds(quick: u64, soak: u64) -> Range<u64> {
+    match chosen_seed() {
+        Some(seed) => seed..seed + 1,
+        None => 0..size(quick, soak),
+    }
+}
+
+/// The seed in `LANRADIO_SEED`.
+pub(crate) fn chosen_seed() -> Option<u64> {
+    number_in("LANRADIO_SEED")
+}
+
+/// The number in an environment variable, if it is set.
+pub(crate) fn number_in(variable: &str) -> Option<u64> {
+    let text = std::env::var(variable).ok()?;
+    let number = text.parse();
+    Some(number.unwrap_or_else(|_| panic!("{variable}={text} is not a number")))
+}
