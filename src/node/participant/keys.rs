@@ -6,7 +6,6 @@ use super::Participant;
 use crate::console::Console;
 use lanradio_sys::keys::Keys;
 use lanradio_sys::{random, signals};
-use lanradio_wire::NodeId;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::{Volume, VolumeChange};
 
@@ -61,22 +60,21 @@ impl Participant {
     /// Turns the volume here; where nothing is heard, as at a sender, in all rooms. `change` is told whether it is silent there.
     fn turn_rooms(&mut self, change: fn(bool) -> VolumeChange, console: &mut dyn Console) {
         let (node, now) = (&mut self.member.engine.node, self.session.clock.now());
-        let rooms: Vec<(NodeId, Volume)> = match node.volume() {
-            Some(volume) => vec![(node.config().node, volume)],
-            None => {
-                let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
-                others
-                    .filter_map(|(id, peer)| Some((id, peer.volume?)))
-                    .collect()
-            }
+        let Ok(number) = random::node_id() else {
+            return;
         };
-        if rooms.is_empty() {
-            console.note("nobody is listening");
+        if let Some(volume) = node.volume() {
+            node.handle_volume(number, node.config().node, change(volume.is_muted), now);
+            return;
         }
-        let change = change(rooms.iter().all(|(_, volume)| volume.is_muted));
-        for (room, _) in rooms {
-            let _taken =
-                random::node_id().map(|number| node.handle_volume(number, room, change, now));
+        let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
+        let volumes: Vec<Volume> = others.filter_map(|(_, peer)| peer.volume).collect();
+        if volumes.is_empty() {
+            return console.note("nobody is listening");
+        }
+        let change = change(volumes.iter().all(|volume| volume.is_muted));
+        for command in node.plan_all_rooms(number, change) {
+            node.handle_volume(command.number, command.room, command.change, now);
         }
     }
 }
