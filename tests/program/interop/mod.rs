@@ -1,13 +1,13 @@
-//! Do others understand us, and we them? ffmpeg, ffplay, GStreamer and mpv record our station; we record streams of ffmpeg and
-//! GStreamer.
+//! Interoperation with other RTP software.
 //!
-//! On networks of namespaces, as in `tests/program/lan` (whose tools are used here). Each recording is compared with the music that was
-//! sent: every window of a second must be that music, at one constant distance from its source from the first window to the
-//! last. A sample too many or too few, a block twice, a hole or another pitch breaks the distance.
+//! ffmpeg, ffplay, GStreamer and mpv record our station, and we record streams from ffmpeg and GStreamer. Every one-second window of a
+//! recording must match the music that was sent, at one constant offset. A missing or extra sample, a repeated block, a gap or a wrong
+//! pitch changes that offset.
 //!
-//! Needs what the LAN tests need, `ffplay`, and `gst-launch-1.0` with the base and good plugins. Where mpv is missing, only its
-//! part is skipped, which is said. `LANRADIO_KEEP=1` keeps the recordings.
+//! The tests need root and those programs, with GStreamer's base and good plugins.
 
+mod figures;
+#[allow(unused_imports, reason = "temporary")]
 pub(crate) use testkit::alignment as judge;
 mod ours;
 mod theirs;

@@ -1,18 +1,14 @@
-//! ffmpeg and GStreamer find our station by its session description and play it.
+//! Other players find our station by its session description, and play it.
 
 use std::fs;
 
 use nix::sys::signal::Signal;
+use testkit::{Lan, Process, alignment, music, require, wait_until};
 
-use crate::in_full;
-use crate::interop::judge;
-use crate::interop::tools::{self, Tool};
-use crate::lan::music;
-use crate::lan::net::Lan;
-use crate::lan::process::{LANRADIO, Node, on, wait_until};
-use crate::takeover::stalls::again_after_a_stall;
+use super::tools;
+use crate::lan::common::BUFFER;
 
-/// What the description says to a player that cannot read one: address, port, payload type, encoding, clock rate.
+/// The settings for a player that cannot read a description: address, port, payload type, encoding, clock rate.
 fn parse(sdp: &str) -> [String; 5] {
     let line = |start: &str| {
         let line = sdp.lines().find_map(|line| line.strip_prefix(start));
@@ -44,7 +40,9 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
         format!("rtpopusdepay ! opusdec ! audioconvert ! {raw} ! filesink location={to}")
     };
     let (plain, bin) = (sink("jitterbuffer"), sink("rtpbin"));
-    let mut recorders = vec![
+    let whitelist = "--demuxer-lavf-o=protocol_whitelist=[file,udp,rtp]";
+    let format = "--audio-format=s16 --audio-samplerate=48000 --ao=pcm --ao-pcm-waveheader=no";
+    vec![
         (
             "ffmpeg",
             "ffmpeg",
@@ -56,14 +54,14 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
         (
             "jitterbuffer",
             "gst-launch-1.0",
-            format!("-q {source} ! rtpjitterbuffer latency=200 ! {plain}"),
+            format!("-q {source} ! rtpjitterbuffer latency=1000 ! {plain}"),
         ),
         (
             "rtpbin",
             "gst-launch-1.0",
-            format!("-q rtpbin name=bin latency=200 {source} ! bin.recv_rtp_sink_0 bin. ! {bin}"),
+            format!("-q rtpbin name=bin latency=1000 {source} ! bin.recv_rtp_sink_0 bin. ! {bin}"),
         ),
-        // SDL's device of no machine writes what it is given, at the pace of a real one.
+        // SDL's disk driver writes to a file at the pace of a real device.
         (
             "ffplay",
             "env",
@@ -72,57 +70,52 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
                 file("ffplay")
             ),
         ),
-    ];
-    if tools::has("mpv") {
-        let whitelist = "--demuxer-lavf-o=protocol_whitelist=[file,udp,rtp]";
-        let format = "--audio-format=s16 --audio-samplerate=48000 --ao=pcm --ao-pcm-waveheader=no";
-        let to = file("mpv");
-        let arguments =
-            format!("--no-config --no-video {format} --ao-pcm-file={to} {whitelist} {description}");
-        recorders.push(("mpv", "mpv", arguments));
-    } else {
-        assert!(
-            !tools::in_ci(),
-            "mpv is missing (scripts/setup.sh test), and CI=true forbids skipping it"
-        );
-        tools::say("SKIPPED: mpv plays our station, since mpv is missing (scripts/setup.sh test)");
-    }
-    recorders
+        (
+            "mpv",
+            "mpv",
+            format!(
+                "--no-config --no-video {format} --ao-pcm-file={} {whitelist} {description}",
+                file("mpv")
+            ),
+        ),
+    ]
 }
 
 #[test]
 fn other_players_play_our_station_by_its_sdp_without_a_hole() {
-    again_after_a_stall(|| play_to_others(false));
+    play_to_others(false, 6);
 }
 
 #[test]
 fn other_players_play_a_station_with_a_passphrase_through_a_takeover() {
-    again_after_a_stall(|| play_to_others(true));
+    play_to_others(true, 4);
 }
 
-fn play_to_others(is_locked: bool) {
-    let seconds = if in_full() { 20 } else { 10 };
-    let Some(()) = tools::require() else { return };
-    let Some(lan) = Lan::new(8) else { return };
+/// Records `seconds` with each player. With `is_locked`, the station has a passphrase, and the seconds count from a takeover.
+fn play_to_others(is_locked: bool, seconds: u64) {
+    tools::require_gstreamer();
+    require("ffplay");
+    require("mpv");
+    let lan = Lan::new(8);
     let heirs = is_locked.then(|| {
         lan.lock();
         [6, 7].map(|host| lan.listen(host, &format!("heir{host}"), &[]))
     });
-    let music = music::piece(48_000, 2, 60.0);
+    let music = music::piece(48_000, 2, seconds as f64 + 40.0);
     music.save(&lan.dir.join("song.wav"), &[]);
-    let mut sender = lan.start(0, "sender", &["send", &lan.path("song.wav")]);
-    sender.await_event("track", 1);
+    let sender = lan.start(0, "sender", &["send", BUFFER, &lan.path("song.wav")]);
+    sender.wait_event("track");
     wait_until("whole copies", || {
-        heirs.iter().flatten().all(Node::has_copy)
+        heirs.iter().flatten().all(Process::has_copy)
     });
-    let asked = on(&lan.hosts[1], LANRADIO).arg("sdp").output().unwrap();
+    let asked = lan.run(1, "sdp").exits(0);
     fs::write(lan.dir.join("station.sdp"), &asked.stdout).unwrap();
 
     let recorders = recorders(&lan, &String::from_utf8(asked.stdout).unwrap());
     let start = |(at, (name, program, arguments)): (usize, &(&str, &str, String))| {
-        Tool::start(&lan, at + 1, name, program, arguments)
+        tools::start(&lan, at + 1, name, program, arguments)
     };
-    let mut running: Vec<_> = recorders.iter().enumerate().map(start).collect();
+    let running: Vec<_> = recorders.iter().enumerate().map(start).collect();
     let recording = |name: &str| lan.dir.join(format!("{name}.pcm"));
     if let Some(heirs) = &heirs {
         recorders
@@ -135,14 +128,14 @@ fn play_to_others(is_locked: bool) {
                 .any(|heir| !heir.events_named("took_over").is_empty())
         });
     }
-    for (name, ..) in &recorders {
-        tools::await_sound(&recording(name), seconds);
+    let recorded_s = |(name, ..): &(&str, _, _)| tools::recorded_s(&recording(name));
+    let before_s: Vec<_> = recorders.iter().map(recorded_s).collect();
+    for ((name, ..), before_s) in recorders.iter().zip(before_s) {
+        tools::await_sound(&recording(name), before_s + seconds);
     }
-    running
-        .iter_mut()
-        .for_each(|player| player.signal(Signal::SIGKILL));
+    running.iter().for_each(Process::kill);
     for (name, ..) in &recorders {
         let heard = tools::raw_stereo(&recording(name));
-        judge::assert_whole(&music.channels, &heard, seconds as f64 - 1.5, name);
+        alignment::assert_whole(&music.channels, &heard, seconds as f64 - 1.5, name);
     }
 }

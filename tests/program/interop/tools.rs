@@ -42,10 +42,15 @@ pub(crate) fn require_gstreamer() {
 /// Bytes of a second of raw 16-bit stereo at 48 kHz.
 const SECOND: u64 = 48_000 * 4;
 
+/// How many whole seconds of sound the file holds.
+pub(crate) fn recorded_s(path: &Path) -> u64 {
+    fs::metadata(path).map_or(0, |about| about.len() / SECOND)
+}
+
 /// Waits until the file holds `seconds` of sound.
 pub(crate) fn await_sound(path: &Path, seconds: u64) {
     wait_until(&format!("{seconds} s in {}", path.display()), || {
-        fs::metadata(path).is_ok_and(|about| about.len() >= seconds * SECOND)
+        recorded_s(path) >= seconds
     });
 }
 

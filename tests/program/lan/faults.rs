@@ -1,62 +1,57 @@
-//! Loss, a cable out, stalls, a dead sender, an enemy on the network: what may be heard of it, to the frame.
+//! What is heard, frame by frame, under packet loss, a pulled cable, stalls, a dead sender and garbage.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, UdpSocket};
+use std::ops::Range;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
-use crate::in_full;
-use crate::lan::capture::{self, Capture, Frame, MEDIA_PORT};
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, wait_until};
-use crate::lan::{garbage, measure, music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::{self, Capture, Frame, MEDIA_PORT};
+use testkit::{Lan, Process, garbage, measure, music, reference, wav};
+
+use super::common::{BUFFER, BUFFER_MS, PLAIN, listen, listener_name, song, wait_frames};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 
-/// A programme of `seconds` on the air: host 0 sends, the others listen from the start.
+const BUFFER_FRAMES: usize = BUFFER_MS / 20;
+
+/// A station on air: host 0 sends, and two hosts listen from the start.
 struct OnAir {
-    lan: Lan,
     capture: Capture,
-    sender: Node,
-    listeners: Vec<Node>,
+    /// Receives the media packets that reach host 1.
+    ear: UdpSocket,
+    sender: Process,
+    listeners: [Process; 2],
+    lan: Lan,
 }
 
 impl OnAir {
-    /// Listeners are on hosts 1 to `listeners`; `spare` hosts more do nothing.
-    fn start(listeners: usize, spare: usize, seconds: f64) -> Option<OnAir> {
-        let lan = Lan::new(1 + listeners + spare)?;
-        music::piece(48_000, 2, seconds).save(&lan.dir.join("song.wav"), &[]);
+    /// Returns when both listeners play. Host 3 is left to the test.
+    fn start(seconds: f64, buffer_ms: usize) -> OnAir {
+        let lan = Lan::new(4);
+        let song = song(&lan, seconds);
         let capture = Capture::start(&lan);
-        let listen = |host: usize| {
-            lan.listen(
-                host,
-                &format!("listener-{host}"),
-                &["--once", "--no-standby"],
-            )
-        };
-        let mut listeners: Vec<_> = (1..=listeners).map(listen).collect();
-        let sender = lan.start(0, "sender", &["send", &lan.path("song.wav")]);
-        for listener in &mut listeners {
-            listener.await_event("tuned_in", 1);
+        let listeners = [1, 2].map(|host| listen(&lan, host, PLAIN));
+        let ear = lan.hosts[1].ear(GROUP, MEDIA_PORT);
+        let buffer = format!("--buffer={buffer_ms}ms");
+        let sender = lan.start(0, "sender", &["send", &buffer, &song]);
+        for listener in &listeners {
+            listener.wait_event("tuned_in");
         }
-        Some(OnAir {
-            lan,
+        OnAir {
             capture,
+            ear,
             sender,
             listeners,
-        })
+            lan,
+        }
     }
 
-    fn await_frames(&self, count: usize) {
-        wait_until("frames on the wire", || self.capture.media_count() >= count);
-    }
-
-    /// Waits for a good end everywhere.
-    fn end(&mut self) {
+    /// Waits until all nodes have exited successfully.
+    fn end(&self) {
         self.sender.wait_for_code(0);
-        for listener in &mut self.listeners {
+        for listener in &self.listeners {
             listener.wait_for_code(0);
         }
     }
@@ -67,11 +62,11 @@ impl OnAir {
     }
 
     fn heard_by(&self, host: usize) -> Vec<wav::Block> {
-        wav::read_blocks(&self.lan.wav(&format!("listener-{host}")))
+        wav::read_blocks(&self.lan.wav(&listener_name(host)))
     }
 }
 
-/// The frames that an ear on the listener's own host never got: the holes, by index.
+/// The indices of the frames that never reached the host of `ear`.
 fn holes(frames: &[Frame], ear: &UdpSocket) -> BTreeSet<usize> {
     let mut passed = BTreeSet::new();
     let mut buffer = [0; 2048];
@@ -86,7 +81,7 @@ fn holes(frames: &[Frame], ear: &UdpSocket) -> BTreeSet<usize> {
     missed.map(|(index, _)| index).collect()
 }
 
-/// A listener that missed `holes` and nothing else: counters, length, and every block outside the damage.
+/// Asserts that the listener missed `holes` and nothing else: its counters, and every block outside the damage.
 fn missed_exactly(on_air: &OnAir, host: usize, expected: &[wav::Block], holes: &BTreeSet<usize>) {
     let listener = &on_air.listeners[host - 1];
     let (received, concealed) = (
@@ -115,27 +110,16 @@ fn missed_exactly(on_air: &OnAir, host: usize, expected: &[wav::Block], holes: &
 
 #[test]
 fn at_five_percent_loss_and_with_no_answer_each_lost_packet_costs_one_concealed_frame() {
-    again_after_a_stall(lose_without_answers);
-}
-
-fn lose_without_answers() {
-    let Some(mut on_air) = OnAir::start(2, 0, 10.0) else {
-        return;
-    };
-    let ear = on_air.lan.hosts[1].ear(GROUP, MEDIA_PORT);
-    let heard_from = on_air.capture.media_count();
-    on_air.await_frames(heard_from + 50);
+    let on_air = OnAir::start(12.0, BUFFER_MS);
     on_air.lan.hosts[1].stop_answers();
     on_air.lan.hosts[1].start_loss(50);
-    on_air.await_frames(425);
+    wait_frames(&on_air.capture, 300);
     let dropped = on_air.lan.hosts[1].stop_loss();
     on_air.end();
     let frames = on_air.frames();
     reference::assert_one_run(&frames);
     let expected = reference::decode(&frames);
-    let mut holes = holes(&frames, &ear);
-    // The ear came when the first frames were already through.
-    holes.retain(|index| *index > heard_from + 20);
+    let holes = holes(&frames, &on_air.ear);
     println!("nft dropped {dropped} packets: {holes:?}");
     assert!(dropped > 0, "300 packets at 5 %");
     assert_eq!(
@@ -148,61 +132,67 @@ fn lose_without_answers() {
 }
 
 #[test]
-fn cable_out_for_two_seconds_costs_one_listener_those_frames_but_for_the_last_and_the_others_nothing()
- {
-    again_after_a_stall(cut_for_two_seconds);
-}
-
-fn cut_for_two_seconds() {
-    let Some(mut on_air) = OnAir::start(3, 0, 9.0) else {
-        return;
-    };
-    let ear = on_air.lan.hosts[1].ear(GROUP, MEDIA_PORT);
-    let heard_from = on_air.capture.media_count();
-    on_air.await_frames(150);
+fn cable_outage_costs_one_listener_the_frames_that_its_buffer_cannot_bridge() {
+    let on_air = OnAir::start(10.0, BUFFER_MS);
     on_air.lan.hosts[1].cut_cable();
-    std::thread::sleep(Duration::from_secs(2));
+    wait_frames(&on_air.capture, BUFFER_FRAMES + 50);
     on_air.lan.hosts[1].mend_cable();
     on_air.end();
     let frames = on_air.frames();
     reference::assert_one_run(&frames);
     let expected = reference::decode(&frames);
-    let mut holes = holes(&frames, &ear);
-    holes.retain(|index| *index > heard_from + 20);
-    println!(
-        "cable out: frames {:?} to {:?}",
-        holes.first(),
-        holes.last()
-    );
-    assert!(holes.len() >= 90, "2 s are about 100 frames: {holes:?}");
-    assert_eq!(
-        holes.last().unwrap() - holes.first().unwrap() + 1,
-        holes.len(),
-        "one hole"
-    );
-    // What was still to be played when the cable was back is repaired: half a second of it. (What is only late is asked for, too, and counted.)
-    let concealed = on_air.listeners[0].last_stat("concealed") as usize;
-    println!("{concealed} of {} concealed", holes.len());
-    let repaired = holes.len().saturating_sub(concealed);
-    assert!((1..=25).contains(&repaired), "{repaired} repaired");
-    let missed = holes.iter().copied().take(concealed).collect();
-    missed_exactly(&on_air, 1, &expected, &missed);
+    let holes = holes(&frames, &on_air.ear);
+    let outage = *holes.first().unwrap()..holes.last().unwrap() + 1;
+    assert_eq!(outage.len(), holes.len(), "one hole: {holes:?}");
+    assert!(outage.len() >= BUFFER_FRAMES + 50, "{outage:?}");
+
+    // Frames that were due before the cable was back are lost. The newest have most of a buffer in which to be repaired.
+    let too_old = outage.start..outage.end - BUFFER_FRAMES - 1;
+    let at_risk = outage.start..outage.end - BUFFER_FRAMES / 3;
+    missed_between(&on_air, 1, &expected, &too_old, &at_risk.collect());
     missed_exactly(&on_air, 2, &expected, &BTreeSet::new());
-    missed_exactly(&on_air, 3, &expected, &BTreeSet::new());
+}
+
+/// Asserts that the listener concealed all frames in `least`, and none outside `most`.
+fn missed_between(
+    on_air: &OnAir,
+    host: usize,
+    expected: &[wav::Block],
+    least: &Range<usize>,
+    most: &BTreeSet<usize>,
+) {
+    let count = |field| on_air.listeners[host - 1].last_stat(field) as usize;
+    let concealed = count("concealed");
+    assert!(
+        (least.len()..=most.len()).contains(&concealed),
+        "listener {host} concealed {concealed}: at least {least:?}, at most {most:?}"
+    );
+    assert_eq!(count("received") + concealed, expected.len());
+    let heard = on_air.heard_by(host);
+    reference::assert_same_around_holes(&heard, expected, most, &listener_name(host));
 }
 
 #[test]
-fn sender_that_stalled_sends_the_frames_that_are_still_wanted_and_goes_on_where_it_would_be() {
-    again_after_a_stall(stop_the_sender);
+fn stalled_sender_sends_the_frames_that_are_still_wanted_and_keeps_its_timeline() {
+    stall_the_sender(BUFFER_MS);
 }
 
-fn stop_the_sender() {
-    let Some(mut on_air) = OnAir::start(2, 0, 9.0) else {
-        return;
-    };
-    on_air.await_frames(150);
+/// How a sender caught up after a stall.
+pub(super) struct CatchUp {
+    /// The overdue frames that it sent.
+    pub(super) burst_frames: usize,
+    /// The time from the first of them to the last.
+    pub(super) burst_ms: f64,
+    /// How far later frames are from the grid of those before the stall.
+    pub(super) grid_moved_ms: f64,
+}
+
+/// Stops the sender for a second longer than the buffer.
+pub(super) fn stall_the_sender(buffer_ms: usize) -> CatchUp {
+    let on_air = OnAir::start(9.0, buffer_ms);
+    wait_frames(&on_air.capture, 25);
     on_air.sender.signal(Signal::SIGSTOP);
-    std::thread::sleep(Duration::from_millis(1_500));
+    std::thread::sleep(Duration::from_millis(buffer_ms as u64 + 1_000));
     on_air.sender.signal(Signal::SIGCONT);
     on_air.end();
     let frames = on_air.frames();
@@ -215,116 +205,56 @@ fn stop_the_sender() {
         "the timeline did not move"
     );
     for (frame, offset) in frames.iter().zip(&offsets) {
-        assert_eq!(
-            frame.ts,
-            frames[0].ts.wrapping_add(960 * *offset as u32),
-            "timestamp of frame {offset}"
-        );
+        let expected = frames[0].ts.wrapping_add(960 * *offset as u32);
+        assert_eq!(frame.ts, expected, "timestamp of frame {offset}");
     }
-    let resumed = 1 + frames
-        .windows(2)
-        .position(|pair| pair[1].at_ns - pair[0].at_ns > 1_000_000_000)
-        .expect("a stall");
-    // How late each frame is on the grid of the first one, in ms.
-    let late_ms = |index: usize| {
-        (frames[index].at_ns - frames[0].at_ns) as f64 / 1e6 - offsets[index] as f64 * 20.0
-    };
-    // Those that were due by then. (The machine may stall again in the middle of them.)
-    let burst = 1 + (late_ms(resumed) / 20.0) as usize;
-    // Those that came when listeners were about to play them.
-    let overdue = (resumed..resumed + burst)
-        .filter(|&index| late_ms(index) > 450.0)
-        .count();
-    let skipped: BTreeSet<usize> = (offsets[resumed - 1] + 1..offsets[resumed])
-        .map(|offset| offset as usize)
-        .collect();
-    println!(
-        "stalled before frame {}, skipped {}, then {burst} at once",
-        offsets[resumed],
-        skipped.len()
-    );
+    let jump = offsets.windows(2).position(|pair| pair[1] > pair[0] + 1);
+    let resumed = 1 + jump.expect("frames older than the buffer are skipped");
+    let skipped = resumed..offsets[resumed] as usize;
     assert_eq!(
         frames.len() + skipped.len(),
         total,
-        "nothing is missing but the frames skipped in the stall"
+        "only {skipped:?} are missing"
     );
-    if in_full() {
-        let took_ns = frames[resumed + burst - 1].at_ns - frames[resumed].at_ns;
-        assert!(took_ns < 250_000_000, "at once, not in {took_ns} ns");
-        let buffer = 20..=27;
-        assert!(buffer.contains(&burst), "{burst} frames; a buffer is 25");
-        on_the_old_grid(&frames, &offsets, resumed, burst);
-    }
-    for host in 1..=2 {
-        heard_through_a_stall(&on_air, host, &frames, &offsets, &skipped, overdue);
-    }
-}
 
-/// What follows the burst is where it would have been without the stall.
-fn on_the_old_grid(frames: &[Frame], offsets: &[i64], resumed: usize, burst: usize) {
-    let phase = |range: std::ops::Range<usize>| {
-        let late = |index: usize| {
-            (frames[index].at_ns - frames[0].at_ns - offsets[index] * 20_000_000) as f64 / 1e6
-        };
-        measure::percentile(&range.map(late).collect::<Vec<_>>(), 50.0)
-    };
-    let moved_ms = phase(resumed + burst + 5..frames.len()) - phase(0..resumed);
-    assert!(moved_ms.abs() < 3.0, "the grid moved by {moved_ms} ms");
-}
-
-/// The listener concealed what was skipped, and what came too late to be played (of the `overdue` frames at most); the rest
-/// is exact.
-fn heard_through_a_stall(
-    on_air: &OnAir,
-    host: usize,
-    frames: &[Frame],
-    offsets: &[i64],
-    skipped: &BTreeSet<usize>,
-    overdue: usize,
-) {
-    let listener = &on_air.listeners[host - 1];
-    let late = listener.last_stat("late") as usize;
-    let end = skipped.last().unwrap() + 1;
-    let holes: BTreeSet<usize> = skipped.iter().copied().chain(end..end + late).collect();
+    let late_ms = reference::deviations_ms(&frames);
     assert!(
-        late <= overdue,
-        "{late} late, and {overdue} came at about their play time"
+        late_ms[resumed] > buffer_ms as f64 / 2.0,
+        "frames that listeners could still play were skipped"
     );
-    let concealed = listener.last_stat("concealed");
-    assert_eq!(
-        concealed,
-        holes.len() as u64,
-        "listener {host}: {} skipped, {late} late",
-        skipped.len()
-    );
-    let heard = on_air.heard_by(host);
-    let total = *offsets.last().unwrap() as usize + 1;
-    assert_eq!(
-        heard.len(),
-        total,
-        "listener {host}: one block for each index"
-    );
-    assert_eq!(listener.last_stat("received") + concealed, total as u64);
-    let decoded = reference::decode(frames);
+    // Frames that left close to their play time may have come too late.
+    let overdue = (resumed..frames.len()).filter(|at| late_ms[*at] > 0.9 * buffer_ms as f64);
+    let at_risk = skipped
+        .clone()
+        .chain(overdue.map(|at| offsets[at] as usize))
+        .collect();
     let mut expected = vec![[0; 1920]; total];
-    for (block, offset) in decoded.iter().zip(offsets) {
+    for (block, offset) in reference::decode(&frames).iter().zip(&offsets) {
         expected[*offset as usize] = *block;
     }
-    reference::assert_same_around_holes(&heard, &expected, &holes, &format!("listener {host}"));
+    for (host, listener) in (1..).zip(&on_air.listeners) {
+        missed_between(&on_air, host, &expected, &skipped, &at_risk);
+        assert_eq!(
+            listener.last_stat("concealed"),
+            skipped.len() as u64 + listener.last_stat("late"),
+            "listener {host} concealed what was skipped or late"
+        );
+    }
+
+    let burst_frames = 1 + (late_ms[resumed] / 20.0) as usize;
+    let median = |range: Range<usize>| measure::percentile(&late_ms[range], 50.0);
+    CatchUp {
+        burst_frames,
+        burst_ms: (frames[resumed + burst_frames - 1].at_ns - frames[resumed].at_ns) as f64 / 1e6,
+        grid_moved_ms: median(resumed + burst_frames..frames.len()) - median(0..resumed),
+    }
 }
 
 #[test]
-fn listener_that_was_stopped_for_two_seconds_still_writes_every_frame() {
-    again_after_a_stall(stop_a_listener);
-}
-
-fn stop_a_listener() {
-    let Some(mut on_air) = OnAir::start(2, 0, 8.0) else {
-        return;
-    };
-    on_air.await_frames(120);
+fn listener_that_was_stopped_for_longer_than_the_buffer_still_writes_every_frame() {
+    let on_air = OnAir::start(8.0, BUFFER_MS);
     on_air.listeners[0].signal(Signal::SIGSTOP);
-    std::thread::sleep(Duration::from_secs(2));
+    wait_frames(&on_air.capture, BUFFER_FRAMES + 75);
     on_air.listeners[0].signal(Signal::SIGCONT);
     on_air.end();
     let frames = on_air.frames();
@@ -336,28 +266,24 @@ fn stop_a_listener() {
 
 #[test]
 fn listener_outlives_a_killed_sender_and_plays_the_next_station() {
-    again_after_a_stall(kill_the_sender);
-}
-
-fn kill_the_sender() {
-    let Some(lan) = Lan::new(2) else { return };
+    let lan = Lan::new(2);
     music::piece(48_000, 2, 20.0).save(&lan.dir.join("first.wav"), &[]);
-    music::piece(44_100, 2, 3.0).save(&lan.dir.join("second.wav"), &[]);
+    music::piece(44_100, 2, 1.5).save(&lan.dir.join("second.wav"), &[]);
     let capture = Capture::start(&lan);
-    let mut listener = lan.listen(1, "listener", &["--no-standby"]);
-    let first = lan.start(0, "first", &["send", &lan.path("first.wav")]);
-    wait_until("3 s of music", || capture.media_count() >= 150);
+    let listener = lan.listen(1, "listener", &["--no-standby"]);
+    let first = lan.start(0, "first", &["send", BUFFER, &lan.path("first.wav")]);
+    listener.wait_event("tuned_in");
     first.signal(Signal::SIGKILL);
-    let off_air = listener.await_event("off_air", 1);
+    let off_air = listener.wait_event("off_air");
     assert_eq!(off_air["reason"], "source_lost");
     let from_first = capture::media(&capture.so_far());
     let expected_first = reference::decode(&from_first);
     let after_first = wav::read_blocks(&lan.wav("listener"));
     ends_in_concealment(&after_first, &expected_first, &listener);
 
-    let mut second = lan.start(0, "second", &["send", &lan.path("second.wav")]);
+    let second = lan.start(0, "second", &["send", BUFFER, &lan.path("second.wav")]);
     second.wait_for_code(0);
-    let off_air = listener.await_event("off_air", 2);
+    let off_air = listener.wait_nth_event("off_air", 2);
     assert_eq!(off_air["reason"], "ended");
     listener.signal(Signal::SIGINT);
     listener.wait_for_code(0);
@@ -372,9 +298,9 @@ fn kill_the_sender() {
     );
 }
 
-/// All that the dead sender had sent was played exactly. The listener cannot know that no more will come: it conceals until
+/// Everything that the dead sender had sent was played exactly. The listener cannot know that no more will come, so it conceals until
 /// that has faded to silence, and then waits.
-fn ends_in_concealment(heard: &[wav::Block], expected: &[wav::Block], listener: &Node) {
+fn ends_in_concealment(heard: &[wav::Block], expected: &[wav::Block], listener: &Process) {
     let extra = heard
         .len()
         .checked_sub(expected.len())
@@ -390,8 +316,8 @@ fn ends_in_concealment(heard: &[wav::Block], expected: &[wav::Block], listener: 
     assert_eq!(listener.last_stat("received"), expected.len() as u64);
 }
 
-/// A flood for 2.5 s, to the group's and the hosts' own media, report and control ports.
-fn attack(on_air: &OnAir, attacker: usize) -> u32 {
+/// Sends garbage for 2.5 s to the group's and the hosts' own media, report and control ports.
+fn flood(on_air: &OnAir, per_second: u32) -> u32 {
     let packets = on_air.capture.so_far();
     let mut media = packets
         .iter()
@@ -403,30 +329,28 @@ fn attack(on_air: &OnAir, attacker: usize) -> u32 {
         .flat_map(|address| [5004, 5005, 5006].map(|port| (address, port).into()))
         .collect();
     let garbage = |number| garbage::garbage(&genuine, number);
-    garbage::flood(&hosts[attacker].socket(), &targets, 2.5, garbage)
+    garbage::flood(&hosts[3].socket(), &targets, 2.5, per_second, garbage)
 }
 
 #[test]
 fn garbage_by_the_thousand_is_counted_by_reason_and_not_heard() {
-    again_after_a_stall(send_garbage);
+    send_garbage(2_000, BUFFER_MS);
 }
 
-fn send_garbage() {
-    let Some(mut on_air) = OnAir::start(2, 1, 8.0) else {
-        return;
-    };
-    on_air.await_frames(75);
-    let sent = attack(&on_air, 3);
+/// Floods a station with invalid datagrams. Returns the peak memory of each node in KiB.
+pub(super) fn send_garbage(per_second: u32, buffer_ms: usize) -> Vec<u64> {
+    let on_air = OnAir::start(7.0, buffer_ms);
+    let sent = flood(&on_air, per_second);
     let peaks_kib: Vec<_> = on_air
         .listeners
         .iter()
         .chain([&on_air.sender])
-        .map(Node::peak_memory_kib)
+        .map(Process::peak_memory_kib)
         .collect();
     on_air.end();
     let frames = on_air.frames();
     reference::assert_one_run(&frames);
-    assert_eq!(frames.len(), reference::frames_of(8 * 48_000));
+    assert_eq!(frames.len(), reference::frames_of(7 * 48_000));
     let expected = reference::decode(&frames);
     for host in 1..=2 {
         let listener = &on_air.listeners[host - 1];
@@ -450,9 +374,5 @@ fn send_garbage() {
         );
         missed_exactly(&on_air, host, &expected, &BTreeSet::new());
     }
-    println!("peak memory {peaks_kib:?} KiB");
-    assert!(
-        !in_full() || peaks_kib.iter().all(|peak| *peak < 16 * 1024),
-        "peak memory {peaks_kib:?} KiB"
-    );
+    peaks_kib
 }

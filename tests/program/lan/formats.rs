@@ -1,46 +1,42 @@
-//! Real files in, the same music out on three hosts: bit for bit what was on the wire, and at the right pitch.
+//! Whole files from a sender to listeners: bit for bit what was on the wire, in order and at the right pitch.
 
 use std::path::Path;
 
-use crate::lan::capture::{self, Capture, Frame, Packet};
-use crate::lan::net::Lan;
-use crate::lan::process::Node;
-use crate::lan::wav::Block;
-use crate::lan::{measure, music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::{self, Capture, Frame, Packet};
+use testkit::wav::Block;
+use testkit::{Lan, Process, measure, music, reference, wav};
 
-/// What a whole programme left behind.
+use super::common::{BUFFER, PLAIN, listen, listener_name, song};
+
+/// The result of playing a playlist to its end.
 pub(crate) struct Played {
     pub(crate) packets: Vec<Packet>,
     pub(crate) frames: Vec<Frame>,
     /// The straight decode of what was captured.
     pub(crate) expected: Vec<Block>,
-    pub(crate) sender: Node,
-    pub(crate) listeners: Vec<Node>,
+    pub(crate) sender: Process,
+    pub(crate) listeners: Vec<Process>,
 }
 
 /// Sends from host 0 with `arguments`; every other host listens from the start. Waits until all have ended well, and
 /// panics unless each listener wrote exactly what the wire carried.
 pub(crate) fn play(lan: &Lan, arguments: &[&str]) -> Played {
     let capture = Capture::start(lan);
-    let listen = |host: usize| {
-        lan.listen(
-            host,
-            &format!("listener-{host}"),
-            &["--once", "--no-standby"],
-        )
-    };
-    let mut listeners: Vec<_> = (1..lan.hosts.len()).map(listen).collect();
+    let listeners: Vec<_> = (1..lan.hosts.len())
+        .map(|host| listen(lan, host, PLAIN))
+        .collect();
     let mut sender = lan.start(0, "sender", arguments);
+    // The longest song, which is played for a figure, takes a minute.
+    sender.set_timeout(2 * testkit::TIMEOUT);
     sender.wait_for_code(0);
-    for listener in &mut listeners {
+    for listener in &listeners {
         listener.wait_for_code(0);
     }
     let packets = capture.stop();
     let frames = capture::media(&packets);
     let expected = reference::decode(&frames);
     for host in 1..lan.hosts.len() {
-        let name = format!("listener-{host}");
+        let name = listener_name(host);
         reference::assert_same(&wav::read_blocks(&lan.wav(&name)), &expected, &name);
     }
     Played {
@@ -52,33 +48,14 @@ pub(crate) fn play(lan: &Lan, arguments: &[&str]) -> Played {
     }
 }
 
-/// How a file became stereo: what each side should sound like, given its channels.
-fn to_stereo(channels: Vec<Vec<f32>>) -> [Vec<f32>; 2] {
-    match <[Vec<f32>; 1]>::try_from(channels) {
-        Ok([mono]) => [mono.clone(), mono],
-        Err(channels) if channels.len() == 2 => channels.try_into().unwrap(),
-        // ITU-R BS.775: centre and surround 3 dB down, no low-frequency channel. Order: L R C LFE Ls Rs.
-        Err(channels) => [(0, 4), (1, 5)].map(|(front, surround)| {
-            let half = std::f32::consts::FRAC_1_SQRT_2;
-            let mix = |index: usize| {
-                channels[front][index] + half * (channels[2][index] + channels[surround][index])
-            };
-            (0..channels[0].len()).map(mix).collect()
-        }),
-    }
-}
-
-/// Sends one file in one format to three listeners and checks all that is claimed of it.
-fn format_plays(name: &str, rate_hz: u32, channels: usize, seconds: f64, options: &[&str]) {
-    again_after_a_stall(|| play_format(name, rate_hz, channels, seconds, options));
-}
-
-fn play_format(name: &str, rate_hz: u32, channels: usize, seconds: f64, options: &[&str]) {
-    let Some(lan) = Lan::new(4) else { return };
-    let file = lan.dir.join(name);
-    music::piece(rate_hz, channels, seconds).save(&file, options);
-    let source = to_stereo(music::decoded_by_ffmpeg(&file, channels));
-    let played = play(&lan, &["send", &lan.path(name)]);
+/// One format is enough here: `tests/files` decodes all of them, including mono and surround.
+#[test]
+fn mp3_44k_stereo_plays_on_three_hosts() {
+    let lan = Lan::new(4);
+    let file = lan.dir.join("song.mp3");
+    music::piece(44_100, 2, 4.0).save(&file, &["-c:a", "libmp3lame", "-b:a", "192k"]);
+    let source = music::decoded_by_ffmpeg(&file, 2);
+    let played = play(&lan, &["send", BUFFER, &lan.path("song.mp3")]);
     reference::assert_one_run(&played.frames);
     assert_eq!(
         played
@@ -89,21 +66,19 @@ fn play_format(name: &str, rate_hz: u32, channels: usize, seconds: f64, options:
         1
     );
     assert!(played.frames.last().unwrap().is_last_of_sound());
-    is_the_music(&source, &played.expected, channels);
+    is_the_music(&source, &played.expected);
     // The whole length, to 40 ms: what codecs pad is cut off.
-    let whole = reference::frames_of((seconds * 48_000.0) as usize);
+    let whole = reference::frames_of(4 * 48_000);
     let sent = played.frames.len();
     assert!(sent.abs_diff(whole) <= 2, "{sent} frames for {whole}");
-    events_tell_the_story(&played);
+    events_are_complete(&played);
     controls_are_where_they_belong(&lan, &played.packets);
 }
 
-fn is_the_music(source: &[Vec<f32>; 2], played: &[Block], channels: usize) {
+fn is_the_music(source: &[Vec<f32>], played: &[Block]) {
     let sides = [wav::channel(played, 0), wav::channel(played, 1)];
-    // A downmix may be turned down as a whole so that it cannot clip; nothing else may change the volume.
-    let with_gain = channels > 2;
     for side in 0..2 {
-        let likeness = measure::likeness(&source[side], &sides[side], 4_800, with_gain);
+        let likeness = measure::likeness(&source[side], &sides[side], 4_800, false);
         println!("side {side}: {likeness:?}");
         assert!(likeness.snr_db >= 12.0, "side {side}: {likeness:?}");
         // Two resamplers may disagree by a sample, and the best fit of a lossy copy by a fraction of one.
@@ -112,29 +87,18 @@ fn is_the_music(source: &[Vec<f32>; 2], played: &[Block], channels: usize) {
             "the encoder's look-ahead cannot vanish: {likeness:?}"
         );
         assert!(
-            (0.3..1.05).contains(&likeness.gain),
+            (0.9..1.05).contains(&likeness.gain),
             "side {side}: {likeness:?}"
         );
     }
-    let sides_alike = measure::likeness(&sides[0], &sides[1], 100, false);
-    println!("right against left: {sides_alike:?}");
-    if channels == 1 {
-        // Not equal to the last bit: the encoder knows nothing of mono.
-        assert!(
-            sides_alike.snr_db > 30.0,
-            "mono is the same on both sides: {sides_alike:?}"
-        );
-    }
-    if channels > 1 {
-        let crossed = measure::likeness(&source[0], &sides[1], 4_800, true);
-        assert!(
-            crossed.snr_db < 6.0,
-            "right must not play left: {crossed:?}"
-        );
-    }
+    let crossed = measure::likeness(&source[0], &sides[1], 4_800, true);
+    assert!(
+        crossed.snr_db < 6.0,
+        "right must not play left: {crossed:?}"
+    );
 }
 
-fn events_tell_the_story(played: &Played) {
+fn events_are_complete(played: &Played) {
     let frames = played.frames.len() as u64;
     assert_eq!(played.sender.events_named("on_air").len(), 1);
     for listener in &played.listeners {
@@ -162,7 +126,7 @@ fn events_tell_the_story(played: &Played) {
     }
 }
 
-/// RTCP on port + 1: reports from the start on, a BYE at the end. Heartbeats on port + 2. How often is asked in virtual time.
+/// RTCP on port + 1: reports from the start on, a BYE at the end. Heartbeats on port + 2. Their rates are tested in virtual time.
 fn controls_are_where_they_belong(lan: &Lan, packets: &[Packet]) {
     for packet in packets
         .iter()
@@ -214,70 +178,13 @@ fn rtcp_types(mut bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn wav_48k_stereo_plays_on_three_hosts() {
-    format_plays("song.wav", 48_000, 2, 4.0, &[]);
-}
-
-#[test]
-fn mp3_44k_stereo_plays_on_three_hosts() {
-    format_plays(
-        "song.mp3",
-        44_100,
-        2,
-        4.0,
-        &["-c:a", "libmp3lame", "-b:a", "192k"],
-    );
-}
-
-#[test]
-fn ogg_vorbis_22k_stereo_plays_on_three_hosts() {
-    format_plays(
-        "song.ogg",
-        22_050,
-        2,
-        4.0,
-        &["-c:a", "libvorbis", "-q:a", "6"],
-    );
-}
-
-#[test]
-fn flac_96k_mono_plays_the_same_on_both_sides() {
-    format_plays("song.flac", 96_000, 1, 4.0, &["-c:a", "flac"]);
-}
-
-#[test]
-fn m4a_44k_stereo_plays_on_three_hosts() {
-    format_plays("song.m4a", 44_100, 2, 4.0, &["-c:a", "aac", "-b:a", "192k"]);
-}
-
-#[test]
-fn opus_48k_stereo_plays_on_three_hosts() {
-    format_plays(
-        "song.opus",
-        48_000,
-        2,
-        4.0,
-        &["-c:a", "libopus", "-b:a", "192k"],
-    );
-}
-
-#[test]
-fn flac_with_six_channels_is_mixed_down_by_the_book() {
-    format_plays("surround.flac", 48_000, 6, 4.0, &["-c:a", "flac"]);
-}
-
-#[test]
 fn pitch_of_a_44k_file_is_right_to_one_ppm() {
-    again_after_a_stall(play_two_tones);
-}
-
-fn play_two_tones() {
     const FREQUENCIES_HZ: [f64; 2] = [997.0, 3_001.0];
-    let Some(lan) = Lan::new(2) else { return };
-    music::tones(44_100, &FREQUENCIES_HZ, 22.0)
+    let lan = Lan::new(2);
+    music::tones(44_100, &FREQUENCIES_HZ, 10.0)
         .save(&lan.dir.join("tones.flac"), &["-c:a", "flac"]);
-    let played = play(&lan, &["send", &lan.path("tones.flac")]);
-    assert_eq!(played.frames.len(), reference::frames_of(22 * 48_000));
+    let played = play(&lan, &["send", BUFFER, &lan.path("tones.flac")]);
+    assert_eq!(played.frames.len(), reference::frames_of(10 * 48_000));
     for (side, frequency_hz) in FREQUENCIES_HZ.into_iter().enumerate() {
         let error_ppm =
             measure::pitch_error_ppm(&wav::channel(&played.expected, side), frequency_hz);
@@ -291,15 +198,11 @@ fn play_two_tones() {
 
 #[test]
 fn every_second_is_played_once_and_in_order() {
-    again_after_a_stall(play_numbers);
-}
-
-fn play_numbers() {
-    const SECONDS: usize = 10;
-    let Some(lan) = Lan::new(2) else { return };
+    const SECONDS: usize = 6;
+    let lan = Lan::new(2);
     let music = music::numbered_seconds(SECONDS);
     music.save(&lan.dir.join("numbers.wav"), &[]);
-    let played = play(&lan, &["send", &lan.path("numbers.wav")]);
+    let played = play(&lan, &["send", BUFFER, &lan.path("numbers.wav")]);
     assert_eq!(played.frames.len(), reference::frames_of(SECONDS * 48_000));
     for side in 0..2 {
         // The decoder is 312 samples behind: without them the seconds are where they were.
@@ -334,11 +237,7 @@ fn number_of(second: &[f32]) -> usize {
 
 #[test]
 fn several_files_are_one_timeline_and_one_sound() {
-    again_after_a_stall(play_three_files);
-}
-
-fn play_three_files() {
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     let pieces = [
         ("one", 48_000, 2.5),
         ("two", 44_100, 3.0),
@@ -359,7 +258,7 @@ fn play_three_files() {
         ends.push(samples / 960);
     }
     let paths = pieces.map(|(title, ..)| lan.path(&format!("{title}.flac")));
-    let played = play(&lan, &["send", &paths[0], &paths[1], &paths[2]]);
+    let played = play(&lan, &["send", BUFFER, &paths[0], &paths[1], &paths[2]]);
     reference::assert_one_run(&played.frames);
     // Nothing is added where they meet.
     assert_eq!(played.frames.len(), reference::frames_of(samples));
@@ -391,7 +290,7 @@ fn play_three_files() {
     sounds_like_each_piece(&lan.dir, &played.expected, &firsts);
 }
 
-fn tracks_are_announced(node: &Node, firsts: &[usize]) {
+fn tracks_are_announced(node: &Process, firsts: &[usize]) {
     let told: Vec<_> = node
         .events_named("track")
         .iter()
@@ -428,10 +327,13 @@ fn sounds_like_each_piece(dir: &Path, played: &[Block], firsts: &[usize]) {
 
 #[test]
 fn packets_cross_as_many_routers_as_they_are_told_to() {
-    let Some(lan) = Lan::new(1) else { return };
-    music::piece(48_000, 2, 0.5).save(&lan.dir.join("short.wav"), &[]);
+    let lan = Lan::new(1);
     let capture = Capture::start(&lan);
-    let mut sender = lan.start(0, "sender", &["send", "--ttl", "3", &lan.path("short.wav")]);
+    let sender = lan.start(
+        0,
+        "sender",
+        &["send", BUFFER, "--ttl", "3", &song(&lan, 0.5)],
+    );
     sender.wait_for_code(0);
     let packets = capture.stop();
     let ours: Vec<_> = packets

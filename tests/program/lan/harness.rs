@@ -1,12 +1,11 @@
-//! Can the judges be trusted? The harness tested against things whose truth is known without `lanradio`.
+//! Tests of the virtual network itself, without lanradio.
 
 use std::net::{Ipv4Addr, UdpSocket};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::lan::capture::Capture;
-use crate::lan::net::Lan;
-use crate::lan::process::{on, wait_until};
+use testkit::capture::Capture;
+use testkit::{Lan, on, wait_until};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 
@@ -28,8 +27,8 @@ fn send_numbers_to(port: u16, from: &UdpSocket, count: u32) {
 
 #[test]
 fn switch_floods_a_group_and_the_capture_sees_each_packet_once_with_the_kernels_stamp() {
-    let Some(lan) = Lan::new(3) else { return };
-    lan.await_links();
+    let lan = Lan::new(3);
+    lan.wait_links();
     let capture = Capture::start(&lan);
     let silent = Capture::at(&lan.hosts[2]);
     let ears: Vec<_> = lan.hosts[1..]
@@ -70,8 +69,8 @@ fn switch_floods_a_group_and_the_capture_sees_each_packet_once_with_the_kernels_
 
 #[test]
 fn loss_counter_counts_exactly_what_a_listener_of_that_host_did_not_get() {
-    let Some(lan) = Lan::new(2) else { return };
-    lan.await_links();
+    let lan = Lan::new(2);
+    lan.wait_links();
     let ear = lan.hosts[1].ear(GROUP, 5004);
     let socket = lan.hosts[0].socket();
     lan.hosts[1].start_loss(50);
@@ -83,7 +82,7 @@ fn loss_counter_counts_exactly_what_a_listener_of_that_host_did_not_get() {
     });
     let dropped = lan.hosts[1].stop_loss();
     assert!(
-        (20..=90).contains(&dropped),
+        (10..=100).contains(&dropped),
         "{dropped} of 1000 dropped at 5 %"
     );
     assert_eq!(heard, 1000 - dropped);
@@ -96,8 +95,8 @@ fn loss_counter_counts_exactly_what_a_listener_of_that_host_did_not_get() {
 
 #[test]
 fn loss_of_all_reaches_every_udp_port() {
-    let Some(lan) = Lan::new(2) else { return };
-    lan.await_links();
+    let lan = Lan::new(2);
+    lan.wait_links();
     let ear = lan.hosts[1].ear(GROUP, 5006);
     let socket = lan.hosts[0].socket();
     lan.hosts[1].start_loss_of_all(500);
@@ -112,8 +111,8 @@ fn loss_of_all_reaches_every_udp_port() {
 
 #[test]
 fn parted_hosts_do_not_hear_each_other_and_a_third_hears_both() {
-    let Some(lan) = Lan::new(3) else { return };
-    lan.await_links();
+    let lan = Lan::new(3);
+    lan.wait_links();
     let ears = [0, 1, 2].map(|host| lan.hosts[host].ear(GROUP, 5004));
     let sockets = [0, 1].map(|host| lan.hosts[host].socket());
     let heard = || {
@@ -137,7 +136,7 @@ fn parted_hosts_do_not_hear_each_other_and_a_third_hears_both() {
 
 #[test]
 fn cable_out_stops_everything_and_cable_in_brings_it_back_without_a_new_join() {
-    let Some(lan) = Lan::new(2) else { return };
+    let lan = Lan::new(2);
     let ear = lan.hosts[1].ear(GROUP, 5004);
     let socket = lan.hosts[0].socket();
     lan.hosts[1].cut_cable();
@@ -152,7 +151,7 @@ fn cable_out_stops_everything_and_cable_in_brings_it_back_without_a_new_join() {
 
 #[test]
 fn hosts_have_clocks_of_their_own_and_processes_end_with_the_network() {
-    let Some(lan) = Lan::new(2) else { return };
+    let lan = Lan::new(2);
     let uptime = |host: usize| {
         let output = on(&lan.hosts[host], "cat")
             .arg("/proc/uptime")

@@ -1,17 +1,17 @@
-//! Are the ports that the manual names enough for everything, also behind a firewall that remembers nothing, for several nodes on a
-//! machine, and where hosts have nothing but IPv6 addresses of their link?
+//! The documented ports are sufficient.
+//!
+//! That holds behind a stateless firewall, with several nodes on one host, and with only link-local IPv6 addresses.
 
 use std::net::SocketAddr;
 
 use serde_json::Value;
 
-use crate::lan::capture::Capture;
-use crate::lan::music;
-use crate::lan::net::{Host, Lan, ip_inside, run};
-use crate::lan::process::{LANRADIO, on, wait_until};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::Capture;
+use testkit::{Host, Lan, binary, ip_inside, on, run, wait_until};
 
-/// From now on nothing gets in but by UDP and TCP ports 5004 to 5035, and what IPv6 needs to find its neighbours.
+use super::common::{BUFFER, song};
+
+/// Drops all incoming packets except UDP and TCP ports 5004 to 5035, and IPv6 neighbour discovery.
 fn wall_in(host: &Host) {
     host.nft(
         "table inet wall {
@@ -24,14 +24,14 @@ fn wall_in(host: &Host) {
     );
 }
 
-/// What `lanradio COMMAND GROUP` says on a host.
+/// The output of `lanradio COMMAND GROUP` on a host.
 fn ask(host: &Host, command: &[&str], group: &[&str]) -> String {
-    let mut asked = on(host, LANRADIO);
+    let mut asked = on(host, binary());
     let output = run(asked.args(command).args(group));
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Who sent the sender reports until now, and how many packets and bytes they say the station has sent (RFC 3550 section 6.4.1).
+/// The source, packet count and byte count of each sender report so far (RFC 3550 section 6.4.1).
 fn sender_reports(capture: &Capture) -> Vec<(SocketAddr, u32, u32)> {
     let packets = capture.so_far().into_iter();
     let reports = packets.filter(|packet| packet.to.port() == 5005 && packet.payload[1] == 200);
@@ -44,10 +44,10 @@ fn sender_reports(capture: &Capture) -> Vec<(SocketAddr, u32, u32)> {
         .collect()
 }
 
-/// A sender, two nodes on one machine that lose a twentieth of the music, and a third listener whose machine asks: everything works that
-/// nodes do for each other, and the station outlives its sender.
+/// Exercises everything that nodes do for each other, including a takeover. There is a sender, two nodes on one host that loses 5 % of
+/// the media packets, and a listener on a third host, from which commands are run.
 fn everything_works(lan: &Lan, group: &[&str]) {
-    music::piece(48_000, 2, 20.0).save(&lan.dir.join("song.wav"), &[]);
+    let song = song(lan, 20.0);
     let [studio, shop, office] = &lan.hosts[..] else {
         panic!("three hosts")
     };
@@ -58,36 +58,46 @@ fn everything_works(lan: &Lan, group: &[&str]) {
         let arguments = [&listen[..], &["--name", name], more, group].concat();
         lan.start(host, name, &arguments)
     };
-    let mut heir = start(1, "heir", &[]);
-    let mut plain = start(1, "plain", &["--no-standby"]);
+    let heir = start(1, "heir", &[]);
+    let plain = start(1, "plain", &["--no-standby"]);
     let guest = start(2, "guest", &["--no-standby"]);
-    let song = lan.path("song.wav");
-    let send = [&["send", "--loop", "--name", "studio", &song], group].concat();
+    let send = [
+        &["send", BUFFER, "--loop", "--name", "studio", &song],
+        group,
+    ]
+    .concat();
     let sender = lan.start(0, "sender", &send);
     wait_until("a whole copy", || heir.copied() == 1);
-    // Time, reports and standing: an heir knows the station clock, and the leader knows how it fares.
-    let mut status = Value::Null;
-    wait_until("an heir and three reports", || {
-        status = serde_json::from_str(&ask(office, &["status", "--json"], group)).unwrap();
-        let nodes = status["nodes"].as_array().unwrap();
-        let of = |name: &str| nodes.iter().find(|node| node["name"] == name);
-        let reported = |name| of(name).is_some_and(|node| node["report_age_s"].is_f64());
-        let all = ["heir", "plain", "guest"].into_iter().all(reported);
-        all && of("heir").unwrap()["rank"] == 0
-    });
-    println!("{status}");
-    // (Who has a copy takes from that what it misses.)
+    // Only a node without a copy needs repairs from others.
     wait_until("repairs", || {
         let stats = plain.events_named("stats");
         stats
             .last()
             .is_some_and(|last| last["repaired_by"]["unicast"].as_u64() > Some(0))
     });
-    sender.signal(nix::sys::signal::Signal::SIGKILL);
-    heir.await_event("took_over", 1);
+    // A ranked heir knows the station clock, and has reported to the leader. If the machine stalls the sender, the two swap roles.
+    let status = || serde_json::from_str::<Value>(&ask(office, &["status", "--json"], group));
+    let mut successor = None;
+    wait_until("an heir and three reports", || {
+        let status = status().unwrap();
+        let nodes = status["nodes"].as_array().unwrap();
+        let reported = nodes.iter().filter(|node| node["report_age_s"].is_f64());
+        let reported: Vec<_> = reported.collect();
+        let has = |name| reported.iter().any(|node| node["name"] == name);
+        let first = reported.iter().find(|node| node["rank"] == 0);
+        successor = first.map(|node| node["name"].as_str().unwrap().to_owned());
+        has("plain") && has("guest") && successor.is_some()
+    });
+    let successor = successor.unwrap();
+    let (leader, survivor) = match successor.as_str() {
+        "heir" => (&sender, &heir),
+        _ => (&heir, &sender),
+    };
+    leader.kill();
+    survivor.wait_event("took_over");
+    let before = sender_reports(&capture).len();
     wait_until("a sender report of the new leader", || {
-        let reports = sender_reports(&capture);
-        reports.last().map(|last| last.0) != reports.first().map(|first| first.0)
+        sender_reports(&capture).len() > before
     });
     let reports = sender_reports(&capture);
     println!("sender reports: {reports:?}");
@@ -96,7 +106,7 @@ fn everything_works(lan: &Lan, group: &[&str]) {
         .map(|(_, packets, octets)| (*packets, *octets));
     assert!(counts.is_sorted(), "the counts go on: {reports:?}");
     let after = ask(office, &["status"], group);
-    assert!(after.contains("heir"), "{after}");
+    assert!(after.contains(&successor), "{after}");
     for listener in [&heir, &plain, &guest] {
         let [repaired, concealed] =
             ["repaired", "concealed"].map(|count| listener.last_stat(count));
@@ -105,26 +115,20 @@ fn everything_works(lan: &Lan, group: &[&str]) {
     }
     assert!(ask(studio, &["sdp"], group).contains("m=audio 5004"));
     ask(office, &["stop"], group);
-    let over = plain.await_event("off_air", 1);
+    let over = plain.wait_event("off_air");
     assert_eq!(over["reason"], "stopped");
 }
 
 #[test]
 fn the_ports_of_the_station_are_enough_for_everything() {
-    again_after_a_stall(|| {
-        let Some(lan) = Lan::new(3) else { return };
-        lan.hosts.iter().for_each(wall_in);
-        everything_works(&lan, &[]);
-    });
+    let lan = Lan::new(3);
+    lan.hosts.iter().for_each(wall_in);
+    everything_works(&lan, &[]);
 }
 
 #[test]
 fn addresses_of_the_link_are_enough_for_everything() {
-    again_after_a_stall(without_other_addresses);
-}
-
-fn without_other_addresses() {
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     for host in &lan.hosts {
         ip_inside(
             &host.namespace,
@@ -135,10 +139,10 @@ fn without_other_addresses() {
     everything_works(&lan, &["--group", "[ff15::cc52:1]:5004"]);
 }
 
-/// More nodes than there are ports: those that come last work as well, where no firewall keeps them from it, and say so.
+/// With more nodes than ports, the last ones use other ports and warn that a firewall may block them.
 #[test]
 fn where_all_ports_are_taken_another_one_is_used_and_said() {
-    let Some(lan) = Lan::new(1) else { return };
+    let lan = Lan::new(1);
     let host = &lan.hosts[0];
     let ip = host.ip;
     let taken = host.enter(move || {
@@ -151,7 +155,7 @@ fn where_all_ports_are_taken_another_one_is_used_and_said() {
     let listener = lan.start(0, "listener", &["listen", "--output", "null"]);
     for protocol in ["UDP", "TCP"] {
         let words = format!("none of the {protocol} ports 5004 to 5035 is free");
-        wait_until(&words, || listener.stderr().contains(&words));
+        listener.wait_stderr(&words);
     }
     drop(taken);
 }

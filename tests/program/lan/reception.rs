@@ -1,108 +1,109 @@
-//! Interfaces that go and return, addresses that change, switches that forget, firewalls that let half of it pass: is that noticed,
-//! said, and healed? What is meanwhile heard of it?
+//! Detection, reporting and repair of network faults: lost links, new addresses, forgetful switches and partial firewalls.
 //!
-//! Unicast passes throughout. Listeners with `--no-standby` have no copy that could hide what they do not get. Each test goes on when
-//! a node has said what it waits for, and then stops the station. That two seconds are enough to notice is asked in `make proof`.
+//! Unicast passes throughout. Listeners with `--no-standby` have no copy that could hide what they miss. Each test waits for the node's
+//! warning, undoes the fault, and then stops the station.
 
 use std::net::Ipv4Addr;
-use std::time::Duration;
+use std::ops::Range;
+use std::time::Instant;
 
 use nix::sys::signal::Signal;
 use nix::sys::socket::{self, MsgFlags};
 use nix::time::{ClockId, clock_gettime};
 use serde_json::Value;
 
-use crate::in_full;
-use crate::lan::capture::{self, Capture, Frame};
-use crate::lan::net::{Host, Lan, enter};
-use crate::lan::process::{Node, SUSPENDED_S, wait_until};
-use crate::lan::{music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::{self, Capture, Frame};
+use testkit::{
+    Host, Lan, Process, SUSPENDED_S, enter, now_ns, reference, sleep_until, wait_until, wav,
+};
 
-const GROUP: &str = "239.255.77.77";
+use super::common::{
+    BUFFER, BUFFER_MS, PLAIN, STANDBY, listen, listener_name, song, wait_frames, wait_warning,
+};
+
+pub(super) const GROUP: &str = "239.255.77.77";
+pub(super) const GROUP_V6: &str = "ff15::cc52:1";
 const SECOND: i64 = 1_000_000_000;
-/// How soon a node has to notice; a sender counts the time of the others, too.
-const NOTICED: i64 = 2 * SECOND;
-const SENDER_NOTICED: i64 = 3 * SECOND;
-/// More than any of these tests needs.
-const SONG_S: f64 = 60.0;
-/// The station's buffer.
-const BUFFER: i64 = SECOND / 2;
-/// What a deaf listener without a copy may miss until it knows: none, as measured; repairs have all of a second's frames, and in time, if
-/// the machine lets everybody speak in time.
-const FEW_FRAMES: usize = 10;
+/// Longer than any of these tests needs.
+const SONG_S: f64 = 50.0;
+/// The warning that ends a multicast outage.
+const HEALED: &str = "multicast works again on lan0";
+/// The warning of a node that receives no multicast at all.
+const NO_MULTICAST: &str = "nothing arrives by multicast on lan0, although";
 /// The sender's host.
 const SENDER: usize = 0;
 
-fn clock_ns(clock: ClockId) -> i64 {
-    let time = clock_gettime(clock).unwrap();
-    time.tv_sec() * SECOND + time.tv_nsec()
+/// What a scenario measured on its way. Only [`figures`](super::figures) judges it.
+#[derive(Debug, Default)]
+pub(super) struct Measured {
+    /// From each change of the network to a node's reaction.
+    pub(super) reaction_ms: Vec<f64>,
+    /// The same for a sender that loses multicast, which first has to miss the hellos of the others.
+    pub(super) sender_reaction_ms: Vec<f64>,
+    /// Frames that a listener without a copy got wrong before it noticed that it had lost multicast.
+    pub(super) damaged_frames: Vec<f64>,
+    /// From the start of a listener that multicast never reaches to its first sound.
+    pub(super) tune_in_ms: Vec<f64>,
+    /// From the return of a link to the last wrong block.
+    pub(super) recovery_ms: Vec<f64>,
+    /// Frames that were due while the sender had no address.
+    pub(super) unsent_frames: Vec<f64>,
 }
 
-/// The clock of captured packets.
-fn now_ns() -> i64 {
-    clock_ns(ClockId::CLOCK_REALTIME)
+fn ms(ns: i64) -> f64 {
+    ns as f64 / 1e6
 }
 
-fn sleep_until(at_ns: i64) {
-    let left = u64::try_from(at_ns - now_ns()).unwrap_or(0);
-    std::thread::sleep(Duration::from_nanos(left));
-}
-
-/// A station on air, on a bench of hosts.
+/// A station on air, with one node on each host.
 struct Bench {
     capture: Capture,
-    sender: Node,
-    /// On host number `n` runs `listeners[n - 1]`.
-    listeners: Vec<Node>,
+    sender: Process,
+    /// `listeners[n - 1]` runs on host number `n`.
+    listeners: Vec<Process>,
+    buffer_ns: i64,
     /// When the first frame was on the wire.
     began_ns: i64,
-    /// Last: the nodes show what lies in its folder when they are dropped.
+    measured: Measured,
     lan: Lan,
 }
 
-/// What a listener is told on its command line.
-const PLAIN: &[&str] = &["--once", "--no-standby"];
-const HEIR: &[&str] = &["--once"];
-
 impl Bench {
-    /// Music from host 0, and a listener with these flags on each host after it; `spare` more hosts.
-    fn start(listeners: &[&[&str]], spare: usize) -> Option<Bench> {
-        Bench::on(Lan::measured(1 + listeners.len() + spare)?, listeners)
-    }
-
-    fn on(lan: Lan, listeners: &[&[&str]]) -> Option<Bench> {
-        music::piece(48_000, 2, SONG_S).save(&lan.dir.join("song.wav"), &[]);
-        // What arrives at the last listener, which nothing is done to. (A switch that snoops keeps it from itself.)
-        let capture = Capture::at(&lan.hosts[listeners.len()]);
-        let listen = |(at, flags): (usize, &&[&str])| lan.listen(at + 1, &name(at + 1), flags);
-        let mut listeners: Vec<Node> = listeners.iter().enumerate().map(listen).collect();
-        let song = lan.path("song.wav");
-        let sender = lan.start(SENDER, "sender", &["send", "--name", "kitchen", &song]);
-        for listener in &mut listeners {
-            listener.await_event("tuned_in", 1);
+    /// Starts a sender on host 0, and a listener with the given flags on each host after it. Returns when all nodes know each other.
+    fn start(lan: Lan, buffer_ms: usize, flags: &[&[&str]]) -> Bench {
+        let song = song(&lan, SONG_S);
+        // Nothing is done to the last listener. A capture on a snooping switch would miss the group.
+        let capture = Capture::at(&lan.hosts[flags.len()]);
+        let listeners: Vec<_> = (1..)
+            .zip(flags)
+            .map(|(host, flags)| listen(&lan, host, flags))
+            .collect();
+        let buffer = format!("--buffer={buffer_ms}ms");
+        let sender = lan.start(
+            SENDER,
+            "sender",
+            &["send", &buffer, "--name", "kitchen", &song],
+        );
+        for listener in &listeners {
+            listener.wait_event("tuned_in");
         }
-        let began_ns = capture::media(&capture.so_far())[0].at_ns;
-        Some(Bench {
-            lan,
+        // Each node says hello once a second.
+        wait_until("two rounds of hellos", || capture.media_count() >= 125);
+        Bench {
+            began_ns: capture::media(&capture.so_far())[0].at_ns,
+            buffer_ns: buffer_ms as i64 * 1_000_000,
+            measured: Measured::default(),
             capture,
             sender,
             listeners,
-            began_ns,
-        })
+            lan,
+        }
     }
 
-    /// Waits until the programme is so old: by then all know each other.
-    fn play_for_s(&self, seconds: f64) {
-        sleep_until(self.began_ns + (seconds * 1e9) as i64);
-    }
-
-    /// Stops the station, whose last frame is played everywhere, and waits for a good end.
-    fn end(&mut self) {
-        let mut stop = self.lan.start(self.listeners.len(), "stop", &["stop"]);
-        stop.wait_for_code(0);
+    /// Stops the station, and waits until all nodes have played its last frame and exited.
+    fn end(&self) {
+        self.lan.run(self.listeners.len(), "stop").exits(0);
         self.sender.wait_for_code(0);
-        for listener in &mut self.listeners {
+        for listener in &self.listeners {
             listener.wait_for_code(0);
         }
     }
@@ -111,47 +112,35 @@ impl Bench {
         &self.lan.hosts[host]
     }
 
-    /// What the node on `host` has warned of, and when.
-    fn warnings(&self, host: usize) -> Vec<(i64, String)> {
-        let node = match host {
+    fn node(&self, host: usize) -> &Process {
+        match host {
             SENDER => &self.sender,
             host => &self.listeners[host - 1],
-        };
-        let warnings = node.events_named("warning").into_iter();
-        let text = |event: &Value| event["text"].as_str().unwrap().to_owned();
+        }
+    }
+
+    /// The texts of the warnings on `host`.
+    fn warnings(&self, host: usize) -> Vec<String> {
+        let warnings = self.node(host).events_named("warning").into_iter();
         warnings
-            .map(|event| (written_ns(self.host(host), &event), text(&event)))
+            .map(|event| event["text"].as_str().unwrap().to_owned())
             .collect()
     }
 
-    /// Waits for a warning with these words; when it came. What it says is printed.
-    fn await_warning(&self, host: usize, words: &str) -> i64 {
-        let mut found = None;
-        wait_until(&format!("{words:?} at host {host}"), || {
-            let all = self.warnings(host).into_iter();
-            found = all.into_iter().find(|(_, text)| text.contains(words));
-            found.is_some()
-        });
-        let (at_ns, text) = found.unwrap();
-        println!("host {host}: {text}");
-        at_ns
+    /// Waits for a warning that contains `words`, and returns when it was written.
+    fn wait_warning(&self, host: usize, words: &str) -> i64 {
+        written_ns(self.host(host), &wait_warning(self.node(host), words))
     }
 
-    /// The same of something that has happened at `since_ns`.
-    fn await_notice(&self, host: usize, words: &str, since_ns: i64) -> i64 {
-        let said_ns = self.await_warning(host, words);
-        let after_ms = (said_ns - since_ns) / 1_000_000;
-        println!("    after {after_ms} ms");
-        let most_ns = if host == SENDER {
-            SENDER_NOTICED
-        } else {
-            NOTICED
+    /// Like [`Bench::wait_warning`], and measures the reaction to a change made at `since_ns`.
+    fn wait_notice(&mut self, host: usize, words: &str, since_ns: i64) -> i64 {
+        let warned_ns = self.wait_warning(host, words);
+        let reactions = match host {
+            SENDER => &mut self.measured.sender_reaction_ms,
+            _ => &mut self.measured.reaction_ms,
         };
-        assert!(
-            !in_full() || said_ns - since_ns <= most_ns,
-            "{words:?} after {after_ms} ms"
-        );
-        said_ns
+        reactions.push(ms(warned_ns - since_ns));
+        warned_ns
     }
 
     /// All frames of the song, each once.
@@ -160,11 +149,10 @@ impl Bench {
     }
 
     fn heard(&self, host: usize) -> Vec<wav::Block> {
-        wav::read_blocks(&self.lan.wav(&name(host)))
+        wav::read_blocks(&self.lan.wav(&listener_name(host)))
     }
 
-    /// When the frames were on the wire that were not played as they were sent at `host`, of all those that `host` should have
-    /// played.
+    /// The send times of the frames that `host` did not play exactly.
     fn wrong_at(&self, host: usize, frames: &[Frame]) -> Vec<i64> {
         let (heard, sent) = (self.heard(host), reference::decode(frames));
         let offsets = reference::offsets(frames);
@@ -175,19 +163,28 @@ impl Bench {
         wrong.map(|index| frames[index].at_ns).collect()
     }
 
-    /// All that was sent was played exactly, but for a few frames of the time in which this host did not know yet that it was deaf.
-    fn assert_exact_but_a_few(&self, host: usize, frames: &[Frame], unaware: std::ops::Range<i64>) {
-        let ever = [self.began_ns..unaware.start, unaware.end..i64::MAX];
-        self.assert_exact(host, frames, &ever);
-        let wrong = self.wrong_at(host, frames).len();
-        let concealed = self.listeners[host - 1].last_stat("concealed");
-        println!("host {host}: {wrong} blocks differ, {concealed} frames concealed");
-        // Repairs come in time if the machine lets everybody speak in time.
-        assert!(!in_full() || concealed.max(wrong as u64) <= FEW_FRAMES as u64);
+    /// Asserts that `host` played everything exactly, except while it was `unaware` that it had lost multicast.
+    fn assert_exact_except(&mut self, host: usize, frames: &[Frame], unaware: Range<i64>) {
+        let aware = [self.began_ns..unaware.start, unaware.end..i64::MAX];
+        self.assert_exact_during(host, frames, &aware);
+        let wrong = self.wrong_at(host, frames).len() as u64;
+        let concealed = self.node(host).last_stat("concealed");
+        self.measured
+            .damaged_frames
+            .push(concealed.max(wrong) as f64);
     }
 
-    /// What was sent in these times was played exactly.
-    fn assert_exact(&self, host: usize, frames: &[Frame], times: &[std::ops::Range<i64>]) {
+    /// Asserts that `host` played everything exactly.
+    fn assert_exact(&self, host: usize, frames: &[Frame]) {
+        self.assert_exact_during(
+            host,
+            frames,
+            std::slice::from_ref(&(self.began_ns..i64::MAX)),
+        );
+    }
+
+    /// Asserts that `host` played exactly what was sent during `times`.
+    fn assert_exact_during(&self, host: usize, frames: &[Frame], times: &[Range<i64>]) {
         let wrong = self.wrong_at(host, frames);
         let since_ms = |at_ns: &i64| (at_ns - self.began_ns) / 1_000_000;
         println!(
@@ -209,53 +206,44 @@ impl Bench {
     }
 }
 
-fn name(host: usize) -> String {
-    format!("listener-{host}")
-}
-
 /// When an event was written on `host`, whose boot clock is ahead of the machine's.
 fn written_ns(host: &Host, event: &Value) -> i64 {
     let ahead_s = i64::from(host.clock_offset_s + SUSPENDED_S);
     let boot_ns = event["t_us"].as_i64().unwrap() * 1_000 - ahead_s * SECOND;
-    boot_ns + now_ns() - clock_ns(ClockId::CLOCK_BOOTTIME)
+    // A stall between the two readings can only make the difference smaller.
+    let boot_to_real_ns = (0..3).map(|_| {
+        let real_ns = now_ns();
+        let boot = clock_gettime(ClockId::CLOCK_BOOTTIME).unwrap();
+        real_ns - boot.tv_sec() * SECOND - boot.tv_nsec()
+    });
+    boot_ns + boot_to_real_ns.max().unwrap()
 }
 
 #[test]
 fn group_that_a_firewall_drops_is_noticed_and_said_and_the_stream_fetched_by_unicast() {
-    again_after_a_stall(drop_the_group);
+    drop_the_group(BUFFER_MS);
 }
 
-fn drop_the_group() {
-    let flags = [PLAIN, PLAIN, PLAIN, HEIR, HEIR];
-    let Some(mut bench) = Bench::start(&flags, 0) else {
-        return;
-    };
+pub(super) fn drop_the_group(buffer_ms: usize) -> Measured {
+    let flags = [PLAIN, PLAIN, PLAIN, STANDBY, STANDBY];
+    let mut bench = Bench::start(Lan::new(6), buffer_ms, &flags);
     let cases = [
-        (1, "5004", "no music arrives by multicast on lan0 though"),
+        (1, "5004", "no music arrives by multicast on lan0, although"),
         (
             2,
             "5006",
-            "music arrives by multicast on lan0, and nothing from its leader",
+            "music arrives by multicast on lan0, but heartbeats",
         ),
-        (
-            3,
-            "5004-5006",
-            "nothing arrives by multicast on lan0 though",
-        ),
-        (
-            4,
-            "5004-5006",
-            "nothing arrives by multicast on lan0 though",
-        ),
+        (3, "5004-5006", NO_MULTICAST),
+        (4, "5004-5006", NO_MULTICAST),
     ];
-    bench.play_for_s(3.0);
     wait_until("a whole copy at host 4", || bench.listeners[3].has_copy());
     let cut_ns = now_ns();
     for (host, ports, _) in cases {
         bench.host(host).drop_group(ports);
     }
-    let noticed = cases.map(|(host, _, words)| bench.await_notice(host, words, cut_ns));
-    // A node that is deaf says that it is no heir, and one without a copy has one for the moment.
+    let noticed = cases.map(|(host, _, words)| bench.wait_notice(host, words, cut_ns));
+    // A node without multicast gives up its rank, and one with `--no-standby` keeps a temporary copy.
     wait_until("the heir that hears goes first", || {
         let status = status(&bench);
         let of = |host: usize, what: &str| {
@@ -267,7 +255,7 @@ fn drop_the_group() {
         let copies = [1, 3].map(|host| of(host, "replica_percent"));
         copies.iter().all(|copied| *copied > Some(0)) && of(5, "rank") == Some(0)
     });
-    // Who keeps no replica fetches from others: two seconds of it at least.
+    // A node without a replica fetches from the others.
     for (host, of_many) in [(1, "unicast"), (3, "unicast"), (4, "replica")] {
         wait_until("two seconds are fetched", || {
             repaired_by(&bench, host)[of_many].as_u64() > Some(100)
@@ -278,23 +266,21 @@ fn drop_the_group() {
         bench.host(host).let_group_in();
     }
     for (host, ..) in cases {
-        bench.await_notice(host, "multicast is heard again on lan0", healed_ns);
+        bench.wait_notice(host, HEALED, healed_ns);
     }
     bench.end();
-    assert_eq!(bench.warnings(5), []);
-    assert_eq!(bench.warnings(SENDER), []);
+    assert_eq!(bench.warnings(5), [""; 0]);
+    assert_eq!(bench.warnings(SENDER), [""; 0]);
     for (host, ..) in cases {
         assert_eq!(bench.warnings(host).len(), 2, "{:?}", bench.warnings(host));
     }
     let frames = bench.frames();
-    let (start, end) = (bench.began_ns, i64::MAX);
-    let ever = std::slice::from_ref(&(start..end)).to_vec();
-    bench.assert_exact(5, &frames, &ever);
-    bench.assert_exact(2, &frames, &ever);
-    bench.assert_exact(4, &frames, &ever);
+    for host in [2, 4, 5] {
+        bench.assert_exact(host, &frames);
+    }
     // Until a node without a copy knows that it is deaf, it has repairs only.
     for host in [1, 3] {
-        bench.assert_exact_but_a_few(host, &frames, cut_ns..noticed[host - 1]);
+        bench.assert_exact_except(host, &frames, cut_ns..noticed[host - 1]);
         let by = repaired_by(&bench, host);
         assert!(by["replica"].as_u64() == Some(0), "host {host}: {by}");
     }
@@ -316,6 +302,7 @@ fn drop_the_group() {
     for listener in &bench.listeners {
         assert_eq!(listener.events_named("off_air").len(), 1, "at the end");
     }
+    bench.measured
 }
 
 /// Where the listener on `host` got what had not come by the stream.
@@ -327,37 +314,31 @@ fn repaired_by(bench: &Bench, host: usize) -> Value {
 
 /// `lanradio status --json`, asked for on the host of the last listener.
 fn status(bench: &Bench) -> Value {
-    let host = bench.listeners.len();
-    let mut command = crate::lan::process::on(bench.host(host), crate::lan::process::LANRADIO);
-    let output = crate::lan::net::run(command.args(["status", "--json"]));
-    serde_json::from_slice(&output.stdout).unwrap()
+    let status = bench.lan.run(bench.listeners.len(), "status --json");
+    serde_json::from_slice(&status.exits(0).stdout).unwrap()
 }
 
 #[test]
 fn listener_that_multicast_never_reached_finds_the_station_and_plays_by_unicast() {
-    again_after_a_stall(listen_by_unicast_only);
+    listen_by_unicast_only(BUFFER_MS);
 }
 
-fn listen_by_unicast_only() {
-    let Some(mut bench) = Bench::start(&[PLAIN], 2) else {
-        return;
-    };
-    bench.play_for_s(2.5);
+pub(super) fn listen_by_unicast_only(buffer_ms: usize) -> Measured {
+    let mut bench = Bench::start(Lan::new(4), buffer_ms, &[PLAIN]);
     for host in [2, 3] {
         bench.host(host).drop_group("5004-5006");
     }
     let started_ns = now_ns();
-    for (host, flags) in [(2, PLAIN), (3, HEIR)] {
-        let listener = bench.lan.listen(host, &name(host), flags);
+    for (host, flags) in [(2, PLAIN), (3, STANDBY)] {
+        let listener = listen(&bench.lan, host, flags);
         bench.listeners.push(listener);
     }
-    let words = "nothing arrives by multicast on lan0 though kitchen";
-    let noticed = [2, 3].map(|host| bench.await_notice(host, words, started_ns));
-    // Two seconds more, which were sent after they knew.
-    sleep_until(now_ns() + 2 * SECOND);
+    let words = "nothing arrives by multicast on lan0, although kitchen";
+    let noticed = [2, 3].map(|host| bench.wait_notice(host, words, started_ns));
+    wait_frames(&bench.capture, 100);
     for host in [2, 3] {
         bench.host(host).let_group_in();
-        bench.await_warning(host, "multicast is heard again on lan0");
+        bench.wait_warning(host, HEALED);
     }
     bench.end();
     let frames = bench.frames();
@@ -366,7 +347,7 @@ fn listen_by_unicast_only() {
         let tuned_in = &bench.listeners[host - 1].events_named("tuned_in");
         assert_eq!(tuned_in.len(), 1);
         let first = tuned_in[0]["frame"].as_u64().unwrap() as usize;
-        let after_ms = (frames[first].at_ns + BUFFER - started_ns) / 1_000_000;
+        let after_ms = (frames[first].at_ns + bench.buffer_ns - started_ns) / 1_000_000;
         let heard = bench.heard(host);
         assert_eq!(heard.len(), sent.len() - first, "host {host}: to the end");
         let wrong = reference::different(&heard, &sent[first..]);
@@ -376,187 +357,180 @@ fn listen_by_unicast_only() {
         let exact_from = noticed.unwrap().saturating_sub(first);
         assert!(wrong.iter().all(|index| *index < exact_from), "{wrong:?}");
         let concealed = bench.listeners[host - 1].last_stat("concealed");
-        println!("    {concealed} concealed");
-        if in_full() {
-            assert!(wrong.len() <= FEW_FRAMES, "{wrong:?}");
-            assert!(concealed <= FEW_FRAMES as u64, "{concealed} concealed");
-            assert!(after_ms < 1_000);
-        }
+        bench
+            .measured
+            .damaged_frames
+            .push(concealed.max(wrong.len() as u64) as f64);
+        bench.measured.tune_in_ms.push(after_ms as f64);
     }
+    bench.measured
 }
 
-/// The switch forgets a listener, and later the sender. What the last listener is told on its command line, `last`, decides whether there
-/// is an heir.
-fn forgetful(igmp_version: u8, last: &[&str]) {
-    let Some(lan) = Lan::new(4) else { return };
+/// The switch forgets a listener, and later the sender. `last` holds the flags of the last listener, and so decides whether there is an heir.
+pub(super) fn forgetful(buffer_ms: usize, igmp_version: u8, last: &[&str]) -> Measured {
+    let lan = Lan::new(4);
     lan.snoop(igmp_version);
     for host in &lan.hosts {
         host.report_once();
     }
-    let Some(mut bench) = Bench::on(lan, &[PLAIN, PLAIN, last]) else {
-        return;
-    };
-    bench.play_for_s(2.5);
+    let mut bench = Bench::start(lan, buffer_ms, &[PLAIN, PLAIN, last]);
     for host in 0..4 {
         assert!(bench.host(host).is_known(GROUP), "host {host} has reported");
     }
-    bench.host(1).be_forgotten(GROUP);
     let forgotten_ns = now_ns();
-    assert!(!bench.host(1).is_known(GROUP));
-    let words = "nothing arrives by multicast on lan0 though";
-    let noticed_ns = bench.await_notice(1, words, forgotten_ns);
-    bench.await_warning(1, "multicast is heard again on lan0");
+    bench.host(1).be_forgotten(GROUP);
+    let noticed_ns = bench.wait_notice(1, NO_MULTICAST, forgotten_ns);
+    bench.wait_warning(1, HEALED);
     assert!(bench.host(1).is_known(GROUP), "it has reported again");
     // The sender misses the hellos, which come once a second from each, and the others answer its calls.
     bench.host(SENDER).be_forgotten(GROUP);
     let forgotten_there_ns = now_ns();
-    bench.await_notice(SENDER, "arrives by multicast on lan0", forgotten_there_ns);
+    bench.wait_notice(SENDER, "arrives by multicast on lan0", forgotten_there_ns);
     wait_until("a report", || bench.host(SENDER).is_known(GROUP));
-    bench.await_warning(SENDER, "multicast is heard again on lan0");
+    bench.wait_warning(SENDER, HEALED);
     bench.end();
     let frames = bench.frames();
-    let (start, end) = (bench.began_ns, i64::MAX);
-    bench.assert_exact_but_a_few(1, &frames, forgotten_ns..noticed_ns);
+    bench.assert_exact_except(1, &frames, forgotten_ns..noticed_ns);
     for host in [2, 3] {
-        bench.assert_exact(host, &frames, std::slice::from_ref(&(start..end)));
-        assert_eq!(bench.warnings(host), []);
+        bench.assert_exact(host, &frames);
+        assert_eq!(bench.warnings(host), [""; 0]);
     }
+    bench.measured
 }
 
 #[test]
 fn switch_that_forgets_a_node_is_reminded() {
-    again_after_a_stall(|| forgetful(3, HEIR));
+    forgetful(BUFFER_MS, 3, STANDBY);
 }
 
 #[test]
 fn switch_that_forgets_a_node_is_reminded_in_the_old_version_of_igmp() {
     // Nobody there confirms what the sender says.
-    again_after_a_stall(|| forgetful(2, PLAIN));
+    forgetful(BUFFER_MS, 2, PLAIN);
 }
 
 #[test]
 fn deaf_sender_that_was_replaced_learns_of_it() {
-    again_after_a_stall(replace_a_deaf_sender);
+    replace_a_deaf_sender(BUFFER_MS);
 }
 
-fn replace_a_deaf_sender() {
-    let Some(mut bench) = Bench::start(&[HEIR, PLAIN], 0) else {
-        return;
-    };
-    bench.play_for_s(2.5);
+pub(super) fn replace_a_deaf_sender(buffer_ms: usize) -> Measured {
+    let mut bench = Bench::start(Lan::new(3), buffer_ms, &[STANDBY, PLAIN]);
     wait_until("somebody who can go on", || bench.listeners[0].has_copy());
     bench.host(SENDER).drop_group("5004-5006");
     bench.sender.signal(Signal::SIGSTOP);
-    bench.listeners[0].await_event("took_over", 1);
+    bench.listeners[0].wait_event("took_over");
     bench.sender.signal(Signal::SIGCONT);
     let back_ns = now_ns();
-    let event = bench.sender.await_event("stepped_down", 1);
+    let event = bench.sender.wait_event("stepped_down");
     let after_ns = written_ns(bench.host(SENDER), &event) - back_ns;
-    println!("stepped down after {} ms", after_ns / 1_000_000);
-    assert!(!in_full() || after_ns <= NOTICED, "{after_ns} ns");
-    bench.await_warning(SENDER, "arrives by multicast on lan0");
+    bench.measured.reaction_ms.push(ms(after_ns));
+    bench.wait_warning(SENDER, "arrives by multicast on lan0");
     bench.host(SENDER).let_group_in();
-    bench.await_warning(SENDER, "multicast is heard again on lan0");
+    bench.wait_warning(SENDER, HEALED);
     bench.end();
     let frames = bench.frames();
     for host in [1, 2] {
-        let ever = bench.began_ns..i64::MAX;
-        bench.assert_exact(host, &frames, std::slice::from_ref(&ever));
+        bench.assert_exact(host, &frames);
     }
+    bench.measured
 }
 
 #[test]
 fn cable_and_adapter_that_were_out_are_said_and_sound_is_back_with_them() {
-    again_after_a_stall(take_links_out);
+    take_links_out(BUFFER_MS);
 }
 
-fn take_links_out() {
-    let Some(mut bench) = Bench::start(&[PLAIN, PLAIN, PLAIN, HEIR, PLAIN], 0) else {
-        return;
-    };
-    bench.play_for_s(2.5);
-    wait_until("a whole copy at host 4", || bench.listeners[3].has_copy());
+pub(super) fn take_links_out(buffer_ms: usize) -> Measured {
+    let flags = [PLAIN, PLAIN, PLAIN, STANDBY, PLAIN];
+    let mut bench = Bench::start(Lan::new(6), buffer_ms, &flags);
+    wait_until("a whole copy at host 4", || bench.node(4).has_copy());
+
+    // An adapter is replaced between two looks of the node, which is stopped to make sure of that.
+    let began_ns = now_ns();
+    bench.node(3).signal(Signal::SIGSTOP);
+    bench.host(3).pull_out();
+    bench.host(3).plug_in();
+    bench.node(3).signal(Signal::SIGCONT);
+    let replaced_ns = now_ns();
+    let rejoined_ns = bench.wait_notice(3, "lan0 was removed and recreated", began_ns);
+
     let out_ns = now_ns();
     bench.host(1).cut_cable();
     bench.host(2).pull_out();
     bench.host(4).cut_cable();
-    // So short that nobody missed it.
-    bench.host(3).pull_out();
-    bench.host(3).plug_in();
-    let short_ns = now_ns();
-    bench.await_notice(1, "lan0 has no carrier: cable out", out_ns);
-    bench.await_notice(2, "lan0 is gone", out_ns);
-    bench.await_notice(4, "lan0 has no carrier: cable out", out_ns);
-    let words = "lan0 was removed and made again";
-    let again_ns = bench.await_notice(3, words, out_ns);
-    sleep_until(out_ns + 3 * SECOND);
+    bench.wait_notice(1, "lan0 has no carrier", out_ns);
+    bench.wait_notice(2, "lan0 is gone", out_ns);
+    bench.wait_notice(4, "lan0 has no carrier", out_ns);
+    // Longer than the buffer, and well below the five seconds after which a listener gives up on the station.
+    sleep_until(out_ns + 2 * SECOND);
     bench.host(2).plug_in();
     let mended_ns = now_ns();
     bench.host(1).mend_cable();
     bench.host(4).mend_cable();
-    let back = [1, 2, 4].map(|host| bench.await_notice(host, "lan0 is back, after ", mended_ns));
-    // Two seconds more, which were sent after that.
-    sleep_until(now_ns() + 2 * SECOND);
+    let back = [1, 2, 4].map(|host| bench.wait_notice(host, "lan0 is back after ", mended_ns));
+    wait_frames(&bench.capture, 100);
     bench.end();
+
     let frames = bench.frames();
-    let (start, end) = (bench.began_ns, i64::MAX);
-    for (host, link_ns, said_ns) in [
+    for (host, link_ns, warned_ns) in [
         (1, mended_ns, back[0]),
         (2, mended_ns, back[1]),
-        (3, short_ns, again_ns),
+        (3, replaced_ns, rejoined_ns),
     ] {
-        // In `make proof` sound is back 300 ms after the link: what is played then was sent a buffer before that.
-        let right_ns = if in_full() {
-            link_ns + 3 * SECOND / 10 - BUFFER
-        } else {
-            said_ns
-        };
-        let right = [start..out_ns, right_ns..end];
-        bench.assert_exact(host, &frames, &right);
-        let told = bench.warnings(host).into_iter();
-        let deaf: Vec<_> = told
-            .filter(|(_, text)| text.contains("multicast"))
-            .collect();
-        assert_eq!(deaf, [], "a link that is down is no deafness");
+        let linked = [bench.began_ns..began_ns, warned_ns..i64::MAX];
+        bench.assert_exact_during(host, &frames, &linked);
+        if let Some(sent_ns) = bench.wrong_at(host, &frames).pop() {
+            bench
+                .measured
+                .recovery_ms
+                .push(ms(sent_ns + bench.buffer_ns - link_ns));
+        }
+        let warnings = bench.warnings(host);
+        assert!(
+            !warnings.iter().any(|text| text.contains("multicast")),
+            "a link that is down is not a multicast fault: {warnings:?}"
+        );
     }
-    // The one with a copy plays on, and nobody else notices.
-    bench.assert_exact(4, &frames, std::slice::from_ref(&(start..end)));
-    bench.assert_exact(5, &frames, std::slice::from_ref(&(start..end)));
-    assert_eq!(bench.warnings(5), []);
+    // The listener with a copy plays on, and the untouched one notices nothing.
+    bench.assert_exact(4, &frames);
+    bench.assert_exact(5, &frames);
+    assert_eq!(bench.warnings(5), [""; 0]);
+    bench.measured
 }
 
 #[test]
 fn address_that_changes_is_said_and_everything_goes_on_from_the_new_one() {
-    again_after_a_stall(change_addresses);
+    change_addresses(BUFFER_MS);
 }
 
-fn change_addresses() {
-    let Some(mut bench) = Bench::start(&[PLAIN, HEIR, PLAIN], 1) else {
-        return;
-    };
-    bench.play_for_s(2.5);
+pub(super) fn change_addresses(buffer_ms: usize) -> Measured {
+    let mut bench = Bench::start(Lan::new(5), buffer_ms, &[PLAIN, STANDBY, PLAIN]);
     let [before, now] = [bench.host(1).ip, Ipv4Addr::new(10, 77, 0, 101)];
     let moved_ns = now_ns();
     bench.lan.hosts[1].move_to(now);
-    let words = format!("lan0 has another address, {now} instead of {before}");
-    bench.await_notice(1, &words, moved_ns);
+    let words = format!("lan0 changed its address from {before} to {now}");
+    bench.wait_notice(1, &words, moved_ns);
     // The sender moves, too.
-    bench.play_for_s(5.0);
+    wait_frames(&bench.capture, 100);
     let [before, now] = [bench.host(SENDER).ip, Ipv4Addr::new(10, 77, 0, 100)];
     let moved_ns = now_ns();
     bench.lan.hosts[SENDER].move_to(now);
-    let words = format!("lan0 has another address, {now} instead of {before}");
-    bench.await_notice(SENDER, &words, moved_ns);
+    let words = format!("lan0 changed its address from {before} to {now}");
+    bench.wait_notice(SENDER, &words, moved_ns);
     // A newcomer finds it and its node API, and copies all of the song.
-    let mut newcomer = bench
+    let newcomer = bench
         .lan
         .start(4, "newcomer", &["listen", "--output", "null", "--once"]);
     wait_until("a whole copy", || newcomer.has_copy());
     bench.end();
     newcomer.wait_for_code(0);
     let frames = bench.frames();
-    let last = frames.last().unwrap();
-    assert_eq!(last.from.ip(), now, "the sender leads from its new address");
+    let on_the_wire = capture::media_from(&bench.capture.so_far(), now);
+    assert!(
+        !on_the_wire.is_empty(),
+        "the sender leads from its new address"
+    );
     // A frame that was due while the sender had no address at all was never on the wire, and was asked for.
     let offsets = reference::offsets(&frames);
     let all = *offsets.last().unwrap() as usize + 1;
@@ -564,11 +538,14 @@ fn change_addresses() {
         .find_map(|(offset, index)| (*offset != index).then_some(index as usize));
     let before = hole.unwrap_or(all);
     println!("{} of {all} frames on the wire", frames.len());
-    assert!(!in_full() || all - frames.len() <= 5);
+    bench
+        .measured
+        .unsent_frames
+        .push((all - frames.len()) as f64);
     let sent = reference::decode(&frames);
     for host in [1, 2, 3] {
         let heard = bench.heard(host);
-        reference::assert_same(&heard[..before], &sent[..before], &name(host));
+        reference::assert_same(&heard[..before], &sent[..before], &listener_name(host));
         assert_eq!(heard.len(), all, "host {host}");
         let listener = &bench.listeners[host - 1];
         let counts = ["received", "concealed"].map(|count| listener.last_stat(count));
@@ -577,7 +554,8 @@ fn change_addresses() {
         assert_eq!(off_air.len(), 1, "{off_air:?}");
     }
     // That the leader has moved is no reason to suspect anybody.
-    assert_eq!(bench.warnings(3), []);
+    assert_eq!(bench.warnings(3), [""; 0]);
+    bench.measured
 }
 
 /// What a host reported of its membership, in order.
@@ -641,12 +619,11 @@ impl Reports {
     }
 }
 
-/// A listener renews its membership five times a second while the music plays: reported each time, and no packet is missed or comes
-/// twice.
-fn renewed(group: &str) {
-    let Some(lan) = Lan::new(2) else { return };
-    let seconds = if in_full() { 201.0 } else { 12.0 };
-    music::piece(48_000, 2, seconds).save(&lan.dir.join("song.wav"), &[]);
+/// A listener renews its membership five times a second while `seconds` of music play. It must report each time, never leave, and
+/// miss no packet. Returns the largest share of frames that were repaired or came twice, in per cent.
+pub(super) fn renew_membership(group: &str, seconds: usize) -> f64 {
+    let lan = Lan::new(2);
+    let song = song(&lan, seconds as f64);
     let arguments = [
         "listen",
         "--output",
@@ -659,28 +636,32 @@ fn renewed(group: &str) {
     let often = |command: &mut std::process::Command| {
         command.env("LANRADIO_DEBUG_RENEW_MS", "200");
     };
-    let mut listener = lan.start_with(1, "listener", &arguments, often);
-    listener.await_joined();
-    let song = lan.path("song.wav");
-    let mut sender = lan.start(0, "sender", &["send", "--group", group, &song]);
-    listener.await_event("tuned_in", 1);
+    // The hook exists only in debug builds, so `LANRADIO_BINARY` does not apply.
+    let listener = lan.start_program(
+        env!("CARGO_BIN_EXE_lanradio"),
+        1,
+        "listener",
+        &arguments,
+        often,
+    );
+    listener.wait_joined();
+    let mut sender = lan.start(0, "sender", &["send", BUFFER, "--group", group, &song]);
+    sender.set_timeout(testkit::TIMEOUT + std::time::Duration::from_secs(seconds as u64));
+    listener.wait_event("tuned_in");
     let port = lan.hosts[1].port.clone();
-    let tap = enter(&lan.switch, move || {
-        let port: &'static str = port.leak();
-        capture::open_tap(port)
-    });
-    listener.await_event("track", 1);
+    let opened = Instant::now();
+    let tap = enter(&lan.switch, move || capture::open_tap(&port));
     sender.wait_for_code(0);
     let reports = Reports::read(&tap);
     listener.wait_for_code(0);
-    let total = reference::frames_of((seconds * 48_000.0) as usize) as u64;
+    let total = reference::frames_of(seconds * 48_000) as u64;
     // At its end the listener leaves.
     let Reports(mut reports) = reports;
     while reports.pop_if(|last| *last == Report::Leaves).is_some() {}
     println!("{total} frames, {} reports", reports.len());
     // Five a second, and the kernel says each change twice, unless the next one comes before that.
-    let most = (seconds * 10.0) as usize + 2;
-    assert!((seconds as usize..=most).contains(&reports.len()));
+    let most = (opened.elapsed().as_secs_f64() * 10.0) as usize + 2;
+    assert!((seconds..=most).contains(&reports.len()));
     let leaves = reports.iter().filter(|report| **report == Report::Leaves);
     assert_eq!(leaves.count(), 0, "no switch was told that it leaves");
     let count = |name| listener.last_stat(name);
@@ -690,17 +671,17 @@ fn renewed(group: &str) {
         assert_eq!(count(none), 0, "{none}");
     }
     // Where the machine stands still for more than 8 ms, what is only late is asked for, and comes twice.
-    let asked_for = [count("repaired"), count("duplicate")];
-    println!("repaired and duplicate: {asked_for:?}");
-    assert!(!in_full() || asked_for.iter().all(|count| *count <= total / 100));
+    100.0 * count("repaired").max(count("duplicate")) as f64 / total as f64
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs a test hook of debug builds")]
 fn membership_is_renewed_without_missing_a_packet() {
-    again_after_a_stall(|| renewed(GROUP));
+    renew_membership(GROUP, 7);
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs a test hook of debug builds")]
 fn membership_of_an_ipv6_group_is_renewed_likewise() {
-    again_after_a_stall(|| renewed("ff15::cc52:1"));
+    renew_membership(GROUP_V6, 7);
 }

@@ -1,43 +1,40 @@
-//! Do a node of the first release and one of today hear each other, and does each go on when the other's sender dies?
+//! Takeover between this build and an earlier release, in both directions.
 //!
-//! `LANRADIO_RELEASED` names a program of commit 6c19b42; `make proof` builds it.
+//! `LANRADIO_RELEASED` names the earlier binary. The tests read only events and recordings, because messages differ between releases.
 
-use nix::sys::signal::Signal;
+use testkit::{Lan, Process, binary, wav};
 
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, binary};
-use crate::lan::{music, wav};
+use super::common::{BUFFER, song};
 
-const SECONDS: f64 = 20.0;
+const SECONDS: f64 = 12.0;
 
-/// A sender of one release is killed in the middle of a song: the listener of the other one plays all of it.
-fn go_on(sender_is_old: bool) {
-    let old = std::env::var("LANRADIO_RELEASED").expect("a program of 6c19b42");
-    let Some(lan) = Lan::new(2) else { return };
-    music::piece(48_000, 2, SECONDS).save(&lan.dir.join("song.wav"), &[]);
-    let program = |is_old| if is_old { old.clone() } else { binary() };
+/// Kills a sender of one release in the middle of a song. The listener of the other release must play all of it.
+fn take_over(sender_is_old: bool) {
+    let old = std::env::var("LANRADIO_RELEASED")
+        .expect("LANRADIO_RELEASED must name the binary of an earlier release");
+    let lan = Lan::new(2);
+    let song = song(&lan, SECONDS);
+    let program = |is_old| if is_old { old.as_str() } else { binary() };
     let output = format!("file:{}", lan.wav("listener").display());
     let listen = ["listen", "--once", "--output", &output];
-    let mut listener = lan.start_program(&program(!sender_is_old), 1, "listener", &listen, |_| {});
-    listener.await_joined();
-    let song = lan.path("song.wav");
-    let mut sender = lan.start_program(
-        &program(sender_is_old),
+    let listener = lan.start_program(program(!sender_is_old), 1, "listener", &listen, |_| {});
+    listener.wait_joined();
+    let sender = lan.start_program(
+        program(sender_is_old),
         0,
         "sender",
-        &["send", &song],
+        &["send", BUFFER, &song],
         |_| {},
     );
-    listener.await_event("tuned_in", 1);
-    sender.await_event("safe", 1);
-    sender.signal(Signal::SIGKILL);
-    sender.wait();
-    listener.await_event("took_over", 1);
+    listener.wait_event("tuned_in");
+    sender.wait_event("safe");
+    sender.kill();
+    listener.wait_event("took_over");
     listener.wait_for_code(0);
     judge(&listener, &wav::read_blocks(&lan.wav("listener")));
 }
 
-fn judge(listener: &Node, heard: &[wav::Block]) {
+fn judge(listener: &Process, heard: &[wav::Block]) {
     let blocks = (SECONDS * 50.0) as usize;
     assert!(
         heard.len().abs_diff(blocks) <= 2,
@@ -50,13 +47,13 @@ fn judge(listener: &Node, heard: &[wav::Block]) {
 }
 
 #[test]
-#[ignore = "make proof builds the program of then"]
-fn a_listener_of_today_goes_on_for_a_sender_of_the_first_release() {
-    go_on(true);
+#[ignore = "run by make release-check"]
+fn current_listener_takes_over_from_a_released_sender() {
+    take_over(true);
 }
 
 #[test]
-#[ignore = "make proof builds the program of then"]
-fn a_listener_of_the_first_release_goes_on_for_a_sender_of_today() {
-    go_on(false);
+#[ignore = "run by make release-check"]
+fn released_listener_takes_over_from_a_current_sender() {
+    take_over(false);
 }

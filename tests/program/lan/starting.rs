@@ -1,17 +1,14 @@
-//! Does a node that is started before the network is there play as soon as it is, and go on when it changes?
+//! Nodes that start before the network is up, and networks that change under them.
 //!
-//! Programs start seconds before DHCP has answered, adapters are plugged in later, laptops are undocked. The bounds are for what hangs:
-//! nothing here judges how fast a machine is.
+//! Programs start seconds before DHCP has answered, adapters are plugged in later, and laptops are undocked.
 
 use std::net::{SocketAddr, TcpStream};
 use std::process::Command;
-use std::time::Duration;
 
-use crate::lan::capture::{self, Capture};
-use crate::lan::net::{Host, Lan, ip_inside, run};
-use crate::lan::process::{LANRADIO, Node, on, wait_until};
-use crate::lan::{music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::{self, Capture};
+use testkit::{Host, Lan, binary, ip_inside, music, on, reference, run, wait_until, wav};
+
+use super::common::{BUFFER, song, wait_frames, wait_warning};
 
 /// Leaves the choice of the interface to the program.
 fn unasked(command: &mut Command) {
@@ -31,34 +28,25 @@ fn give_addresses(host: &Host) {
     ip_inside(space, &["route", "add", "default", "dev", "lan0"]);
 }
 
-/// Waits until a node has warned in these words.
-fn await_warning(node: &Node, words: &str) {
-    wait_until(&format!("{words:?}"), || {
-        let warnings = node.events_named("warning").into_iter();
-        let mut texts = warnings.map(|event| event["text"].as_str().unwrap().to_owned());
-        texts.any(|text| text.contains(words))
-    });
-}
-
 #[test]
 fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
-    let Some(lan) = Lan::new(5) else { return };
+    let lan = Lan::new(5);
     music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
-    let mut sender = lan.start(0, "sender", &["send", "--loop", &lan.path("song.wav")]);
-    sender.await_event("track", 1);
+    let sender = lan.start(0, "sender", &["send", "--loop", &lan.path("song.wav")]);
+    sender.wait_event("track");
     take_addresses(&lan.hosts[1]);
     take_addresses(&lan.hosts[2]);
     lan.hosts[3].pull_out();
     take_addresses(&lan.hosts[4]);
     let group = "[ff15::cc52:1]:5004";
-    let mut beyond = lan.start(
+    let beyond = lan.start(
         0,
         "beyond",
         &["send", "--loop", "--group", group, &lan.path("song.wav")],
     );
-    beyond.await_event("track", 1);
+    beyond.wait_event("track");
     let silent = ["listen", "--output", "null"];
-    let mut listeners = [
+    let listeners = [
         lan.start_with(1, "unasked", &silent, unasked),
         lan.start(2, "addressless", &silent),
         lan.start(3, "unplugged", &silent),
@@ -70,35 +58,35 @@ fn listeners_that_were_there_before_the_network_play_as_soon_as_it_comes() {
         ),
     ];
     let told = [
-        "there is no network: until there is one, lanradio reaches only this computer",
+        "there is no network: lanradio reaches only this computer",
         "lan0 has no IPv4 address",
-        "`lan0`; there are: lo (127.0.0.1",
+        "`lan0`; available interfaces: lo (127.0.0.1",
         "IPv6",
     ];
     for (node, words) in listeners.iter().zip(told) {
-        await_warning(node, words);
+        wait_warning(node, words);
     }
     give_addresses(&lan.hosts[1]);
     give_addresses(&lan.hosts[2]);
     lan.hosts[3].plug_in();
     let ipv6 = ["addr", "add", "fd77::5/64", "dev", "lan0"];
     ip_inside(&lan.hosts[4].namespace, &ipv6);
-    for node in &mut listeners {
-        node.await_event("tuned_in", 1);
+    for node in &listeners {
+        node.wait_event("tuned_in");
         assert!(node.is_running());
     }
 }
 
 #[test]
 fn a_fixed_address_of_the_api_may_come_late() {
-    let Some(lan) = Lan::new(1) else { return };
+    let lan = Lan::new(1);
     let host = &lan.hosts[0];
     take_addresses(host);
     let api = SocketAddr::from((host.ip, 8_080));
     let at = api.to_string();
     let listen = ["listen", "--output", "null", "--http", &at];
     let listener = lan.start_with(0, "listener", &listen, unasked);
-    await_warning(&listener, "does not have the address 10.77.0.1:8080 yet");
+    wait_warning(&listener, "does not have the address 10.77.0.1:8080 yet");
     give_addresses(host);
     wait_until("it can be asked", || {
         host.enter(move || TcpStream::connect(api).is_ok())
@@ -106,11 +94,11 @@ fn a_fixed_address_of_the_api_may_come_late() {
 }
 
 #[test]
-fn who_only_asks_does_not_wait_for_an_interface() {
-    let Some(lan) = Lan::new(1) else { return };
+fn one_shot_commands_do_not_wait_for_an_interface() {
+    let lan = Lan::new(1);
     lan.hosts[0].pull_out();
     for command in ["status", "stop", "sdp"] {
-        let output = on(&lan.hosts[0], LANRADIO).arg(command).output().unwrap();
+        let output = on(&lan.hosts[0], binary()).arg(command).output().unwrap();
         let said = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(1), "{command}: {said}");
         assert!(
@@ -122,15 +110,13 @@ fn who_only_asks_does_not_wait_for_an_interface() {
 
 #[test]
 fn of_several_networks_the_one_that_gets_the_default_route_is_taken() {
-    let Some(lan) = Lan::new(1) else { return };
+    let lan = Lan::new(1);
     let space = &lan.hosts[0].namespace;
     add_wifi_without_a_route(&lan.hosts[0]);
     let listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
-    await_warning(&listener, "waiting for a default route");
+    wait_warning(&listener, "waiting for a default route");
     ip_inside(space, &["route", "add", "default", "dev", "wlan0"]);
-    wait_until("it goes on by the network that leads somewhere", || {
-        listener.stderr().contains("on wlan0")
-    });
+    listener.wait_stderr("on wlan0");
 }
 
 fn add_wifi_without_a_route(host: &Host) {
@@ -145,9 +131,9 @@ fn add_wifi_without_a_route(host: &Host) {
 
 #[test]
 fn of_several_networks_without_a_route_none_is_guessed_at_the_start() {
-    let Some(lan) = Lan::new(1) else { return };
+    let lan = Lan::new(1);
     add_wifi_without_a_route(&lan.hosts[0]);
-    let mut listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
+    let listener = lan.start_with(0, "listener", &["listen", "--output", "null"], unasked);
     listener.wait_for_code(1);
     let said = listener.stderr();
     for word in ["lan0 (10.77.0.1", "wlan0 (10.77.0.21", "--interface"] {
@@ -158,41 +144,34 @@ fn of_several_networks_without_a_route_none_is_guessed_at_the_start() {
 /// A sender that had no network was on air for its own machine only. Where a station is on air already, it joins that one.
 #[test]
 fn a_sender_that_was_there_before_the_network_joins_the_station_that_it_finds() {
-    again_after_a_stall(send_before_the_network);
-}
-
-fn send_before_the_network() {
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     music::piece(48_000, 2, 12.0).save(&lan.dir.join("first.wav"), &[]);
     music::piece(48_000, 2, 2.0).save(&lan.dir.join("second.wav"), &[]);
     take_addresses(&lan.hosts[1]);
-    let mut early = lan.start_with(
+    let early = lan.start_with(
         1,
         "early",
         &["send", "--loop", &lan.path("second.wav")],
         unasked,
     );
-    early.await_event("track", 1);
-    let mut listener = lan.listen(2, "listener", &["--no-standby"]);
-    let mut sender = lan.start(0, "sender", &["send", &lan.path("first.wav")]);
-    listener.await_event("tuned_in", 1);
-    // It is no young station any more.
-    std::thread::sleep(Duration::from_millis(2_500));
+    early.wait_event("track");
+    let capture = Capture::start(&lan);
+    let listener = lan.listen(2, "listener", &["--no-standby"]);
+    let sender = lan.start(0, "sender", &["send", BUFFER, &lan.path("first.wav")]);
+    // A station is young for two seconds, and might yield to the other one in that time.
+    wait_frames(&capture, 125);
     give_addresses(&lan.hosts[1]);
-    await_warning(&early, "the network is there: going on by lan0 (10.77.0.2)");
-    wait_until("it joins", || {
-        let leaders = early.events_named("leader");
-        leaders.iter().any(|event| event["reason"] == "joined")
-    });
+    wait_warning(&early, "the network is up: switching to lan0 (10.77.0.2)");
+    early.wait_event_that("leader", |event| event["reason"] == "joined");
     // What it sends plays after the song that was on.
-    let second = listener.await_event("track", 2);
+    let second = listener.wait_nth_event("track", 2);
     assert_eq!(second["title"], "second");
     sender.wait_for_code(0);
     assert_eq!(listener.events_named("on_air").len(), 1, "one station");
     assert_eq!(listener.last_stat("concealed"), 0);
 }
 
-/// A second way into the same network, which the kernel likes less than the cable.
+/// Adds a second interface to the same network, with a higher route metric than the cable.
 fn add_wifi(host: &Host) {
     let (space, switch) = (&*host.namespace, &*host.switch);
     let port = format!("w{}", host.ip.octets()[3]);
@@ -235,12 +214,8 @@ fn add_wifi(host: &Host) {
 /// The sender and one listener are undocked while the music plays, and docked again later.
 #[test]
 fn laptops_that_are_undocked_go_on_by_wifi_and_return_when_the_cable_stays() {
-    again_after_a_stall(undock_two);
-}
-
-fn undock_two() {
-    let Some(lan) = Lan::new(3) else { return };
-    music::piece(48_000, 2, 20.0).save(&lan.dir.join("song.wav"), &[]);
+    let lan = Lan::new(3);
+    let song = song(&lan, 50.0);
     let (docked, others) = lan.hosts.split_at(2);
     docked.iter().for_each(add_wifi);
     let capture = Capture::at(&others[0]);
@@ -248,34 +223,34 @@ fn undock_two() {
     fn listen(output: &str) -> [&str; 5] {
         ["listen", "--once", "--no-standby", "--output", output]
     }
-    let mut moved = lan.start_with(1, "moved", &listen(&plays("moved")), unasked);
-    let mut still = lan.start(2, "still", &listen(&plays("still")));
-    for listener in [&mut moved, &mut still] {
-        listener.await_joined();
+    let moved = lan.start_with(1, "moved", &listen(&plays("moved")), unasked);
+    let still = lan.start(2, "still", &listen(&plays("still")));
+    for listener in [&moved, &still] {
+        listener.wait_joined();
     }
-    // Any machine notices within a second that its cable is out.
-    let song = lan.path("song.wav");
-    let mut sender = lan.start_with(0, "sender", &["send", "--buffer", "1s", &song], unasked);
-    moved.await_event("tuned_in", 1);
-    std::thread::sleep(Duration::from_secs(2));
+    // The kernel may take a second to report a lost carrier.
+    let sender = lan.start_with(0, "sender", &["send", "--buffer", "2500ms", &song], unasked);
+    moved.wait_event("tuned_in");
     for host in docked {
         host.cut_cable();
     }
     for node in [&moved, &sender] {
-        await_warning(node, "lan0 has no carrier: going on by wlan0 (10.77.0.2");
+        wait_warning(node, "lan0 has no carrier: switching to wlan0 (10.77.0.2");
     }
-    std::thread::sleep(Duration::from_secs(2));
+    wait_frames(&capture, 100);
     for host in docked {
         host.mend_cable();
     }
     for node in [&moved, &sender] {
-        await_warning(node, "leaving wlan0: going on by lan0 (10.77.0.");
+        wait_warning(node, "leaving wlan0: switching to lan0 (10.77.0.");
     }
+    wait_frames(&capture, 50);
+    lan.run(2, "stop").exits(0);
     sender.wait_for_code(0);
     let frames = capture::first_copies(capture::media(&capture.stop()));
-    let all = reference::frames_of(20 * 48_000);
+    let all = *reference::offsets(&frames).last().unwrap() as usize + 1;
     println!("{} of {all} frames on the wire", frames.len());
-    for (name, listener) in [("moved", &mut moved), ("still", &mut still)] {
+    for (name, listener) in [("moved", &moved), ("still", &still)] {
         listener.wait_for_code(0);
         let [lost, concealed] = ["lost", "concealed"].map(|count| listener.last_stat(count));
         println!("{name}: {lost} lost, {concealed} concealed");
@@ -285,7 +260,7 @@ fn undock_two() {
     }
 }
 
-/// An adapter with no address but the one of its link, which is made of the adapter's own number.
+/// Adds an adapter with only a link-local address, which is derived from its fixed MAC address.
 fn plug_in_adapter(host: &Host) {
     let (space, switch) = (&*host.namespace, &*host.switch);
     run(Command::new("ip").args([
@@ -311,7 +286,7 @@ fn plug_in_adapter(host: &Host) {
 
 #[test]
 fn an_adapter_that_returns_with_its_address_of_the_link_can_be_asked_again() {
-    let Some(lan) = Lan::new(2) else { return };
+    let lan = Lan::new(2);
     music::piece(48_000, 2, 3.0).save(&lan.dir.join("song.wav"), &[]);
     let (home, other) = (&lan.hosts[0], &lan.hosts[1]);
     ip_inside(
@@ -323,12 +298,12 @@ fn an_adapter_that_returns_with_its_address_of_the_link_can_be_asked_again() {
     let send = [&["send", "--loop", &song], &group[..]].concat();
     home.pull_out();
     plug_in_adapter(home);
-    let mut sender = lan.start(0, "sender", &send);
-    sender.await_event("track", 1);
+    let sender = lan.start(0, "sender", &send);
+    sender.wait_event("track");
     home.pull_out();
     plug_in_adapter(home);
     wait_until("an answer", || {
-        let asked = on(other, LANRADIO).arg("status").args(group).output();
+        let asked = on(other, binary()).arg("status").args(group).output();
         asked.unwrap().status.success()
     });
 }

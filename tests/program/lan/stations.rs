@@ -1,4 +1,4 @@
-//! Who may be on the air, with what, and for whom: two senders, a pipe that starves, IPv6, a player that is not ours.
+//! Senders of different kinds: two at once, a pipe that runs dry, IPv6, and a session description for ffmpeg.
 
 use std::io::Write as _;
 use std::process::Stdio;
@@ -6,33 +6,27 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
-use crate::in_full;
-use crate::lan::capture::{self, Capture, Frame};
-use crate::lan::net::Lan;
-use crate::lan::process::{on, wait_until};
-use crate::lan::{measure, music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::capture::{self, Capture, Frame};
+use testkit::{Lan, measure, music, reference, wait_until, wav};
+
+use super::common::{BUFFER, BUFFER_MS, PLAIN, listen, song};
 
 #[test]
 fn second_sender_is_told_who_plays_what_and_the_first_is_not_disturbed() {
-    again_after_a_stall(start_a_second_sender);
-}
-
-fn start_a_second_sender() {
-    let Some(lan) = Lan::new(3) else { return };
-    music::piece(48_000, 2, 7.0).save(
+    let lan = Lan::new(3);
+    music::piece(48_000, 2, 6.0).save(
         &lan.dir.join("blue.flac"),
         &["-metadata", "title=Blue Test"],
     );
     let capture = Capture::start(&lan);
-    let mut listener = lan.listen(2, "listener", &["--once", "--no-standby"]);
-    let mut first = lan.start(
+    let listener = lan.listen(2, "listener", PLAIN);
+    let first = lan.start(
         0,
         "first",
-        &["send", "--name", "studio-7", &lan.path("blue.flac")],
+        &["send", BUFFER, "--name", "studio-7", &lan.path("blue.flac")],
     );
-    listener.await_event("tuned_in", 1);
-    let mut second = lan.start(1, "second", &["send", &lan.path("blue.flac")]);
+    listener.wait_event("tuned_in");
+    let second = lan.start(1, "second", &["send", BUFFER, &lan.path("blue.flac")]);
     first.wait_for_code(0);
     second.wait_for_code(0);
     let complaint = second.stderr();
@@ -40,9 +34,10 @@ fn start_a_second_sender() {
         assert!(complaint.contains(word), "{word:?} is not in {complaint}");
     }
     listener.wait_for_code(0);
-    let frames = capture::first_copies(capture::media(&capture.stop()));
-    let song = reference::frames_of(7 * 48_000);
-    assert_handed_over_after(&frames, song);
+    let on_the_wire = capture::media(&capture.stop());
+    let frames = capture::first_copies(on_the_wire.clone());
+    let song = reference::frames_of(6 * 48_000);
+    assert_handed_over_after(&on_the_wire, song);
     assert_eq!(
         frames.len(),
         2 * song,
@@ -56,93 +51,103 @@ fn start_a_second_sender() {
     assert_eq!(listener.last_stat("concealed"), 0);
 }
 
-/// One timeline; the leader plays its own song of so many frames and then leaves the rest to another one.
-fn assert_handed_over_after(frames: &[Frame], song: usize) {
-    reference::assert_one_timeline(frames);
-    let terms = reference::terms(frames);
-    let [_, (turn, _)] = terms[..] else {
-        panic!("two terms, not {terms:?}")
+/// Asserts that there is one timeline, and that the founder leads until its own `song` frames have been played, or until it falls silent.
+fn assert_handed_over_after(on_the_wire: &[Frame], song: usize) {
+    let frames = capture::first_copies(on_the_wire.to_vec());
+    reference::assert_one_timeline(&frames);
+    let terms = reference::terms(&frames);
+    let [_, (turn, _), ..] = terms[..] else {
+        panic!("no second term: {terms:?}")
     };
-    // Its last frame has had time to play.
-    assert!(turn >= song + 25, "{turn} of {song}");
+    assert_ne!(
+        frames[0].from,
+        frames[frames.len() - 1].from,
+        "the founder has left"
+    );
+    // The protocol replaces a leader that is silent for 200 ms, which a busy machine can cause.
+    let turn_ns = frames[turn].at_ns;
+    let founders = on_the_wire
+        .iter()
+        .filter(|frame| frame.from == frames[0].from);
+    let mut times_ns: Vec<_> = founders
+        .map(|frame| frame.at_ns)
+        .filter(|at| *at < turn_ns)
+        .collect();
+    times_ns.push(turn_ns);
+    let mut recent = times_ns.windows(2).rev().take(25);
+    let fell_silent = recent.any(|pair| pair[1] - pair[0] >= 200_000_000);
+    assert!(
+        turn >= song + BUFFER_MS / 20 || fell_silent,
+        "a live leader was replaced at frame {turn}; its song has {song}"
+    );
 }
 
 #[test]
-fn of_two_senders_started_at_the_same_instant_exactly_one_remains() {
-    again_after_a_stall(start_two_senders);
+fn of_two_senders_started_at_the_same_instant_exactly_one_founds_the_station() {
+    start_two_senders(false);
 }
 
-fn start_two_senders() {
-    let Some(lan) = Lan::new(3) else { return };
-    // So long that one joins the other in time on any machine.
-    const SECONDS: usize = 5;
-    music::piece(48_000, 2, SECONDS as f64).save(&lan.dir.join("song.wav"), &[]);
-    for attempt in 0..if in_full() { 20 } else { 2 } {
-        let capture = Capture::start(&lan);
-        let name = |role: &str| format!("{role}-{attempt}");
-        let mut listener = lan.listen(2, &name("listener"), &["--once", "--no-standby"]);
-        let mut senders = [0, 1].map(|host| {
-            lan.start(
-                host,
-                &name(&format!("sender-{host}")),
-                &["send", &lan.path("song.wav")],
-            )
-        });
-        if attempt % 2 == 1 {
-            // Both stand still while they found, and wake at the same instant with their time to listen long over.
-            for sender in &mut senders {
-                sender.await_joined();
-                sender.signal(Signal::SIGSTOP);
-            }
-            std::thread::sleep(Duration::from_millis(600));
-            senders
-                .iter()
-                .for_each(|sender| sender.signal(Signal::SIGCONT));
+#[test]
+fn of_two_founders_that_wake_from_a_stall_together_exactly_one_founds_the_station() {
+    start_two_senders(true);
+}
+
+/// With `stall`, both senders are stopped while they look for a station, and wake together when their time to listen is long over.
+pub(super) fn start_two_senders(stall: bool) {
+    // Long enough for one to join the other on a busy machine.
+    const SECONDS: usize = 4;
+    let lan = Lan::new(3);
+    let song = song(&lan, SECONDS as f64);
+    let capture = Capture::start(&lan);
+    let listener = lan.listen(2, "listener", PLAIN);
+    let senders =
+        [0, 1].map(|host| lan.start(host, &format!("sender-{host}"), &["send", BUFFER, &song]));
+    if stall {
+        for sender in &senders {
+            sender.wait_joined();
+            sender.signal(Signal::SIGSTOP);
         }
-        let codes = senders.each_mut().map(|sender| sender.wait().code());
-        listener.wait_for_code(0);
-        let complaints = senders.each_ref().map(|sender| sender.stderr());
-        assert_eq!(codes, [Some(0); 2], "{complaints:#?}");
-        let joined = |stderr: &String| stderr.contains("your music joins the programme");
-        let winner = usize::from(joined(&complaints[0]));
-        assert!(joined(&complaints[1 - winner]), "{complaints:#?}");
-        let packets = capture.stop();
-        let kept = capture::first_copies(capture::media(&packets));
-        let lost = capture::media_from(&packets, lan.hosts[1 - winner].ip);
-        println!("attempt {attempt}: host {winner} remained");
-        let song = reference::frames_of(SECONDS * 48_000);
-        assert_handed_over_after(&kept, song);
-        // The one that joined sends nothing before that (but covers, when the machine stalls).
-        let founders = kept[0].term_counter;
-        assert!(
-            (lost.iter()).all(|frame| frame.flags & 1 == 1 || frame.term_counter > founders),
-            "attempt {attempt}: frames sent by the one that joined"
-        );
-        assert_eq!(kept.len(), 2 * song);
-        let heard = wav::read_blocks(&lan.wav(&name("listener")));
-        reference::assert_same(
-            &heard,
-            &reference::decode(&kept),
-            &format!("attempt {attempt}"),
-        );
+        std::thread::sleep(Duration::from_millis(600));
+        for sender in &senders {
+            sender.signal(Signal::SIGCONT);
+        }
     }
+    for node in senders.iter().chain([&listener]) {
+        node.wait_for_code(0);
+    }
+    let joined = senders
+        .each_ref()
+        .map(|sender| sender.stderr().contains("your music joins the queue"));
+    assert_ne!(joined[0], joined[1], "exactly one joins the other");
+    let packets = capture.stop();
+    let on_the_wire = capture::media(&packets);
+    let song = reference::frames_of(SECONDS * 48_000);
+    assert_handed_over_after(&on_the_wire, song);
+    let frames = capture::first_copies(on_the_wire);
+    assert_eq!(frames.len(), 2 * song);
+    let of_joiner = capture::media_from(&packets, lan.hosts[usize::from(joined[1])].ip);
+    let is_cover = |frame: &Frame| frame.flags & 1 == 1;
+    assert!(
+        of_joiner
+            .iter()
+            .all(|frame| is_cover(frame) || frame.term_counter > frames[0].term_counter),
+        "the joiner sent frames of its own in the founder's term"
+    );
+    let heard = wav::read_blocks(&lan.wav("listener"));
+    reference::assert_same(&heard, &reference::decode(&frames), "listener");
 }
 
 #[test]
 fn pipe_that_starves_makes_a_pause_on_air_and_no_gap_in_the_sound() {
-    again_after_a_stall(starve_a_pipe);
-}
-
-fn starve_a_pipe() {
-    let Some(lan) = Lan::new(2) else { return };
+    let lan = Lan::new(2);
     let bytes = music::piece(48_000, 2, 6.0).wav();
     let (now, later) = bytes.split_at(44 + 3 * 48_000 * 4);
     let capture = Capture::start(&lan);
-    let mut listener = lan.listen(1, "listener", &["--once", "--no-standby"]);
-    let mut sender = lan.start_with(0, "sender", &["send", "-"], |command| {
+    let listener = lan.listen(1, "listener", PLAIN);
+    let mut sender = lan.start_with(0, "sender", &["send", BUFFER, "-"], |command| {
         command.stdin(Stdio::piped());
     });
-    let mut pipe = sender.stdin();
+    let mut pipe = sender.stdin.take().unwrap();
     pipe.write_all(now).unwrap();
     // What the encoder keeps back until more comes is less than three frames. Then there are 2 s of nothing.
     wait_until("the first part", || capture.media_count() > 147);
@@ -172,12 +177,12 @@ fn starve_a_pipe() {
         idle_samples / 960
     );
     assert_eq!(idle_samples % 960, 0, "whole frames of idle time");
-    // Each frame is on its place to less than a buffer, or it is not sent at all.
+    // A frame is sent less than a buffer late, or not at all.
     assert!(
-        (f64::from(idle_samples) / 48_000.0 - idle_s).abs() < 0.5,
+        (f64::from(idle_samples) / 48_000.0 - idle_s).abs() < BUFFER_MS as f64 / 1e3,
         "{idle_samples} samples for {idle_s} s"
     );
-    assert!(idle_s > 1.5, "idle for {idle_s} s");
+    assert!(idle_samples > 72_000, "idle for {idle_samples} samples");
     reference::assert_same(
         &wav::read_blocks(&lan.wav("listener")),
         &reference::decode(&frames),
@@ -193,29 +198,20 @@ fn starve_a_pipe() {
 
 #[test]
 fn ipv6_group_plays_from_end_to_end() {
-    again_after_a_stall(play_on_ipv6);
-}
-
-fn play_on_ipv6() {
     const GROUP: &str = "[ff15::cc52:1]:5004";
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     music::piece(48_000, 2, 4.0).save(&lan.dir.join("song.wav"), &[]);
     let capture = Capture::start(&lan);
-    let mut listeners = [1, 2].map(|host| {
-        lan.listen(
-            host,
-            &format!("listener-{host}"),
-            &["--once", "--no-standby", "--group", GROUP],
-        )
-    });
-    let mut sender = lan.start(
+    let flags = [PLAIN, &["--group", GROUP]].concat();
+    let listeners = [1, 2].map(|host| listen(&lan, host, &flags));
+    let sender = lan.start(
         0,
         "sender",
-        &["send", "--group", GROUP, &lan.path("song.wav")],
+        &["send", BUFFER, "--group", GROUP, &lan.path("song.wav")],
     );
     sender.wait_for_code(0);
     listeners
-        .iter_mut()
+        .iter()
         .for_each(|listener| listener.wait_for_code(0));
     let packets = capture.stop();
     assert!(
@@ -236,16 +232,12 @@ fn play_on_ipv6() {
 
 #[test]
 fn ffmpeg_plays_what_sdp_describes() {
-    again_after_a_stall(play_by_sdp);
-}
-
-fn play_by_sdp() {
-    let Some(lan) = Lan::new(2) else { return };
-    music::piece(48_000, 2, 60.0).save(&lan.dir.join("song.wav"), &[]);
+    let lan = Lan::new(2);
+    music::piece(48_000, 2, 30.0).save(&lan.dir.join("song.wav"), &[]);
     let capture = Capture::start(&lan);
-    let mut sender = lan.start(0, "sender", &["send", &lan.path("song.wav")]);
-    sender.await_event("on_air", 1);
-    let mut sdp = lan.start(1, "sdp", &["sdp"]);
+    let sender = lan.start(0, "sender", &["send", BUFFER, &lan.path("song.wav")]);
+    sender.wait_event("on_air");
+    let sdp = lan.start(1, "sdp", &["sdp"]);
     sdp.wait_for_code(0);
     let description = String::from_utf8(sdp.stdout()).unwrap();
     for line in [
@@ -261,28 +253,17 @@ fn play_by_sdp() {
     }
     std::fs::write(lan.dir.join("station.sdp"), description).unwrap();
     let recorded = lan.path("recorded.wav");
-    let mut ffmpeg = on(&lan.hosts[1], "timeout");
-    ffmpeg.args([
-        "300",
-        "ffmpeg",
-        "-nostdin",
-        "-v",
-        "error",
-        "-y",
+    let input = [
         "-protocol_whitelist",
         "file,udp,rtp",
-    ]);
-    ffmpeg.args([
         "-i",
         &lan.path("station.sdp"),
-        "-t",
-        "5",
-        "-c:a",
-        "pcm_s16le",
-        &recorded,
-    ]);
-    crate::lan::net::run(&mut ffmpeg);
-    sender.signal(nix::sys::signal::Signal::SIGINT);
+    ];
+    let output = ["-t", "5", "-c:a", "pcm_s16le", &recorded];
+    let arguments = [&["-nostdin", "-v", "error"][..], &input, &output].concat();
+    lan.start_tool(1, "ffmpeg", "ffmpeg", &arguments)
+        .wait_for_code(0);
+    sender.signal(Signal::SIGINT);
     sender.wait_for_code(0);
     let expected = reference::decode(&capture::media(&capture.stop()));
     let heard = music::decoded_by_ffmpeg(recorded.as_ref(), 2);

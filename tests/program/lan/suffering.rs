@@ -1,24 +1,21 @@
-//! Does the station say who loses what, and is it the truth? The kernel drops packets on the way into one host.
+//! Loss statistics in `status`, compared with the packets that the kernel dropped on their way into one host.
 
 use serde_json::Value;
 
-use crate::lan::music;
-use crate::lan::net::{self, Lan};
-use crate::lan::process::{LANRADIO, on, wait_until};
-use crate::takeover::stalls::again_after_a_stall;
+use testkit::{Lan, wait_until};
 
-/// What was fetched when a listener tuned in counts as repaired, too: a buffer of 25 frames and its pre-roll.
-const FETCHED: u64 = 40;
-/// A listener tells of the last ten seconds: by then it has to have lost packets for so long. A tenth of 50 a second are five.
-const LOST: u64 = 5 * 12;
+use super::common::{BUFFER, BUFFER_MS, song};
+
+/// Frames fetched when a listener tunes in also count as repaired: at most a buffer and its pre-roll.
+const FETCHED: u64 = BUFFER_MS as u64 / 20 + 15;
+/// A report covers ten seconds, in which about 50 packets are lost. Twice as many almost certainly include a burst of two.
+const LOST: u64 = 100;
 
 fn status(lan: &Lan, flag: &str) -> String {
-    let mut ask = on(&lan.hosts[0], LANRADIO);
-    ask.arg("status").arg(flag);
-    String::from_utf8(net::run(&mut ask).stdout).unwrap()
+    String::from_utf8(lan.run(0, &format!("status {flag}")).exits(0).stdout).unwrap()
 }
 
-/// What the station tells of a node: null if it does not know it.
+/// A node's entry in the status, or null.
 fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
     let mut nodes = status["nodes"].as_array().unwrap().iter();
     let found = nodes.find(|node| node["name"] == name);
@@ -32,25 +29,27 @@ fn counted(node: &Value) -> u64 {
 
 #[test]
 fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_not() {
-    again_after_a_stall(lose_a_tenth);
-}
-
-fn lose_a_tenth() {
-    let Some(lan) = Lan::new(3) else { return };
-    music::piece(48_000, 2, 20.0).save(&lan.dir.join("song.wav"), &[]);
+    let lan = Lan::new(3);
     let listen =
         |host: usize, name: &str| lan.listen(host, name, &["--name", name, "--no-standby", "-v"]);
-    let mut listeners = [listen(1, "attic"), listen(2, "cellar")];
+    let listeners = [listen(1, "attic"), listen(2, "cellar")];
     let _sender = lan.start(
         0,
         "sender",
-        &["send", "--loop", "--name", "studio", &lan.path("song.wav")],
+        &[
+            "send",
+            BUFFER,
+            "--loop",
+            "--name",
+            "studio",
+            &song(&lan, 20.0),
+        ],
     );
-    for listener in &mut listeners {
-        listener.await_event("tuned_in", 1);
+    for listener in &listeners {
+        listener.wait_event("tuned_in");
     }
     lan.hosts[1].start_loss(100);
-    let enough = |counts: &Value| counted(counts) >= FETCHED + LOST;
+    let enough = |counts: &Value| counted(counts) >= LOST;
     wait_until("a listener counts what it loses", || {
         let stats = listeners[0].events_named("stats");
         stats.last().is_some_and(enough)
@@ -88,17 +87,17 @@ fn lose_a_tenth() {
     assert!(line("attic").contains("loses "), "{text}");
     assert_eq!(line("attic").starts_with("! "), heard, "{text}");
     assert!(!line("cellar").starts_with('!'), "{text}");
-    // Below it stands how it was repaired, and how much it loses in a row.
+    // The lines below it show the repairs and the bursts.
     let mut below = text.lines().skip_while(|line| !line.contains("attic"));
     for (label, word) in [
         ("repaired ", "by unicast"),
-        ("repaired in ", "half of them"),
+        ("repaired in ", "median"),
         ("lost in a row ", " × 1, "),
     ] {
         let line = below.find(|line| line.trim_start().starts_with(label));
         assert!(line.is_some_and(|line| line.contains(word)), "{text}");
     }
-    // The same in its own words.
+    // The listener's own status line agrees.
     let said = listeners[0].stderr();
     let live = said
         .lines()

@@ -1,0 +1,18 @@
+//! Time limits for streams from other programs, at the default buffer.
+
+use super::theirs::{ffmpeg, gstreamer, restarts};
+use crate::lan::common::DEFAULT_BUFFER_MS;
+
+#[test]
+#[ignore = "measured by make figures"]
+fn restarted_sender_is_heard_again_within_a_second() {
+    for stream in [
+        ffmpeg("ffmpeg", "-b:a 128k", 2),
+        gstreamer("gstreamer", "bitrate=128000"),
+    ] {
+        let interruption = restarts(stream, DEFAULT_BUFFER_MS);
+        let times_s = [interruption.gap_s, interruption.waited_s];
+        println!("gap and wait: {times_s:.3?} s");
+        assert!(times_s.iter().all(|time_s| *time_s < 1.0), "{times_s:?}");
+    }
+}
