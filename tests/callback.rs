@@ -1,4 +1,4 @@
-//! Does the body of the audio callback keep house rule 9? It must not allocate, whatever it meets.
+//! The body of the audio callback never allocates.
 #![allow(
     clippy::unwrap_used,
     reason = "tests: a failed unwrap is a failed test"

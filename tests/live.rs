@@ -1,4 +1,6 @@
-//! Live sources of all kinds in virtual time. Each sample says which one it is, so the frames tell their age.
+//! Live sources in virtual time.
+//!
+//! Each sample encodes its own position, so the age of every frame can be measured.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
 #[path = "../benches/figures/report.rs"]

@@ -1,4 +1,4 @@
-//! Does the encoder get what is in the file? The library's decode of each file of the table, beside ffmpeg's.
+//! The library's decode of each file in the table, compared with ffmpeg's.
 
 use std::fmt::Write as _;
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! What does ffmpeg make, and what does it hear? It is asked to make the files, and is the judge of what is in them.
+//! ffmpeg as the maker of test files and as the reference decoder.
 
 use std::fs;
 use std::io::Write;

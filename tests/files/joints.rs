@@ -1,7 +1,7 @@
-//! Is there a gap where two files meet?
+//! Gapless playback where two files meet.
 //!
-//! One tone is cut into files of many formats and rates, at places that suit none of them. What is heard of them, one after the
-//! other, is compared with the tone as it was before: a moment of silence, a jump or a click is an error that the tone does not have.
+//! One tone is cut into files of many formats and rates, at places that suit none of them. The files are played in a row and
+//! compared with the uncut tone, which exposes any silence, jump or click.
 
 use std::f64::consts::TAU;
 use std::path::{Path, PathBuf};

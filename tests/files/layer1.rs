@@ -1,5 +1,7 @@
-//! How does one get an MPEG Layer I file, which nobody's encoder writes any more? By writing its numbers directly: no filter
-//! bank, just subbands with dice in them, other ones left and right. Any decoder must make the same sound of them.
+//! MPEG Layer I files, written directly because no current encoder makes them.
+//!
+//! There is no filter bank: the subbands hold random numbers, different ones left and right. Every decoder must make the same
+//! sound of them.
 
 use crate::decoded::compare;
 use crate::ffmpeg::Folder;

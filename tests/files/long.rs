@@ -1,4 +1,4 @@
-//! Is an hour as quick to start as a minute, and does it take no more memory than promised?
+//! Long files state their length, start at once, and take no more memory than documented.
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};

@@ -1,12 +1,10 @@
-//! Is every file heard: in full, on the right side, at the right pitch, whatever its format, rate and channels?
+//! File formats: every file plays in full, on the right side and at the right pitch.
 //!
-//! The files are made here, by ffmpeg, from music that is made here ([`table`] is the list of them). What is heard is what the
-//! library hands to the encoder; what should be heard is ffmpeg's own decode, channel by channel, mixed to stereo by the book.
-//! A few of each container go through the real binary and the loopback interface as well. Damaged files must be played or
-//! named; nothing may panic, hang, or take memory.
+//! ffmpeg makes the files ([`table`] lists them) from generated music. The samples that the library hands to the encoder are
+//! compared with ffmpeg's own decode, mixed to stereo as BS.775 says. One file of each container also goes through the real
+//! binary. Damaged files must be played or named in an error; nothing may panic, hang or exhaust the memory.
 //!
-//! Needs ffmpeg. Without it each test says so in one line; under `CI=true` it fails. `LANRADIO_PROOF=1` runs the long versions,
-//! `LANRADIO_SEED` repeats a run with damaged files, `LANRADIO_KEEP=1` keeps the folder with the files.
+//! These tests need ffmpeg. `LANRADIO_SEED` repeats a run with damaged files, and `LANRADIO_KEEP=1` keeps the files.
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,

@@ -1,4 +1,4 @@
-//! How close is one sound to another? Energy of the reference over the energy of the difference, in dB.
+//! Signal-to-noise ratio between two sounds, in dB.
 
 /// Samples at both ends that are not judged: resamplers differ in what they take to be there before and after a sound.
 const EDGE: usize = 1_000;

@@ -1,5 +1,6 @@
-//! Music to encode, made here: plucked strings, each channel with its own melody, so that no two can be exchanged or added
-//! up unnoticed. Nothing above 0.4 of the rate, where resamplers differ by taste.
+//! Generated test music: plucked strings, with a different melody in each channel.
+//!
+//! Swapped or summed channels are therefore noticed. Nothing lies above 0.4 of the sample rate, where resamplers differ.
 
 use std::f64::consts::TAU;
 

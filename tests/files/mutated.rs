@@ -1,6 +1,6 @@
-//! What do damaged files do? They are played as far as they go or named; they never panic, hang or eat the memory.
+//! Damaged files play as far as they go, or are named in an error.
 //!
-//! Every damage follows from a seed: `LANRADIO_SEED=N` repeats a run. The files that misbehave are named with what was done to them.
+//! They never panic, hang or exhaust the memory. All damage follows from a seed, and a failure names the file and its damage.
 
 use std::fs;
 use std::io::Write;

@@ -1,5 +1,6 @@
-//! Are the files heard that people really have: joined, cut, recorded, tagged by old programs? In full, as ffmpeg hears them, and
-//! without a word of damage.
+//! Irregular files that people really have: joined, cut, recorded, or tagged by old programs.
+//!
+//! They play in full, as in ffmpeg, and are not reported as damaged.
 
 use std::fs;
 use std::path::Path;

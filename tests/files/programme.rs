@@ -1,4 +1,4 @@
-//! Does it arrive? A file of each container goes through the real binary: `send`, the loopback interface, `listen`.
+//! One file of each container through the real binary: `send`, the loopback interface, `listen`.
 
 use std::fs::{self, File};
 use std::hash::{BuildHasher, Hasher, RandomState};

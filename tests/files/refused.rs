@@ -1,4 +1,4 @@
-//! Is what cannot be played called by its name, so that nobody takes a good file for a damaged one?
+//! Unsupported formats are refused by name, so that nobody takes a good file for a damaged one.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
-//! Is what other people's files hold heard as ffmpeg hears it, and called as ffmpeg calls it?
+//! Third-party sample files have the same length and title as in ffmpeg.
 //!
-//! `LANRADIO_SAMPLES` names a folder of them; `make proof` takes the test data of a tag library, which has collected odd files for
-//! twenty years. Run by hand, as in `LANRADIO_SAMPLES=folder cargo test --test files samples -- --ignored --nocapture`.
+//! `LANRADIO_SAMPLES` names a folder of them, such as the test data of a tag library:
+//! `LANRADIO_SAMPLES=folder cargo test --test files samples -- --ignored --nocapture`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

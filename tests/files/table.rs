@@ -1,4 +1,4 @@
-//! Which files are there in the world? Format × rate × channels, how ffmpeg makes each, and how exactly it must be heard.
+//! The table of test files: format, rate, channels, ffmpeg options and required accuracy.
 
 use crate::music::{FIVE, FIVE_ONE, FOUR, Layout, MONO, QUAD, SEVEN_ONE, STEREO, THREE};
 

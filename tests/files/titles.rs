@@ -1,4 +1,4 @@
-//! Are files called as their owners know them, whatever program wrote the name? And do they look like it?
+//! Titles, artists, albums and artwork, whichever program wrote the tags.
 
 use std::fs;
 use std::path::Path;

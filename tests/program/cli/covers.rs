@@ -1,4 +1,4 @@
-//! Is the cover of a song seen everywhere, also when the computer that it came from is gone?
+//! Artwork reaches every node and outlives the sender.
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -1,4 +1,4 @@
-//! Does a full disk cost one error and exit 1 at the end, and not the programme?
+//! Recordings on a full disk and at the size limit of a WAV file.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Is what goes on air what the codec makes of the file at the settings that were asked for, byte for byte?
+//! Packets on air are byte for byte what libopus makes at the requested settings.
 
 use opus::{Application, Bitrate, Channels, Encoder};
 

@@ -1,4 +1,4 @@
-//! Does every flag have a variable, and does flag beat variable beat default?
+//! Environment variables: every flag has one, and a flag beats a variable, which beats the default.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Is each event a line of JSON with the keys that scripts rely on, once a second where promised, appended and never truncated?
+//! The event log: one JSON object per line, with the keys that scripts rely on.
 
 use std::fs;
 use std::time::{Duration, Instant};

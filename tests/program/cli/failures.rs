@@ -1,4 +1,4 @@
-//! Does what cannot be done end with exit 1 (or 3), soon, and with a message that names the object and a remedy?
+//! Failures exit with 1 (or 3) and a message that names the object and a remedy.
 
 use std::fs;
 use std::net::UdpSocket;

@@ -1,4 +1,4 @@
-//! Does `listen` treat RTP of other programs as its help and the manual say: when it begins, when it ends, and who goes first?
+//! RTP streams of other programs: when `listen` starts and ends them, and that a station comes first.
 
 use std::thread;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Does the song go on while somebody sends in the station's name?
+//! Forged messages in the station's name are counted and do not disturb the song.
 
 use lanradio::wire::control::{Heartbeat, Hello, Message, State};
 use lanradio::wire::election::{Round, Stale, TakeoverReadiness, VoteRequest};

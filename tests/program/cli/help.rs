@@ -1,4 +1,4 @@
-//! Does `--help` teach by example first, and does every flag say its variable?
+//! Help texts, man pages and completions.
 
 use crate::cli::support::Studio;
 

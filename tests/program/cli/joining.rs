@@ -1,4 +1,4 @@
-//! A sender that comes to a station that is on air: what does it say, and when may it go?
+//! A sender that joins a running station: what it reports, and when it may exit.
 
 use std::io::Write as _;
 use std::process::Stdio;

@@ -1,4 +1,4 @@
-//! Do the keys of a terminal do what the commands do, and is the terminal as before when they do not?
+//! Keyboard control on a terminal, and restoring the terminal afterwards.
 
 use std::fs::File;
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! What does the live line say, and what a log?
+//! The status line on a terminal, and the log that replaces it elsewhere.
 
 use std::fs::{self, File};
 use std::io::Read;

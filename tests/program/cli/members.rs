@@ -1,4 +1,4 @@
-//! What does a node say of itself, and of its station, that does not lead it?
+//! What standbys and new leaders report about themselves and their station.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -1,8 +1,7 @@
-//! Does the program keep the contract of its command line: exit codes, texts, variables, events, files?
+//! Black-box tests of the command line: exit codes, messages, variables, events and files.
 //!
-//! Black-box tests: each one drives the real binary, on the loopback interface only, in a group and on a port of its own
-//! ([`support::Studio`]). What is on the wire and what the sound is worth are proven elsewhere (tests/program/lan); here it is what a
-//! user types and what a script reads.
+//! Each test drives the real binary on the loopback interface, with a group and ports of its own. They need no root and no
+//! program but ffmpeg. Packets on a real network and sound devices are tested in `tests/program`.
 
 mod covers;
 mod disk;

@@ -1,4 +1,4 @@
-//! Do the apps for MPD control a station? `mpc`, `ncmpcpp` on a terminal of tmux, and the library of Home Assistant do, with the real program.
+//! The MPD server with real clients: `mpc`, `ncmpcpp` in tmux, and Home Assistant's library.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};

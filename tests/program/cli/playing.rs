@@ -1,4 +1,4 @@
-//! Does what `send` plays arrive at `listen` as the files, samples and order that the contract promises?
+//! What `send` plays arrives at `listen`: the same samples, in the same order.
 
 use std::fs;
 use std::process::Stdio;

@@ -1,4 +1,4 @@
-//! Does everybody hear what somebody at any computer wants to hear next?
+//! Queue and volume commands, as every listener hears them.
 
 use serde_json::Value;
 

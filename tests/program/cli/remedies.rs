@@ -1,4 +1,4 @@
-//! Does an error say what was done to what, and what to do about it, once and to the right address?
+//! Error messages name the action, the object and a remedy, and appear once.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};

@@ -1,4 +1,4 @@
-//! Do pages hear at once what somebody has changed, do web sites get nowhere, and does the music mind neither?
+//! The HTTP API for web pages: server-sent events, Host and Origin checks, and clients that do not read.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};

@@ -1,4 +1,4 @@
-//! Does `lanradio sdp` describe the station (or, without one, the group) in a form that standard players accept?
+//! `lanradio sdp` describes the station, or just the group, in a form that standard players accept.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
-//! Does the user's `lanradio.conf` count, below flags and variables? (The machine's is tried with the packages.)
+//! The user's `lanradio.conf`, which ranks below flags and variables.
+//!
+//! The system-wide file is tested with the packages.
 
 use crate::cli::support::Studio;
 

@@ -1,4 +1,4 @@
-//! Which signals end a command, and how?
+//! Several signals in a row: logging out, and a second Ctrl-C.
 
 use std::fs;
 

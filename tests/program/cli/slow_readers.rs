@@ -1,4 +1,4 @@
-//! Can somebody who reads slowly hold up the music?
+//! A slow reader of events, messages or sound never holds up the music.
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};

@@ -1,4 +1,4 @@
-//! What does a station say of itself, who may change it, and does it outlive its sender? (Sample by sample on a LAN: tests/program/takeover.)
+//! A running station: its status, its HTTP API, `stop`, and the quorum.
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -1,4 +1,6 @@
-//! Does the program leave when it is told to: exit 0 at the first signal, sound played out, listeners told? (Two signals: [`crate::cli::signals`].)
+//! Stopping at the first signal: exit code 0, sound faded out, listeners notified.
+//!
+//! Repeated signals are tested in `signals`.
 
 use std::io::Write as _;
 use std::process::Stdio;

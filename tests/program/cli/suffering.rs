@@ -1,4 +1,6 @@
-//! What does a leader say of listeners that suffer? Here they are made up: this machine loses nothing.
+//! How a leader reports listeners with packet loss.
+//!
+//! Loopback loses nothing, so the test plays the part of those listeners.
 
 use std::net::UdpSocket;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};

@@ -1,4 +1,4 @@
-//! Is what people see right: one live line on a terminal, cut to its width; plain lines elsewhere; colours only where asked?
+//! Terminal output: a status line cut to the width, plain lines elsewhere, and colours only where wanted.
 
 use std::fs;
 use std::process::Command;

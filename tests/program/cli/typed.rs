@@ -1,4 +1,4 @@
-//! Is what people type understood as they mean it?
+//! Arguments as people type them: short flags, units, folders, playlists and mistakes.
 
 use std::fs;
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! Does a song that somebody sends to any computer play, and does nothing stay behind of one that does not?
+//! Uploads to any node play in their place, and failed uploads leave no files behind.
 
 use std::fs;
 use std::io::{Read, Write};

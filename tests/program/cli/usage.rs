@@ -1,4 +1,4 @@
-//! Is everything that cannot mean anything refused with exit 2, before anything is sent, by a message that names it?
+//! Usage errors exit with 2, name the argument, and happen before anything is sent.
 
 use std::thread;
 

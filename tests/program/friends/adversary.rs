@@ -1,4 +1,6 @@
-//! A pupil with a free afternoon, on a switch that shows him everything. He sends whole Ethernet frames, so every address is his.
+//! A station with a passphrase, against a prankster who records, replays and alters its packets.
+//!
+//! The test's switch shows him every frame. He sends whole Ethernet frames, so he can use any address.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};

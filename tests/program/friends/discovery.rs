@@ -1,4 +1,4 @@
-//! Do Avahi and VLC show the station: once, also after a takeover? And is it withdrawn at its end?
+//! Avahi and VLC list a station once, also after a takeover, and it is withdrawn when it ends.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Does the doctor find each fault that is made, and none that is not?
+//! The `doctor` command finds each fault that a test creates, and no others.
 
 use std::collections::BTreeSet;
 use std::fs;

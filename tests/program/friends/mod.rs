@@ -1,4 +1,4 @@
-//! Does a station keep pranksters out, is it found, and does it say what is wrong?
+//! The passphrase, station names, discovery, the `doctor` command and monitoring.
 
 mod adversary;
 mod discovery;

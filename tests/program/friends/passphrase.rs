@@ -1,4 +1,4 @@
-//! What do people see of the passphrase: making it, typing it, changing it, and getting it wrong?
+//! The passphrase as users see it: creating, typing, changing and mistyping it.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

@@ -1,4 +1,4 @@
-//! Are stations found by their names, and kept apart?
+//! Named stations are found by name and kept apart.
 
 use lanradio::wire::StationId;
 use lanradio::wire::directory::{Listing, Notice, directory_of, groups_of};

@@ -1,4 +1,4 @@
-//! Is a listener missed that dies or falls silent, by people, by cron and by Prometheus?
+//! Listeners that die or fall silent are reported in messages, exit codes and Prometheus metrics.
 
 use std::process::{Command, Stdio};
 

@@ -1,4 +1,4 @@
-//! Does a recording that is chosen on the page speak in the rooms?
+//! Announcements from the web page.
 
 use super::browser::Browser;
 use crate::cli::support::Studio;

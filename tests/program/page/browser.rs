@@ -1,4 +1,6 @@
-//! How does a test sit at a browser? By WebDriver (W3C), which is JSON over HTTP: <https://www.w3.org/TR/webdriver/>.
+//! A minimal WebDriver client for Chromium.
+//!
+//! WebDriver is JSON over HTTP: <https://www.w3.org/TR/webdriver/>.
 
 use std::fs;
 use std::io::{BufRead, BufReader};

@@ -1,4 +1,4 @@
-//! Does everybody who holds a page control the same station, also while computers drop out?
+//! Every open web page controls the same station, also while nodes drop out.
 
 use nix::sys::signal::Signal;
 

@@ -1,4 +1,6 @@
-//! Does nobody else's page control the station? Browsers carry the requests of every page, and say where it came from.
+//! Other web sites cannot control the station.
+//!
+//! A browser sends the requests of any site, but names the site in the Origin header.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

@@ -1,4 +1,4 @@
-//! Where there is a passphrase: does the page ask for its password, and then do all that it does without one?
+//! The web page of a station with a passphrase: it asks for the password, then works as usual.
 
 use nix::sys::signal::Signal;
 

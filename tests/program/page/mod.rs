@@ -1,4 +1,4 @@
-//! Does the page do in a real browser what people want of it, and nothing that strangers want?
+//! The web page in a real browser.
 //!
 //! Chromium is driven by WebDriver ([`browser`]); the stations are real ones on the loopback interface.
 
