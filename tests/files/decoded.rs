@@ -117,9 +117,7 @@ pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String
 
 #[test]
 fn each_file_of_the_table_is_heard_in_full_as_ffmpeg_hears_it_and_from_a_pipe() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let lines = each(TABLE, |kind| judge(&folder, kind));
     let mut wrong = 0;
     for (kind, line) in TABLE.iter().zip(&lines) {

@@ -131,9 +131,7 @@ fn worst_ms(samples: &[f32], at: usize) -> f64 {
 
 #[test]
 fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     // Where the tone is loudest a click would be, too.
     let cut = 308.25 / PITCH_HZ;
     let parts = each(&FORMATS, |format| {
@@ -156,9 +154,7 @@ fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
 
 #[test]
 fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let second = 0.50123;
     let starts: Vec<f64> = (0..FORMATS.len())
         .map(|part| part as f64 * second)
@@ -203,9 +199,7 @@ fn is_silent(samples: &[f32]) -> bool {
 
 #[test]
 fn each_part_of_a_tone_can_be_heard_without_the_other() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let cut = 308.25 / PITCH_HZ;
     for format in FORMATS.iter().filter(|format| format.2.is_empty()) {
         let files = [
@@ -248,9 +242,7 @@ fn each_part_of_a_tone_can_be_heard_without_the_other() {
 
 #[test]
 fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let files = [(0.0, 5.0), (5.0, 9.99)];
     let files = files.map(|(from, until)| part(&folder, &FORMATS[1], from, until));
     for (looped, order) in [
@@ -308,9 +300,7 @@ fn decoded(packets: &[Vec<u8>]) -> Vec<f32> {
 
 #[test]
 fn a_loop_of_any_length_goes_round_without_a_gap() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     // Whole periods, so that the tone could go on for ever; and 200 frames, more or less.
     for periods in [1_760.0, 1_764.0, 1_771.0] {
         for format in FORMATS.iter().filter(|format| format.2.is_empty()) {

@@ -72,9 +72,7 @@ pub(crate) fn file(frames: usize) -> Vec<u8> {
 
 #[test]
 fn mpeg_layer_1_is_heard_in_full_and_as_ffmpeg_hears_it() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let kind = Kind {
         name: "layer1.mp1",
         knows_its_length: false,

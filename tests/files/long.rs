@@ -60,9 +60,7 @@ fn first_packet(folder: &Folder, file: &Path) -> (Duration, Running) {
 
 #[test]
 fn hour_long_files_begin_at_once() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     for (name, options) in [
         ("hour.mp3", &["-b:a", "128k"][..]),
         ("hour-no-header.mp3", &["-q:a", "4"]),
@@ -103,9 +101,7 @@ fn hour_in_memory_takes_what_is_promised() {
     if !crate::proof() {
         return;
     }
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let path = hour(&folder, "hour.mp3", &["-b:a", "192k"]);
     let (_, sender) = first_packet(&folder, &path);
     let peak = || {

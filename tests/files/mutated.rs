@@ -150,9 +150,7 @@ fn peak_mib() -> f64 {
 
 #[test]
 fn damaged_files_are_played_or_named_and_never_panic_or_hang() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let seed = std::env::var("LANRADIO_SEED").ok();
     let seed: u64 = seed.map_or(20_260_101, |text| text.parse().unwrap());
     // Not `println!`: whatever ends this process, the seed is known.
@@ -200,9 +198,7 @@ fn damaged_files_are_played_or_named_and_never_panic_or_hang() {
 /// In Matroska a packet's duration counts milliseconds, if it is there at all.
 #[test]
 fn packets_that_are_skipped_are_not_missing_at_the_end() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let path = folder.path("holes.mkv");
     let options = ["-c:a", "libmp3lame", "-b:a", "128k"];
     ffmpeg::encode(&path, 48_000, STEREO, 3.0, &options).unwrap();

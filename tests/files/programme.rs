@@ -156,9 +156,7 @@ fn play(folder: &Folder, name: &str) -> Result<String, String> {
 
 #[test]
 fn a_file_of_each_container_arrives_whole() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     // They mostly wait: more at a time than there are cores.
     let pairs: Vec<&[&str]> = NAMES.chunks(NAMES.len().div_ceil(2)).collect();
     let mut wrong = 0;

@@ -80,9 +80,7 @@ fn may_be_missing(why: &str) -> bool {
 
 #[test]
 fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let wrong = each(REFUSED, |(name, layout, options, called)| {
         let path = folder.path(name);
         let options: Vec<&str> = options.split(' ').collect();
@@ -114,9 +112,7 @@ fn complaint(text: Option<String>, called: &str) -> Option<String> {
 /// No program makes one from music of one's own: what is locked is told by the name of its entry, which is changed here.
 #[test]
 fn what_a_shop_has_locked_is_not_called_silent() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     for entry in [b"drms", b"enca"] {
         let path = folder.path("bought.m4p");
         ffmpeg::encode(&path, 44_100, STEREO, 0.5, &["-c:a", "aac", "-f", "ipod"]).unwrap();
@@ -133,9 +129,7 @@ fn what_a_shop_has_locked_is_not_called_silent() {
 /// configuration of a plain file is turned into one that announces the sketch.
 #[test]
 fn he_aac_is_named_however_its_file_announces_it() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let path = folder.path("plain.m4a");
     let options = ["-c:a", "aac", "-movflags", "+faststart"];
     ffmpeg::encode(&path, 24_000, STEREO, 0.5, &options).unwrap();
@@ -160,9 +154,7 @@ fn he_aac_is_named_however_its_file_announces_it() {
 
 #[test]
 fn film_without_sound_and_picture_have_no_audio_track() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let picture = ["-f", "lavfi", "-i", "testsrc=size=64x64:rate=5:duration=1"];
     for name in ["silent.mp4", "silent.mkv"] {
         let path = folder.path(name);
@@ -213,9 +205,7 @@ fn said_of(path: &Path) -> [Option<String>; 2] {
 /// The same where only the frames show it: a fill element with SBR's mark is put at the end of each frame of a plain stream.
 #[test]
 fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let kinds = [8_000, 22_050, 24_000, 44_100, 48_000]
         .into_iter()
         .flat_map(|rate_hz| [(rate_hz, MONO), (rate_hz, STEREO)]);

@@ -22,9 +22,7 @@ fn names(title: &str, artist: &str) -> (Option<String>, Option<String>) {
 
 #[test]
 fn title_artist_and_album_are_read_in_every_container() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     for (name, options) in [
         ("a.wav", ""),
         ("a.aiff", "-write_id3v2 1"),
@@ -71,9 +69,7 @@ fn base64(bytes: &[u8]) -> String {
 
 #[test]
 fn cover_is_read_in_every_container_that_has_one() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     for (kind, media_type) in [("png", "image/png"), ("jpg", "image/jpeg")] {
         let picture = folder.path(&format!("cover.{kind}"));
         let picture = picture.to_str().unwrap();
@@ -153,9 +149,7 @@ fn utf_16(text: &str) -> Vec<u8> {
 
 #[test]
 fn titles_of_old_programs_are_read_by_what_is_in_them() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     // "Кино" and "Группа крови" in Windows-1251; "坂本九" and "上を向いて" in Shift-JIS; all under the name of Latin-1.
@@ -239,9 +233,7 @@ fn titles_of_old_programs_are_read_by_what_is_in_them() {
 /// ID3v1 has room for 30 bytes.
 #[test]
 fn long_title_is_taken_from_the_tag_that_has_room_for_it() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     let title = "Concerto for Two Violins in D minor";
@@ -257,9 +249,7 @@ fn long_title_is_taken_from_the_tag_that_has_room_for_it() {
 
 #[test]
 fn all_artists_of_an_ape_tag_are_shown_though_they_are_one_field() {
-    let Some(folder) = Folder::with_ffmpeg() else {
-        return;
-    };
+    let folder = Folder::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     let tag = ape(&[("Title", "Duet"), ("Artist", "Anna\0Ben")]);

@@ -8,7 +8,6 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use crate::cli::sound::{tone, wav};
-use crate::cli::station::{api, ask_at};
 use crate::cli::support::{PATIENCE, Studio};
 
 /// A JPEG as far as its first bytes tell.
@@ -29,7 +28,7 @@ fn song(studio: &Studio, name: &str, picture: &[u8]) {
     let size = [21, 14, 7, 0].map(|bit| (body.len() >> bit) as u8 & 0x7F);
     let tag = [b"ID3\x03\0\0", &size[..], &body].concat();
     let chunk = [b"id3 ", &(tag.len() as u32).to_le_bytes()[..], &tag].concat();
-    let sound = wav(48_000, &tone(60_000, 440.0), &[]);
+    let sound = wav(48_000, &tone(1_000, 440.0).repeat(60), &[]);
     fs::write(studio.path(name), [sound, chunk].concat()).unwrap();
 }
 
@@ -38,7 +37,7 @@ fn song(studio: &Studio, name: &str, picture: &[u8]) {
 fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
     let patience = Instant::now() + PATIENCE;
     loop {
-        let queue = ask_at(addr, "/api/v1/queue", None).unwrap_or_default();
+        let queue = request(addr, "/api/v1/queue", None).1;
         let queue: Value = serde_json::from_slice(&queue).unwrap_or_default();
         if queue["songs"][0]["cover"].is_string() && queue["songs"][1]["cover"].is_string() {
             return queue["songs"].as_array().unwrap().clone();
@@ -50,13 +49,13 @@ fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
 
 #[test]
 fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
-    let studio = Studio::new();
+    let studio = studio_with(&[]);
     let cover = picture(700_000);
     song(&studio, "a.wav", &cover);
     song(&studio, "b.wav", &cover);
     song(&studio, "no-picture.wav", b"<svg onload='alert(1)'/>");
     song(&studio, "too-large.wav", &picture((1 << 20) + 1));
-    let heir = studio.start(&format!(
+    let heir = studio.listener(&format!(
         "listen --output null --events - --http {}",
         api(&studio)
     ));
@@ -73,12 +72,13 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
     heir.wait_event("solo");
     // Who comes now gets them from the others.
     let late = SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 31));
-    let _late = studio.start(&format!("listen --output null --events - --http {late}"));
+    let newcomer = studio.start(&format!("listen --output null --events - --http {late}"));
+    newcomer.wait_event("track");
     for addr in [api(&studio), late] {
         let path = songs_with_covers(addr)[1]["cover"].clone();
-        let shown = ask_at(addr, path.as_str().unwrap(), None).unwrap();
+        let shown = get(addr, path.as_str().unwrap());
         assert!(shown == cover, "{} bytes", shown.len());
-        let playing = ask_at(addr, "/status", None).unwrap();
+        let playing = get(addr, "/status");
         let playing = serde_json::from_slice::<Value>(&playing).unwrap()["playing"].take();
         assert_eq!(
             (&playing["album"], &playing["cover"]),

@@ -8,11 +8,11 @@ use serde_json::Value;
 use crate::cli::sound::blocks;
 use crate::cli::support::{Studio, cannot, named};
 
-/// A disk of 256 KiB at `small` in the studio, gone when dropped; None where one may not mount.
+/// A disk of 256 KiB at `small` in the studio, gone when dropped.
 struct SmallDisk<'a>(&'a Studio);
 
 impl SmallDisk<'_> {
-    fn at(studio: &Studio) -> Option<SmallDisk<'_>> {
+    fn at(studio: &Studio) -> SmallDisk<'_> {
         let path = studio.path("small");
         fs::create_dir(&path).unwrap();
         let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV;
@@ -23,8 +23,8 @@ impl SmallDisk<'_> {
             flags,
             Some("size=256k"),
         )
-        .ok()
-        .map(|()| SmallDisk(studio))
+        .expect("mounting a small tmpfs needs root");
+        SmallDisk(studio)
     }
 }
 
@@ -37,9 +37,7 @@ impl Drop for SmallDisk<'_> {
 #[test]
 fn full_disk_is_one_error_and_the_listener_goes_on_to_the_end() {
     let studio = Studio::new();
-    let Some(_disk) = SmallDisk::at(&studio) else {
-        return cannot("the full disk", "root (to mount a small tmpfs)");
-    };
+    let _disk = SmallDisk::at(&studio);
     // 4 s are 768 kB: full after a third of it.
     studio.tone("a.wav", 4_000, 440.0);
     let listener = studio.listener("listen --output file:small/out.wav --once --events -");
@@ -65,10 +63,8 @@ fn full_disk_is_one_error_and_the_listener_goes_on_to_the_end() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
 fn a_full_wav_file_goes_on_in_the_next_part_without_losing_a_sample() {
-    if cfg!(not(debug_assertions)) {
-        return cannot("small WAV parts", "a debug build");
-    }
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
     // 50 blocks of 3,840 bytes after a header of 44.
@@ -76,7 +72,7 @@ fn a_full_wav_file_goes_on_in_the_next_part_without_losing_a_sample() {
     let parts = studio.start_with(&small, "listen --output file:out.wav --once");
     parts.wait_stderr("lo");
     let whole = studio.listener("listen --output file:whole.wav --once");
-    studio.run("send a.wav").exits(0);
+    studio.run("send a.wav --buffer 2s").exits(0);
     parts.finish().exits(0);
     whole.finish().exits(0);
 

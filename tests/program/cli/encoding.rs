@@ -5,7 +5,6 @@ use opus::{Application, Bitrate, Channels, Encoder};
 use crate::cli::network::Witness;
 use crate::cli::sound::{frames_of, wav};
 use crate::cli::support::Studio;
-use crate::takeover::stalls::again_after_a_stall;
 
 /// Music enough for a codec: two voices that glide, other ones left and right.
 fn piece() -> Vec<i16> {
@@ -39,10 +38,6 @@ fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<Vec<u8>> {
 
 #[test]
 fn packets_are_those_of_the_codec_at_the_settings_asked_for() {
-    again_after_a_stall(encode);
-}
-
-fn encode() {
     let piece = piece();
     for (flags, variables, kbps, complexity) in [
         ("", vec![], 128, 10),
@@ -58,7 +53,7 @@ fn encode() {
         std::fs::write(studio.path("a.wav"), wav(48_000, &piece, &[])).unwrap();
         let witness = Witness::of(&studio);
         studio
-            .start_with(&variables, &format!("send {flags} a.wav"))
+            .start_with(&variables, &format!("send {flags} --buffer 1s a.wav"))
             .finish()
             .exits(0);
         let heard = witness.heard();

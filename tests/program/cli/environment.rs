@@ -109,7 +109,7 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
             ("LANRADIO_OUTPUT", "file:variable.wav"),
             ("LANRADIO_EVENTS", "-"),
             ("LANRADIO_VOLUME", "0"),
-            ("LANRADIO_BUFFER", "700ms"),
+            ("LANRADIO_BUFFER", "1200ms"),
             ("LANRADIO_ONCE", "true"),
         ],
         "listen",
@@ -123,7 +123,7 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
             ("LANRADIO_GROUP", "239.255.0.1:9000"),
         ],
         &format!(
-            "listen --output file:flag.wav --events - --volume 100 --buffer 300ms --once --group {}",
+            "listen --output file:flag.wav --events - --volume 100 --buffer 900ms --once --group {}",
             studio.group()
         ),
     );
@@ -131,7 +131,7 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
     by_flag.wait_stderr("lo");
     let sender = studio
         .start_with(
-            &[("LANRADIO_BUFFER", "400ms"), ("LANRADIO_QUIET", "true")],
+            &[("LANRADIO_BUFFER", "1s"), ("LANRADIO_QUIET", "true")],
             "send a.wav",
         )
         .finish()
@@ -151,8 +151,8 @@ fn flag_beats_variable_beats_default_in_a_real_run() {
         studio.recording("variable.wav").len(),
         studio.recording("flag.wav").len()
     );
-    for (finished, buffer) in [(by_variable, 700.0), (by_flag, 300.0)] {
-        let stats = crate::cli::support::named(&finished.events(), "stats");
+    for (finished, buffer) in [(by_variable, 1_200.0), (by_flag, 900.0)] {
+        let stats = named(&finished.events(), "stats");
         assert!(!stats.is_empty());
         for line in stats {
             assert_eq!(line["buffer_ms"].as_f64(), Some(buffer), "{line}");
@@ -169,7 +169,7 @@ fn buffer_of_the_station_is_the_listeners_default() {
         .start_with(&[("LANRADIO_BUFFER", "250ms")], "send a.wav")
         .finish()
         .exits(0);
-    let stats = crate::cli::support::named(&listener.finish().exits(0).events(), "stats");
+    let stats = named(&listener.finish().exits(0).events(), "stats");
     assert_eq!(stats.last().unwrap()["buffer_ms"].as_f64(), Some(250.0));
 }
 
@@ -183,21 +183,21 @@ fn buffer_that_adapts_has_its_limits_from_variables_and_a_typed_one_beats_them()
         ("LANRADIO_MAX_BUFFER", "400ms"),
     ];
     let listen = "listen --output null --once --events -";
-    // The station's buffer is 500 ms.
+    // The station's buffer is 1 s.
     let listeners = [
         (limits.as_slice(), listen.to_string(), 400.0),
         (&limits, format!("{listen} --buffer 250ms"), 250.0),
         (&limits, format!("{listen} --max-buffer 350ms"), 350.0),
-        (&limits[..1], format!("{listen} --min-buffer 1s"), 1_000.0),
-        (&limits[..1], listen.to_string(), 500.0),
+        (&limits[..1], format!("{listen} --min-buffer 1.5s"), 1_500.0),
+        (&limits[..1], listen.to_string(), 1_000.0),
     ]
     .map(|(env, line, buffer)| (studio.start_with(env, &line), buffer));
     for (listener, _) in &listeners {
         listener.wait_stderr("lo");
     }
-    studio.run("send a.wav").exits(0);
+    studio.run("send a.wav --buffer 1s").exits(0);
     for (listener, buffer) in listeners {
-        let stats = crate::cli::support::named(&listener.finish().exits(0).events(), "stats");
+        let stats = named(&listener.finish().exits(0).events(), "stats");
         assert_eq!(stats.last().unwrap()["buffer_ms"].as_f64(), Some(buffer));
     }
 }

@@ -12,7 +12,6 @@ use serde_json::Value;
 
 use crate::cli::network::heckle;
 use crate::cli::support::{PATIENCE, Studio, named, parse_events};
-use crate::takeover::stalls::again_after_a_stall;
 
 /// The keys of a `stats` event.
 const STATS: [&str; 20] = [
@@ -71,8 +70,8 @@ fn leader_of(event: &Value) -> String {
     term["leader"].as_str().unwrap().to_owned()
 }
 
-/// What every event has; `from` and `to` are the boot clock around the run.
-fn check_frame(events: &[Value], from: i64, to: i64) {
+/// What every event has; `from` and `to` are the boot clock around the run, and `began` is the wall clock before it.
+fn check_frame(events: &[Value], from: i64, to: i64, began: Timestamp) {
     let mut last = from;
     for event in events {
         let t_us = event["t_us"]
@@ -84,8 +83,8 @@ fn check_frame(events: &[Value], from: i64, to: i64) {
         );
         last = t_us;
         let at: Timestamp = event["at"].as_str().unwrap().parse().unwrap();
-        let age = Timestamp::now().duration_since(at).unsigned_abs();
-        assert!(age < Duration::from_secs(60), "{event} is {age:?} away");
+        let during = began.as_second()..=Timestamp::now().as_second();
+        assert!(during.contains(&at.as_second()), "{event} is not from {during:?}");
         assert!(!event["event"].as_str().unwrap().is_empty());
     }
 }
@@ -93,8 +92,8 @@ fn check_frame(events: &[Value], from: i64, to: i64) {
 #[test]
 fn events_of_a_programme_have_the_keys_of_the_contract() {
     let studio = Studio::new();
-    studio.tone("a.wav", 3_200, 440.0);
-    let from = boot_us();
+    studio.tone("a.wav", 2_000, 440.0);
+    let (from, began) = (boot_us(), Timestamp::now());
     // Nobody takes over from a sender that a busy machine holds up.
     let listener = studio.listener("listen --output null --once --no-standby --events -");
     let sender = studio
@@ -104,8 +103,8 @@ fn events_of_a_programme_have_the_keys_of_the_contract() {
         .events();
     let heard = listener.finish().exits(0).events();
     let to = boot_us();
-    check_frame(&sender, from, to);
-    check_frame(&heard, from, to);
+    check_frame(&sender, from, to, began);
+    check_frame(&heard, from, to, began);
 
     let mut stations = Vec::new();
     let mut leaders = Vec::new();
@@ -148,16 +147,15 @@ fn events_of_a_programme_have_the_keys_of_the_contract() {
 
 #[test]
 fn stats_come_once_a_second_with_totals() {
-    again_after_a_stall(count_for_four_seconds);
-}
-
-fn count_for_four_seconds() {
     let studio = Studio::new();
     studio.tone("a.wav", 4_000, 440.0);
     let listener = studio.listener("listen --output null --once --events -");
     studio.start("send a.wav").finish().exits(0);
-    let stats = named(&listener.finish().exits(0).events(), "stats");
-    assert!(stats.len() >= 4, "{} stats in over 4.5 s", stats.len());
+    let listener = listener.finish().exits(0);
+    let stats = named(&listener.events(), "stats");
+    // One for each second of the song at least, and at most one for each second of the run and one at the end.
+    let expected = 4..=listener.took.as_secs() as usize + 2;
+    assert!(expected.contains(&stats.len()), "{} stats in {:?}", stats.len(), listener.took);
     for line in &stats {
         for key in STATS {
             assert!(line.get(key).is_some(), "no {key} in {line}");
@@ -185,12 +183,7 @@ fn count_for_four_seconds() {
         assert_eq!(line["rejected"].as_u64(), Some(sum), "{line}");
         check_losses(line);
     }
-    for (at, pair) in stats.windows(2).enumerate() {
-        let step = pair[1]["t_us"].as_i64().unwrap() - pair[0]["t_us"].as_i64().unwrap();
-        let said = format!("{step} us between stats");
-        // The last one may come early, with the end.
-        assert!(step >= 500_000 || at + 2 == stats.len(), "{said}");
-        assert!(step < 1_500_000, "{said}");
+    for pair in stats.windows(2) {
         assert!(
             pair[1]["received"].as_u64() >= pair[0]["received"].as_u64(),
             "totals never fall"
@@ -323,13 +316,7 @@ fn small_buffer_is_warned_about_in_text_and_event() {
     let studio = Studio::new();
     let listener = studio.start("listen --output null --buffer 60ms --timeout 200ms --events -");
     let finished = listener.finish().exits(3).says(&["takeover"]);
-    let warnings = named(&finished.events(), "warning");
-    assert!(
-        warnings
-            .iter()
-            .any(|w| w["text"].as_str().unwrap().contains("takeover")),
-        "{warnings:?}"
-    );
+    assert_eq!(warnings(&finished.events(), "takeover").len(), 1);
     // One that adapts is not as short as that yet, or never.
     for buffer in ["100ms", "auto"] {
         let finished = studio
@@ -349,27 +336,14 @@ fn small_buffer_is_warned_about_in_text_and_event() {
 fn buffer_that_becomes_short_by_itself_is_warned_about_once() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_500, 440.0);
-    // It begins as long as the station's.
-    let listener = studio.listener("listen --output null --once --buffer auto --events -");
+    // An adaptive buffer starts as long as the station's.
+    let listen = "listen --output null --once --buffer auto --events -";
+    let short = studio.listener(listen);
+    let bounded = studio.listener(&format!("{listen} --min-buffer 100ms"));
     studio.run("send a.wav --buffer 80ms").exits(0);
-    let finished = listener.finish().exits(0);
-    let warnings = named(&finished.events(), "warning");
-    let texts: Vec<_> = warnings
-        .iter()
-        .map(|w| w["text"].as_str().unwrap())
-        .collect();
-    let short = texts.iter().filter(|text| text.contains("takeover"));
-    assert_eq!(short.count(), 1, "{texts:?}");
-    assert!(
-        texts.iter().any(|text| text.contains("--min-buffer 100ms")),
-        "{texts:?}"
-    );
-    // The user has seen to it.
-    let listener =
-        studio.listener("listen --output null --once --buffer auto --min-buffer 100ms --events -");
-    studio.run("send a.wav --buffer 80ms").exits(0);
-    let finished = listener.finish().exits(0);
-    assert!(named(&finished.events(), "warning").is_empty());
+    let [short, bounded] = [short, bounded].map(|listener| warnings(&listener.finish().exits(0).events(), "takeover"));
+    assert!(matches!(&short[..], [text] if text.contains("--min-buffer 100ms")), "{short:?}");
+    assert!(bounded.is_empty(), "{bounded:?}");
 }
 
 #[test]

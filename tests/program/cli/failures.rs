@@ -39,10 +39,8 @@ fn sources_without_sound_are_named_and_exit_1() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
 fn an_encoder_that_fails_is_named_what_it_made_is_played_and_the_exit_code_is_1() {
-    if !cfg!(debug_assertions) {
-        return; // only a debug build can be asked to fail
-    }
     for frames in [0, 75] {
         let studio = Studio::new();
         studio.tone("a.wav", 4_000, 440.0);
@@ -133,10 +131,10 @@ fn port_held_by_another_program_exits_1() {
 #[test]
 fn second_sender_says_who_plays_what_and_plays_after_it_without_a_gap() {
     let studio = Studio::new();
-    studio.tone("long.wav", 8_000, 440.0);
-    studio.tone("other.wav", 2_000, 880.0);
+    studio.tone("long.wav", 5_000, 440.0);
+    studio.tone("other.wav", 1_000, 880.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
-    let first = studio.start("send long.wav --name kitchen --events -");
+    let first = studio.start("send long.wav --buffer 1s --name kitchen --events -");
     first.wait_event("track");
     let second = studio.run("send other.wav --name hall").exits(0);
     second.says(&["kitchen", "long"]);
@@ -147,16 +145,16 @@ fn second_sender_says_who_plays_what_and_plays_after_it_without_a_gap() {
         .iter()
         .map(|track| track["first_frame"].as_u64())
         .collect();
-    assert_eq!(firsts, [Some(0), Some(401)], "{tracks:?}");
+    assert_eq!(firsts, [Some(0), Some(251)], "{tracks:?}");
     assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
     let sound = studio.recording("out.wav");
-    assert_eq!(blocks(&sound), 401 + 101);
-    let (one, two) = sound.split_at(401 * 1_920);
+    assert_eq!(blocks(&sound), 251 + 51);
+    let (one, two) = sound.split_at(251 * 1_920);
     assert!(strength(one, 440.0) > 9_000.0 && strength(two, 880.0) > 9_000.0);
 }
 
 #[test]
-fn nobody_heard_within_the_timeout_exits_3_in_time() {
+fn nobody_heard_within_the_timeout_exits_3() {
     let studio = Studio::new();
     let finished = studio
         .run("listen --output null --timeout 300ms")
@@ -173,7 +171,7 @@ fn nobody_heard_within_the_timeout_exits_3_in_time() {
 fn a_file_of_twelve_hours_plays_and_nobody_holds_all_of_it() {
     let studio = Studio::new();
     // Nothing at 8 kHz, mono, 8 bit.
-    let mut header = crate::cli::sound::wav(8_000, &[], &[]);
+    let mut header = wav(8_000, &[], &[]);
     let length = 12 * 3_600 * 8_000u32;
     for (at, value) in [(22, 1u32 | 8_000 << 16), (28, 8_000), (32, 1 | 8 << 16)] {
         header[at..at + 4].copy_from_slice(&value.to_le_bytes());
@@ -189,7 +187,7 @@ fn a_file_of_twelve_hours_plays_and_nobody_holds_all_of_it() {
         .unwrap();
     file.set_len(end as u64 + u64::from(length)).unwrap();
     let listener = studio.listener("listen --output null --once --events -");
-    let sender = studio.start("send --bitrate 510 long.wav");
+    let sender = studio.start("send --bitrate 510 --complexity 0 long.wav");
     sender.wait_stderr("1 listening");
     studio.run("seek 1:00").exits(0);
     studio.run("stop").exits(0);

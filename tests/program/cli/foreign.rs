@@ -1,29 +1,31 @@
 //! RTP streams of other programs: when `listen` starts and ends them, and that a station comes first.
 
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::cli::network::heckle;
 use crate::cli::sound::{blocks, frames_of};
 use crate::cli::support::{Studio, named};
 
-/// Sends packets number `numbers` of source 9, 20 ms of silence each, in real time.
-fn send_rtp(studio: &Studio, numbers: std::ops::Range<u16>) {
-    for number in numbers {
+/// Sends `count` packets of source 9, 20 ms of silence each, in real time.
+fn send_rtp(studio: &Studio, count: u16) {
+    let began = Instant::now();
+    for number in 0..count {
         let mut packet = vec![0x80, 0xe1]; // with a marker, of type 97: as ffmpeg does
         packet.extend(number.to_be_bytes());
         packet.extend((u32::from(number) * 960).to_be_bytes());
         packet.extend([0, 0, 0, 9, 0xfc, 0xff, 0xfe]);
         heckle(studio, studio.port, &packet);
-        thread::sleep(Duration::from_millis(20));
+        let next = Duration::from_millis(20) * (u32::from(number) + 1);
+        thread::sleep(next.saturating_sub(began.elapsed()));
     }
 }
 
 #[test]
 fn a_stream_of_another_program_is_told_and_once_ends_with_its_goodbye() {
     let studio = Studio::new();
-    let listener = studio.listener("listen --output file:out.wav --once --events -");
-    send_rtp(&studio, 0..50);
+    let listener = studio.listener("listen --output file:out.wav --buffer 2s --once --events -");
+    send_rtp(&studio, 50);
     heckle(&studio, studio.port + 1, &[0x81, 203, 0, 1, 0, 0, 0, 9]);
     let listener = listener
         .finish()
@@ -43,16 +45,14 @@ fn a_stream_of_another_program_is_told_and_once_ends_with_its_goodbye() {
         (&0.into(), &0.into()),
         "{last}"
     );
-    // A machine that stalls may have made more of it: by concealed blocks, which are counted.
-    let made_up = last["concealed"].as_u64().unwrap() as usize;
-    assert_eq!(blocks(&studio.recording("out.wav")), 50 + made_up, "{last}");
+    assert_eq!(blocks(&studio.recording("out.wav")), 50, "{last}");
 }
 
 #[test]
 fn once_ends_after_5_s_of_nothing_from_another_program() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output null --once --events -");
-    send_rtp(&studio, 0..10);
+    send_rtp(&studio, 10);
     let events = listener.finish().exits(0).events();
     let off_air = &named(&events, "off_air")[0];
     assert_eq!(off_air["reason"], "source_lost");
@@ -68,7 +68,7 @@ fn other_programs_are_ignored_and_counted_while_a_station_is_on_air() {
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = studio.start("send a.wav");
     listener.wait_event("tuned_in");
-    send_rtp(&studio, 0..20);
+    send_rtp(&studio, 20);
     sender.finish().exits(0);
     let events = listener.finish().exits(0).events();
     let last = named(&events, "stats").pop().unwrap();

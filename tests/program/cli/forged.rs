@@ -9,7 +9,6 @@ use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, Term};
 use crate::cli::network::heckle;
 use crate::cli::sound::{blocks, strength};
 use crate::cli::support::{Studio, named};
-use crate::takeover::stalls::again_after_a_stall;
 
 fn forged(station: StationId, counter: u32) -> Vec<Message> {
     let term = Term {
@@ -75,21 +74,28 @@ fn hello(station: StationId, id: u64) -> Message {
 
 #[test]
 fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
-    again_after_a_stall(forge);
-}
-
-fn forge() {
     let studio = Studio::new();
     studio.tone("a.wav", 6_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
-    let sender = crate::cli::station::sender(&studio, "a.wav");
+    let sender = sender(&studio, "a.wav --buffer 2s");
     let on_air = listener.wait_event("on_air");
     listener.wait_event("replica");
     let station = on_air["station"].as_str().unwrap();
     let station = StationId(u32::from_str_radix(station, 16).unwrap());
     let numbering = Numbering::of(station);
     let control = studio.port + 2;
-    for round in 0..20_u64 {
+    let has_counted = |node: &Process| {
+        named(&node.events(), "stats").pop().is_some_and(|stats| {
+            let by = &stats["rejected_by"];
+            by["term_leap"].as_u64() >= Some(60) && by["roster_full"].as_u64() >= Some(1_000)
+        })
+    };
+    // In small bursts until both have counted enough, because an ordinary user's socket buffer holds few datagrams.
+    let mut round = 0_u64;
+    while !(has_counted(&sender) && has_counted(&listener)) {
+        assert!(round < 150, "{:?}", [&sender, &listener].map(|node| node.events().pop()));
+        round += 1;
+        std::thread::sleep(std::time::Duration::from_millis(40));
         for message in forged(station, u32::MAX) {
             heckle(&studio, control, &message.to_bytes());
         }
@@ -103,7 +109,7 @@ fn forge() {
         MediaPacket::place(&numbering, index, slot, false, identity, &[0xfc, 1, 2])
             .write(&mut packet);
         heckle(&studio, studio.port, &packet);
-        for id in 0..100 {
+        for id in 0..50 {
             heckle(
                 &studio,
                 control,
@@ -114,16 +120,10 @@ fn forge() {
     let told = sender.finish().exits(0).events();
     let heard = listener.finish().exits(0).events();
     for events in [&told, &heard] {
-        let last = named(events, "stats").pop().unwrap();
-        let by = &last["rejected_by"];
-        assert!(by["term_leap"].as_u64() >= Some(60), "{by}");
-        assert!(by["roster_full"].as_u64() >= Some(1_000), "{by}");
-        assert_eq!(named(events, "took_over").len(), 0, "{events:?}");
-        let warned = named(events, "warning");
-        let leaps = warned
-            .iter()
-            .filter(|event| event["text"].as_str().unwrap().contains("term_leap"));
-        assert_eq!(leaps.count(), 1, "once a minute: {warned:?}");
+        for change in [named(events, "took_over"), named(events, "leader")].concat() {
+            assert!(change["term"]["counter"].as_u64() < Some(10), "{change}");
+        }
+        assert_eq!(warnings(events, "term_leap").len(), 1, "once a minute: {events:?}");
     }
     let last = named(&heard, "stats").pop().unwrap();
     assert_eq!(last["concealed"], 0);

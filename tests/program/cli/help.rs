@@ -152,7 +152,7 @@ fn version_is_the_package_version() {
 fn help_needs_no_terminal_and_survives_a_closed_pipe() {
     let studio = Studio::new();
     let (process, pipe) =
-        crate::cli::support::Process::spawn_unread(studio.command(["listen", "--help"]));
+        Process::spawn_unread(studio.command(["listen", "--help"]));
     drop(pipe);
     process
         .finish()

@@ -9,16 +9,15 @@ use nix::sys::signal::Signal;
 use crate::cli::network::Witness;
 use crate::cli::sound::{blocks, strength, tone, wav};
 use crate::cli::support::{Process, Studio, named};
-use crate::takeover::stalls::again_after_a_stall;
 
 /// The frames of what the station plays first: long enough for somebody to join it meanwhile.
-const FRAMES: usize = 501;
+const FRAMES: usize = 301;
 
-/// A station that plays 10 s of a tone, and its listener, which records.
+/// A station that plays 6 s of a tone, and its listener, which records.
 fn station(studio: &Studio) -> (Process, Process) {
-    studio.tone("a.wav", 10_000, 440.0);
+    studio.tone("a.wav", 6_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
-    let leader = studio.start("send a.wav --name kitchen --events -");
+    let leader = studio.start("send a.wav --buffer 1s --name kitchen --events -");
     listener.wait_event("tuned_in");
     (leader, listener)
 }
@@ -62,18 +61,14 @@ fn sender_that_joined_ends_its_pipe_at_the_first_ctrl_c_and_stays_until_that_is_
 
 #[test]
 fn what_is_sent_to_a_leader_without_an_api_is_said_and_plays_when_that_station_is_over() {
-    again_after_a_stall(send_beside_a_leader);
-}
-
-fn send_beside_a_leader() {
     let studio = Studio::new();
-    studio.tone("a.wav", 10_000, 440.0);
+    studio.tone("a.wav", 6_000, 440.0);
     studio.tone("b.wav", 2_000, 880.0);
     let witness = Witness::of(&studio);
     let port = studio.port + 3;
-    let leader = studio.start(&format!("send a.wav --events - --http 127.0.0.2:{port}"));
+    let leader = studio.start(&format!("send a.wav --buffer 1s --events - --http 127.0.0.2:{port}"));
     leader.wait_event("track");
-    let joiner = studio.start("send b.wav --events -");
+    let joiner = studio.start("send b.wav --buffer 1s --events -");
     let warning = joiner.wait_event("warning");
     let text = warning["text"].as_str().unwrap();
     assert!(text.contains("without --http"), "{text}");
@@ -94,47 +89,34 @@ fn send_beside_a_leader() {
 
 #[test]
 fn what_a_lone_listener_has_of_a_song_is_played_and_then_the_source_is_lost() {
-    again_after_a_stall(kill_a_lone_sender);
-}
-
-fn kill_a_lone_sender() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 60_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output file:out.wav --once --events - --cache 1MiB");
-    let sender = studio.start("send a.wav --events - --bitrate 510 --complexity 0");
+    let sender = studio.start("send a.wav --events - --bitrate 510 --buffer 2s");
     listener.wait_stderr("no room for more than");
     sender.signal(Signal::SIGKILL);
     drop(sender);
     let events = listener.finish().exits(0).events();
     assert_eq!(named(&events, "off_air")[0]["reason"], "source_lost");
     assert_eq!(named(&events, "stats").last().unwrap()["concealed"], 0);
-    let lost = named(&events, "warning");
-    let lost = lost
-        .iter()
-        .filter(|warning| warning["text"].as_str().unwrap().contains("is lost"));
-    assert_eq!(lost.count(), 1, "{events:?}");
+    assert_eq!(warnings(&events, "is lost").len(), 1, "{events:?}");
     let heard = blocks(&studio.recording("out.wav"));
     assert!((100..2_500).contains(&heard), "{heard} frames");
 }
 
 #[test]
 fn sender_that_leads_goes_when_its_own_files_are_over_and_what_others_added_plays_on() {
-    again_after_a_stall(add_to_a_leader);
-}
-
-fn add_to_a_leader() {
     let studio = Studio::new();
     let (leader, mut listener) = station(&studio);
-    studio.tone("b.wav", 8_000, 880.0);
+    studio.tone("b.wav", 4_000, 880.0);
     let mut other = studio.start("send b.wav --events -");
     other.wait_event("safe");
     let leader = leader.finish().exits(0);
-    assert_eq!(named(&leader.events(), "handed_over").len(), 1);
+    assert_left_the_lead(&leader.events());
     assert!(listener.runs() && other.runs(), "they go on");
     other.finish().exits(0);
     let events = listener.finish().exits(0).events();
     assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
     let sound = studio.recording("out.wav");
-    assert_eq!(blocks(&sound), FRAMES + 401);
+    assert_eq!(blocks(&sound), FRAMES + 201);
     assert!(strength(&sound[FRAMES * 1_920..], 880.0) > 9_000.0);
 }

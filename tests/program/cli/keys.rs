@@ -42,10 +42,7 @@ fn at_terminal(mut command: Command) -> (Process, Person) {
 
 #[test]
 fn keys_do_what_the_commands_do() {
-    let studio = Studio::new();
-    for name in ["a.wav", "b.wav", "c.wav"] {
-        studio.tone(name, 60_000, 440.0);
-    }
+    let studio = studio_with(&[("a", 440), ("b", 440), ("c", 440)]);
     let _sender = studio.start("send a.wav b.wav c.wav --events -");
     for standby in ["", " --no-standby"] {
         let line = format!("listen --output null --events -{standby}");
@@ -76,8 +73,7 @@ fn keys_do_what_the_commands_do() {
 
 #[test]
 fn a_pause_is_one_key_at_a_sender_which_turns_all_rooms() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 60_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --events -");
     let (sender, person) = at_terminal(studio.command(["send", "a.wav", "--events", "-"]));
     listener.wait_event("track");
@@ -111,9 +107,7 @@ fn a_job_reads_the_terminal_only_in_front_and_leaves_it_as_it_was() {
     command
         .stdout(Stdio::from(slave.try_clone().unwrap()))
         .stderr(Stdio::from(slave));
-    let Ok(mut shell) = command.spawn() else {
-        return cannot("a terminal with jobs", "dash and setsid");
-    };
+    let mut shell = command.spawn().expect("this test needs setsid and dash");
     drop(command);
     let person = Person(File::from(master));
     person.types(format!("{program} listen --output null --events events\n").as_bytes());

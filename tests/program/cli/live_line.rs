@@ -7,16 +7,16 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
 use nix::pty::OpenptyResult;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
-use crate::cli::members::{node, status_when};
 use crate::cli::pseudo_terminal::terminal;
-use crate::cli::station::api;
 use crate::cli::support::{PATIENCE, Process, Studio};
-use crate::takeover::stalls::again_after_a_stall;
 
 /// The live lines of a process, in order, without what moves the cursor.
 fn live_lines(stderr: &str) -> Vec<String> {
@@ -30,17 +30,13 @@ fn live_lines(stderr: &str) -> Vec<String> {
 
 #[test]
 fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
-    again_after_a_stall(watch_two_songs);
-}
-
-fn watch_two_songs() {
     let studio = Studio::new();
     studio.tone("Take Five.wav", 3_500, 440.0);
     studio.tone("Blue Train.wav", 500, 440.0);
-    let listen = studio.command(["listen", "-o", "null", "--once"]);
+    let listen = studio.command(["listen", "-o", "null", "--once", "--no-standby"]);
     let listener = Process::spawn_on_terminal(listen, 100);
     listener.wait_stderr("lo");
-    let send = studio.command(["send", "Take Five.wav", "Blue Train.wav"]);
+    let send = studio.command(["send", "-b", "1s", "Take Five.wav", "Blue Train.wav"]);
     let sender = Process::spawn_on_terminal(send, 100);
     for (process, ends) in [(sender, " · 1 listening"), (listener, "")] {
         let said = process.finish().exits(0).stderr;
@@ -134,17 +130,15 @@ fn terminal_without_utf_8_gets_ascii_and_a_container_without_a_locale_does_not()
 
 #[test]
 fn log_has_the_local_time_and_a_line_for_what_changes() {
-    again_after_a_stall(log_one_song);
-}
-
-fn log_one_song() {
     let studio = Studio::new();
-    studio.tone("one.wav", 4_500, 440.0);
-    let listener = studio.listener("listen -o null --once");
-    let mut command = studio.command(["send", "one.wav"]);
+    studio.tone("one.wav", 3_000, 440.0);
+    let listener = studio.listener("listen -o null --once --no-standby");
+    let mut command = studio.command(["send", "one.wav", "--buffer", "2s"]);
     // Five and a half hours before Greenwich, by POSIX's way to count.
     command.env("TZ", "XXX5:30");
+    let began = Timestamp::now();
     let sender = Process::spawn(command).finish().exits(0);
+    let during = began.as_second()..=Timestamp::now().as_second();
     let listener = listener.finish().exits(0);
     for line in sender.stderr.lines().chain(listener.stderr.lines()) {
         let (time, rest) = line.split_at(19);
@@ -157,22 +151,10 @@ fn log_one_song() {
         assert!(time.chars().enumerate().all(is_time), "{line}");
         assert!(rest.starts_with(" lanradio: "), "{line}");
     }
-    let minutes = |line: &str| -> u32 {
-        let [hour, minute] =
-            [&line[11..13], &line[14..16]].map(|text| text.parse::<u32>().unwrap());
-        hour * 60 + minute
-    };
-    let last = |text: &str| minutes(text.lines().last().unwrap());
-    let utc = Command::new("date")
-        .args(["-u", "+%Y-%m-%d %H:%M"])
-        .output()
-        .unwrap();
-    let behind = minutes(&String::from_utf8(utc.stdout).unwrap()) + 1_440 - last(&sender.stderr);
-    assert!(
-        (330..=332).contains(&(behind % 1_440)),
-        "{behind}: {}",
-        sender.stderr
-    );
+    let logged: DateTime = sender.stderr[..19].parse().unwrap();
+    let offset = Offset::from_seconds(-330 * 60).unwrap();
+    let logged = offset.to_timestamp(logged).unwrap().as_second();
+    assert!(during.contains(&logged), "{during:?}: {}", sender.stderr);
     let live = |text: &str| text.lines().filter(|line| line.contains('♪')).count();
     // Somebody has come to listen (and may have gone again before the end); the listener has nothing to tell.
     let told = sender
@@ -184,15 +166,9 @@ fn log_one_song() {
     assert!(live(&sender.stderr) <= 2 && live(&listener.stderr) == 0);
 }
 
-fn knows_attic(status: &Value) -> bool {
-    let mut nodes = status["nodes"].as_array().unwrap().iter();
-    nodes.any(|node| node["name"] == "attic")
-}
-
 #[test]
 fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     let settings = studio.path(".asoundrc");
     fs::write(&settings, "pcm.!default {\n type null\n").unwrap();
     let mistake = format!("there is a mistake in {}", settings.display());
@@ -210,7 +186,7 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
         "{listed}"
     );
 
-    let sender = format!("send one.wav --events - --http {}", api(&studio));
+    let sender = format!("send one.wav --buffer 2s --events - --http {}", api(&studio));
     let sender = studio.start(&sender);
     sender.wait_event("track");
     let listener = at_home("listen --name attic --events -");
@@ -218,15 +194,15 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
     // Whatever comes by the network: nobody hears it.
     let is_silent = |status: &Value| {
         let attic = node(status, "attic");
-        let fares = attic["fares"].as_str().unwrap();
+        let fares = attic["fares"].as_str().unwrap_or_default();
         fares.starts_with("no sound: ") && attic["suffers"] == true
     };
-    status_when(&studio, |status| knows_attic(status) && is_silent(status));
+    status_when(&studio, is_silent);
     listener.wait_stderr(" · no sound");
     sender.wait_stderr(" · no sound in attic · 1 listening");
     fs::write(&settings, "pcm.!default {\n type null\n}\n").unwrap();
     listener.wait_stderr("there is sound again");
-    status_when(&studio, |status| !is_silent(status));
+    status_when(&studio, |status| node(status, "attic")["suffers"] == false);
     let said = listener.stderr();
     assert_eq!(said.matches(&mistake).count(), 1, "{said}");
     assert!(

@@ -6,33 +6,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use crate::cli::station::{api, json, sender};
 use crate::cli::support::{PATIENCE, Process, Studio, named};
-
-pub(crate) fn status(studio: &Studio) -> Value {
-    let finished = studio.run("status --json").exits(0);
-    serde_json::from_slice(&finished.stdout).unwrap()
-}
-
-/// The status, as soon as it is so.
-#[track_caller]
-pub(crate) fn status_when(studio: &Studio, is_so: impl Fn(&Value) -> bool) -> Value {
-    let patience = Instant::now() + PATIENCE;
-    loop {
-        let status = status(studio);
-        if is_so(&status) {
-            return status;
-        }
-        assert!(Instant::now() < patience, "{status:#}");
-        std::thread::sleep(Duration::from_millis(200));
-    }
-}
-
-pub(crate) fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
-    let mut nodes = status["nodes"].as_array().unwrap().iter();
-    let found = nodes.find(|node| node["name"] == name);
-    found.unwrap_or_else(|| panic!("{name}: {status}"))
-}
 
 /// Waits until a node has said of so many tracks that it holds all of them.
 #[track_caller]
@@ -51,8 +25,7 @@ fn wait_copied(node: &Process, tracks: usize) {
 
 #[test]
 fn a_sender_that_follows_tells_of_itself_and_of_the_station_that_it_follows() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     studio.tone("two.wav", 5_000, 880.0);
     let leader = studio.start("send one.wav --name kitchen --events -");
     leader.wait_event("track");
@@ -99,8 +72,7 @@ fn a_sender_that_follows_tells_of_itself_and_of_the_station_that_it_follows() {
 
 #[test]
 fn a_listener_that_leads_tells_the_stations_buffer_and_its_own() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     let sender = sender(&studio, "one.wav");
     let heir = studio.start("listen --buffer 200ms --name bar --output null --events -");
     let other = studio.start("listen --no-standby --output null --events -");
@@ -128,9 +100,8 @@ fn a_listener_that_leads_tells_the_stations_buffer_and_its_own() {
 #[test]
 fn each_of_many_copied_tracks_is_checked_and_told_of() {
     const TRACKS: usize = 90;
-    let studio = Studio::new();
+    let studio = studio_with(&[("0", 440)]);
     // The first one plays all the while: none is over, and forgotten, before it was looked at.
-    studio.tone("0.wav", 60_000, 440.0);
     let names: Vec<_> = (0..TRACKS).map(|n| format!("{n}.wav")).collect();
     for name in &names[1..] {
         studio.tone(name, 100, 440.0);

@@ -23,6 +23,7 @@ pub(crate) mod pseudo_terminal;
 mod queue;
 mod remedies;
 mod remotes;
+mod scene;
 mod sdp;
 mod settings;
 mod signals;

@@ -13,20 +13,6 @@ fn port(studio: &Studio) -> u16 {
     studio.port + 3
 }
 
-fn has(program: &str) -> bool {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&folders).any(|folder| folder.join(program).is_file())
-}
-
-/// Whether a program is there; says so if it is not.
-fn needs(program: &str) -> bool {
-    let is_there = has(program);
-    if !is_there {
-        cannot("a test with apps for MPD", program);
-    }
-    is_there
-}
-
 /// Four songs, a room, and a sender that takes apps.
 struct Station {
     room: Process,
@@ -42,7 +28,7 @@ impl Station {
         }
         let room = studio.listener("listen --output null --name kitchen --events -");
         let at = port(&studio);
-        let line = format!("send a.wav b.wav c.wav d.wav --mpd 127.0.0.1:{at} --events -");
+        let line = format!("send a.wav b.wav c.wav d.wav --complexity 0 --mpd 127.0.0.1:{at} --events -");
         let sender = studio.start(&line);
         sender.wait_stderr(&format!("host 127.0.0.1, port {at}"));
         sender.wait_event_that("safe", |event| event["title"] == "d");
@@ -95,9 +81,7 @@ impl Station {
 
 #[test]
 fn mpc_controls_the_station() {
-    if !needs("mpc") {
-        return;
-    }
+    require("mpc");
     let station = Station::start();
     assert_eq!(station.titles(), "a b c d ");
     let playing = station.mpc("status --format %title%");
@@ -152,9 +136,8 @@ fn mpc_controls_the_station() {
 
 #[test]
 fn ncmpcpp_shows_the_queue_and_skips() {
-    if !needs("ncmpcpp") || !needs("tmux") {
-        return;
-    }
+    require("ncmpcpp");
+    require("tmux");
     let station = Station::start();
     let tmux = |words: &[&str]| {
         let mut command = station.command("tmux");
@@ -199,9 +182,7 @@ fn home_assistants_library_hears_of_every_change() {
             .stderr(Stdio::null());
         asked.status().is_ok_and(|status| status.success())
     });
-    let Some(python) = python else {
-        return cannot("a test with apps for MPD", "python-mpd2");
-    };
+    let python = python.expect("this test needs python3 with python-mpd2");
     let station = Station::start();
     let mut command = station.command(python);
     command.args(["-c", include_str!("mpd_watcher.py")]);

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 
 use crate::cli::network::{Witness, heckle};
 use crate::cli::sound::{blocks, frames_of, raw_samples, read_wav, strength, tone, wav};
-use crate::cli::station::{json, sender};
 use crate::cli::support::{PATIENCE, Process, Studio, cannot, feed, named, tagged};
 
 /// received + concealed of the last statistics.
@@ -28,9 +27,9 @@ fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
     let patient = studio.listener("listen --output file:patient.wav --events -");
 
     let started = Instant::now();
-    let sender = studio.start("send a.wav --events -").finish().exits(0);
+    let sender = studio.start("send a.wav --buffer 2s --events -").finish().exits(0);
     assert!(
-        started.elapsed() >= Duration::from_millis(1_500 + 500),
+        started.elapsed() >= Duration::from_millis(1_500 + 2_000),
         "send stays until the last frame has had time to play: {:?}",
         started.elapsed()
     );
@@ -96,7 +95,7 @@ fn each_frame_is_one_packet_and_nothing_else_is_sent_beside_it() {
     let studio = Studio::new();
     studio.tone("a.wav", 300, 440.0);
     let witness = Witness::of(&studio);
-    studio.start("send a.wav").finish().exits(0);
+    studio.start("send a.wav --buffer 2s").finish().exits(0);
     assert_eq!(witness.heard().len(), frames_of(300 * 48));
 }
 
@@ -115,7 +114,7 @@ fn standard_input_is_played_like_a_file() {
     let studio = Studio::new();
     let samples = tone(700, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once");
-    let mut command = studio.command(["send", "-"]);
+    let mut command = studio.command(["send", "-", "--buffer", "2s"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
     feed(&mut sender, wav(48_000, &samples, &[]));
@@ -142,9 +141,7 @@ fn standard_input_without_music_exits_1() {
 fn pipe_with_the_index_of_an_m4a_at_its_end_exits_1_and_says_so() {
     let studio = Studio::new();
     // (ffmpeg writes the index at the end unless asked for `-movflags faststart`)
-    if !tagged(&studio, "a.m4a", 500, "Song", "Singer") {
-        return;
-    }
+    tagged(&studio, "a.m4a", 500, "Song", "Singer");
     let mut command = studio.command(["send", "-"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
@@ -178,7 +175,7 @@ fn bad_files_among_good_ones_lose_nothing_and_are_named() {
     studio.tone("three.wav", 500, 900.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     studio
-        .run("send one.wav notes.dat missing.wav cut.wav three.wav")
+        .run("send one.wav notes.dat missing.wav cut.wav three.wav --buffer 2s")
         .exits(1)
         .says(&["notes.dat", "missing.wav", "cut.wav"]);
     let listener = listener.finish().exits(0);
@@ -255,7 +252,7 @@ fn file_is_valid_at_every_moment_and_after_sigkill() {
     listener.wait_event("tuned_in");
     let (mut looks, mut seen) = (0, 0);
     let until = Instant::now() + PATIENCE;
-    // Looks as fast as it can while the first second and a half is written.
+    // Looks very often while the first second and a half is written.
     while seen < 75 {
         assert!(Instant::now() < until, "the file never grew: {seen} blocks");
         if studio.has("out.wav") {
@@ -263,6 +260,7 @@ fn file_is_valid_at_every_moment_and_after_sigkill() {
             assert!(now >= seen, "it shrank");
             (looks, seen) = (looks + 1, now);
         }
+        std::thread::sleep(Duration::from_micros(300));
     }
     listener.signal(nix::sys::signal::Signal::SIGKILL);
     drop(listener);
@@ -305,7 +303,7 @@ fn standard_output_carries_nothing_but_sound() {
 #[test]
 fn garbage_on_the_ports_is_counted_and_playing_goes_on() {
     let studio = Studio::new();
-    let samples = studio.tone("a.wav", 5_000, 440.0);
+    let samples = studio.tone("a.wav", 3_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = studio.start("send a.wav");
     listener.wait_event("tuned_in");
@@ -342,7 +340,7 @@ fn garbage_on_the_ports_is_counted_and_playing_goes_on() {
 #[test]
 fn late_joiner_plays_from_where_it_joined_to_the_end() {
     let studio = Studio::new();
-    let samples = studio.tone("a.wav", 6_000, 440.0);
+    let samples = studio.tone("a.wav", 5_000, 440.0);
     let sender = studio.start("send a.wav --events -");
     sender.wait_event("on_air");
     sender.wait_event("stats");
@@ -361,13 +359,7 @@ fn late_joiner_plays_from_where_it_joined_to_the_end() {
 #[test]
 fn formats_of_the_world_are_played_with_their_titles() {
     let formats = ["mp3", "ogg", "flac", "m4a", "opus"];
-    let Ok(version) = std::process::Command::new("ffmpeg")
-        .arg("-version")
-        .output()
-    else {
-        return cannot("playing mp3, ogg, flac, m4a and opus", "ffmpeg");
-    };
-    assert!(version.status.success());
+    require("ffmpeg");
     let studio = Studio::new();
     studio.tone("tone.wav", 600, 440.0);
     for (index, format) in formats.iter().enumerate() {
@@ -388,7 +380,7 @@ fn formats_of_the_world_are_played_with_their_titles() {
     }
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = studio
-        .run("send 0.mp3 1.ogg 2.flac 3.m4a 4.opus")
+        .run("send 0.mp3 1.ogg 2.flac 3.m4a 4.opus --buffer 2s")
         .exits(0)
         .says_not(&["\u{1b}"]);
     drop(sender);

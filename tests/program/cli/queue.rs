@@ -20,21 +20,9 @@ fn titles(queue: &Value) -> Vec<String> {
     songs.map(title).collect()
 }
 
-/// A studio with songs of a minute.
-fn studio_with(names: &[&str]) -> Studio {
-    let studio = Studio::new();
-    for name in names {
-        studio.tone(&format!("{name}.wav"), 60_000, 440.0);
-    }
-    studio
-}
-
 #[test]
 fn the_queue_is_changed_by_commands_and_all_hear_it() {
-    let studio = Studio::new();
-    for (name, hz) in [("a", 440.0), ("b", 660.0), ("c", 880.0), ("d", 990.0)] {
-        studio.tone(&format!("{name}.wav"), 60_000, hz);
-    }
+    let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
     let listener = studio.listener("listen --output file:out.wav --events -");
     let sender = studio.start("send a.wav b.wav c.wav d.wav --events -");
     sender.wait_event_that("safe", |event| event["title"] == "d");
@@ -46,10 +34,10 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
     assert_eq!(titles(&queue), ["b*", "d", "c"]);
     studio.run("play 2").exits(0);
     let third = listener.wait_events("track", 3).remove(2);
-    studio.run("seek 0:50").exits(0);
+    studio.run("seek 0:30").exits(0);
     let position = json(&studio, "status --json")["playing"]["position_ms"].as_u64();
     assert!(
-        position.is_some_and(|ms| (49_000..58_000).contains(&ms)),
+        position.is_some_and(|ms| (29_000..50_000).contains(&ms)),
         "{position:?}"
     );
     studio.run("pause").exits(0);
@@ -66,6 +54,7 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
     studio.run("prev").exits(0);
     let is_later = |track: &Value| track["first_frame"].as_u64() > third["first_frame"].as_u64();
     listener.wait_event_that("track", |track| track["title"] == "b" && is_later(track));
+    wait_played(&listener, 101);
     studio.run("stop").exits(0);
     let events = {
         listener.wait_event("off_air");
@@ -114,9 +103,8 @@ fn the_length_of_a_song_is_known_long_before_it_is_encoded() {
 
 #[test]
 fn what_cannot_be_done_is_said_with_the_remedy() {
-    let studio = Studio::new();
+    let studio = studio_with(&[("a", 440)]);
     studio.run("next").exits(3);
-    studio.tone("a.wav", 60_000, 440.0);
     let sender = studio.start("send a.wav --events -");
     sender.wait_event("track");
     let refused = studio.run("play 7").exits(1);
@@ -147,10 +135,7 @@ fn what_cannot_be_done_is_said_with_the_remedy() {
 
 #[test]
 fn music_that_is_added_plays_on_without_who_added_it() {
-    let studio = Studio::new();
-    for (name, hz) in [("a", 440.0), ("b", 660.0), ("c", 880.0), ("d", 990.0)] {
-        studio.tone(&format!("{name}.wav"), 60_000, hz);
-    }
+    let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
     // Nothing is on air: it begins at who listens.
     let listener = studio.listener("listen --output null --events -");
     studio
@@ -172,8 +157,7 @@ fn music_that_is_added_plays_on_without_who_added_it() {
 
 #[test]
 fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 60_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let state = studio.path("state");
     let env = [("XDG_STATE_HOME", state.to_str().unwrap())];
     let listen = "listen --output file:out.wav --events - --max-volume 90 --name";
@@ -198,7 +182,8 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
         "{}",
         refused.stderr
     );
-    kitchen.wait_event_after("volume", "stats");
+    // The second report from here on comes a full second after the command.
+    kitchen.wait_events("stats", named(&kitchen.events(), "stats").len() + 2);
     kitchen.signal(nix::sys::signal::Signal::SIGINT);
     kitchen.finish().exits(0);
     let sound = studio.recording("out.wav");
@@ -208,7 +193,7 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
 
 #[test]
 fn what_was_taken_out_of_a_loop_stays_out_when_its_sender_returns() {
-    let studio = studio_with(&["a", "b", "c"]);
+    let studio = studio_with(&[("a", 440), ("b", 440), ("c", 440)]);
     let _listener = studio.listener("listen --output null --events -");
     let send = "send --loop a.wav b.wav c.wav --events -";
     let sender = studio.start(send);
@@ -225,7 +210,7 @@ fn what_was_taken_out_of_a_loop_stays_out_when_its_sender_returns() {
 
 #[test]
 fn a_loop_plays_added_songs_where_the_queue_shows_them() {
-    let studio = studio_with(&["a", "b", "c", "x", "y", "z"]);
+    let studio = studio_with(&[("a", 440), ("b", 440), ("c", 440), ("x", 440), ("y", 440), ("z", 440)]);
     let listener = studio.listener("listen --output null --events -");
     let sender = studio.start("send --loop a.wav b.wav c.wav --events -");
     sender.wait_event_that("safe", |event| event["title"] == "c");
@@ -247,7 +232,7 @@ fn a_loop_plays_added_songs_where_the_queue_shows_them() {
 
 #[test]
 fn a_song_behind_one_that_is_still_encoded_is_copied_and_known_to_be_safe() {
-    let studio = studio_with(&["x"]);
+    let studio = studio_with(&[("x", 440)]);
     let hiss = (0..2 * 3_600 * 8_000).map(|at| (at % 7 * 100) as i16);
     std::fs::write(
         studio.path("hour.wav"),

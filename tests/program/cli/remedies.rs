@@ -74,7 +74,7 @@ fn paths_need_not_be_utf_8() {
     listener.finish().exits(0);
     let path = |name: &[u8]| studio.dir.join(OsStr::from_bytes(name));
     assert_eq!(
-        blocks(&crate::cli::sound::read_wav(&path(b"\xfe.wav"))),
+        blocks(&read_wav(&path(b"\xfe.wav"))),
         frames_of(samples)
     );
     let events = fs::read_to_string(path(b"\xff.jsonl")).unwrap();

@@ -60,7 +60,7 @@ fn check(lines: &[String], studio: &Studio) {
 }
 
 #[test]
-fn without_a_station_the_group_is_described_soon() {
+fn without_a_station_the_group_is_described() {
     let studio = Studio::new();
     let finished = studio.run("sdp").exits(0);
     check(&lines(&finished.stdout), &studio);
@@ -87,9 +87,7 @@ fn ttl_is_in_the_connection_line() {
 fn station_on_air_is_described_by_its_name_or_title() {
     let studio = Studio::new();
     let title = "Quiet\r\nm=video 9 RTP/AVP 33\u{1b}[2J Night";
-    if !tagged(&studio, "a.flac", 60_000, title, "The Owls") {
-        return;
-    }
+    tagged(&studio, "a.flac", 20_000, title, "The Owls");
     let sender = studio.start("send a.flac --name attic --events -");
     sender.wait_event("on_air");
     sender.wait_event("track");

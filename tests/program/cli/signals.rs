@@ -6,18 +6,19 @@ use nix::sys::signal::Signal::{self, SIGCONT, SIGHUP, SIGINT, SIGSTOP, SIGTERM};
 
 use crate::cli::sound::{blocks, wav};
 use crate::cli::support::{Studio, named};
-use crate::takeover::stalls::again_after_a_stall;
 
 #[test]
 fn logging_out_sends_several_signals_at_once_and_the_song_goes_on() {
-    for signals in [[SIGHUP, SIGTERM], [SIGTERM, SIGINT], [SIGINT, SIGHUP]] {
-        again_after_a_stall(|| log_out(signals));
-    }
+    std::thread::scope(|scope| {
+        for signals in [[SIGHUP, SIGTERM], [SIGTERM, SIGINT], [SIGINT, SIGHUP]] {
+            scope.spawn(move || log_out(signals));
+        }
+    });
 }
 
 fn log_out(signals: [Signal; 2]) {
     let studio = Studio::new();
-    studio.tone("a.wav", 10_000, 440.0);
+    studio.tone("a.wav", 6_000, 440.0);
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = studio.start("send a.wav --events -");
     sender.wait_event("safe");
@@ -26,14 +27,10 @@ fn log_out(signals: [Signal; 2]) {
     signals.into_iter().for_each(|signal| sender.signal(signal));
     sender.signal(SIGCONT);
     let sender = sender.finish().exits(0);
-    assert_eq!(
-        named(&sender.events(), "handed_over").len(),
-        1,
-        "{signals:?}"
-    );
+    assert_left_the_lead(&sender.events());
     let events = listener.finish().exits(0).events();
     assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
-    assert_eq!(blocks(&studio.recording("out.wav")), 501, "{signals:?}");
+    assert_eq!(blocks(&studio.recording("out.wav")), 301, "{signals:?}");
 }
 
 #[test]
@@ -48,7 +45,7 @@ fn second_ctrl_c_a_second_later_ends_what_waits_to_be_copied_and_a_hang_up_does_
     let noise: Vec<i16> = noise.collect();
     fs::write(studio.path("noise.wav"), wav(48_000, &noise, &[])).unwrap();
     let listener = studio.listener("listen --output null --cache 1");
-    let mut sender = studio.start("send noise.wav --bitrate 510 --events -");
+    let mut sender = studio.start("send noise.wav --bitrate 510 --complexity 0 --events -");
     sender.wait_event("stats");
     sender.signal(SIGINT);
     let told = || named(&sender.events(), "stats").len();

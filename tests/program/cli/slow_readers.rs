@@ -12,8 +12,8 @@ use serde_json::Value;
 use crate::cli::pseudo_terminal::terminal;
 use crate::cli::sound::blocks;
 use crate::cli::support::{Process, Studio, named, parse_events};
-use crate::takeover::stalls::again_after_a_stall;
 
+const SEND: [&str; 8] = ["send", "a.wav", "--buffer", "2s", "--complexity", "0", "--events", "-"];
 const SONG_MS: usize = 10_000;
 const SONG_BLOCKS: usize = SONG_MS / 20 + 1;
 
@@ -39,13 +39,9 @@ fn narrow(pipe: ChildStdout) -> ChildStdout {
 
 #[test]
 fn a_paused_reader_of_events_holds_up_nothing_and_gets_them_all_when_it_reads_on() {
-    again_after_a_stall(pause_a_reader);
-}
-
-fn pause_a_reader() {
     let studio = Studio::new();
     let witness = witness(&studio);
-    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    let (sender, pipe) = Process::spawn_unread(studio.command(SEND));
     let mut pipe = narrow(pipe);
     witness.wait_events("stats", 8);
     let mut text = Vec::new();
@@ -62,13 +58,9 @@ fn pause_a_reader() {
 
 #[test]
 fn a_reader_that_never_reads_on_keeps_nobody_from_ending() {
-    again_after_a_stall(never_read);
-}
-
-fn never_read() {
     let studio = Studio::new();
     let witness = witness(&studio);
-    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    let (sender, pipe) = Process::spawn_unread(studio.command(SEND));
     let pipe = narrow(pipe);
     heard_everything(&studio, witness);
     sender.finish().exits(0);
@@ -78,9 +70,9 @@ fn never_read() {
 #[test]
 fn a_reader_that_goes_ends_the_sender_as_ctrl_c_does() {
     let studio = Studio::new();
-    studio.tone("a.wav", 120_000, 440.0);
+    studio.tone("a.wav", 60_000, 440.0);
     let heir = studio.listener("listen --output null --events -");
-    let (sender, pipe) = Process::spawn_unread(studio.command(["send", "a.wav", "--events", "-"]));
+    let (sender, pipe) = Process::spawn_unread(studio.command(SEND));
     heir.wait_event("tuned_in");
     drop(pipe);
     sender.finish().exits(0);
@@ -90,16 +82,12 @@ fn a_reader_that_goes_ends_the_sender_as_ctrl_c_does() {
 
 #[test]
 fn ctrl_s_in_the_terminal_of_a_sender_holds_up_nothing_and_ctrl_q_shows_what_was_said() {
-    again_after_a_stall(press_ctrl_s);
-}
-
-fn press_ctrl_s() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let OpenptyResult { master, slave } = terminal(80);
     let mut keys = File::from(master);
     keys.write_all(b"\x13").unwrap();
-    let mut command = studio.command(["send", "a.wav", "--events", "-"]);
+    let mut command = studio.command(SEND);
     command.stderr(Stdio::from(slave));
     let sender = Process::spawn(command);
     // Scripts are not held up either.
@@ -115,17 +103,13 @@ fn press_ctrl_s() {
 
 #[test]
 fn a_listener_whose_output_nobody_reads_takes_over_all_the_same() {
-    again_after_a_stall(take_over_unread);
-}
-
-fn take_over_unread() {
     let studio = Studio::new();
     let witness = witness(&studio);
     let heir = studio.command(["listen", "--output", "-", "--events", "heir.jsonl"]);
     let (heir, pipe) = Process::spawn_unread(heir);
     let pipe = narrow(pipe);
     heir.wait_stderr("lo");
-    let sender = studio.start("send a.wav --events -");
+    let sender = Process::spawn(studio.command(SEND));
     sender.wait_event("safe");
     sender.wait_events("stats", 3);
     sender.signal(Signal::SIGKILL);

@@ -1,11 +1,9 @@
 //! A running station: its status, its HTTP API, `stop`, and the quorum.
 
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use lanradio::node::http_client::{FetchError, Job, fetch};
 use lanradio::wire::control::{Heartbeat, Message, State};
 use lanradio::wire::ids::NodeId;
 use lanradio::wire::media::MediaPacket;
@@ -13,49 +11,9 @@ use lanradio::wire::{FrameIndex, PlanDigest, StationId, Term};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use crate::cli::members::{node, status_when};
 use crate::cli::network::{Witness, heckle};
 use crate::cli::sound::{blocks, strength};
 use crate::cli::support::{PATIENCE, Process, Studio, cannot, named};
-use crate::takeover::stalls::again_after_a_stall;
-
-/// The port of a sender's API in this studio: the one after its three.
-pub(crate) fn api(studio: &Studio) -> SocketAddr {
-    SocketAddr::from((Ipv4Addr::LOCALHOST, studio.port + 3))
-}
-
-fn ask(studio: &Studio, path: &str, body: Option<&[u8]>) -> Result<Vec<u8>, FetchError> {
-    ask_at(api(studio), path, body)
-}
-
-pub(crate) fn ask_at(
-    addr: SocketAddr,
-    path: &str,
-    body: Option<&[u8]>,
-) -> Result<Vec<u8>, FetchError> {
-    let job = Job {
-        key: 0,
-        addr,
-        path: path.into(),
-        body: body.map(<[u8]>::to_vec),
-        limit_bytes: 10 << 20,
-        patience: PATIENCE,
-    };
-    fetch(&job, u32::MAX)
-}
-
-pub(crate) fn json(studio: &Studio, path: &str) -> Value {
-    serde_json::from_slice(&ask(studio, path, None).unwrap()).unwrap()
-}
-
-pub(crate) fn sender(studio: &Studio, files: &str) -> Process {
-    let sender = studio.start(&format!(
-        "send {files} --name kitchen --events - --http {}",
-        api(studio)
-    ));
-    sender.wait_event("track");
-    sender
-}
 
 #[test]
 fn without_a_station_status_and_stop_exit_3_after_a_second() {
@@ -89,14 +47,9 @@ fn ctrl_c_ends_status_and_stop_before_they_give_up() {
 
 #[test]
 fn status_names_the_nodes_what_plays_and_what_comes() {
-    again_after_a_stall(ask_for_the_status);
-}
-
-fn ask_for_the_status() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     studio.tone("two.wav", 5_000, 880.0);
-    let _sender = sender(&studio, "one.wav two.wav");
+    let _sender = sender(&studio, "one.wav two.wav --buffer 2s");
     let standby = studio.start("listen --output null --name hall --events -");
     let listener = studio.start("listen --output null --name bar --no-standby --events -");
     for node in [&standby, &listener] {
@@ -109,7 +62,7 @@ fn ask_for_the_status() {
     });
     assert_eq!(
         (&status["name"], &status["quorum"], &status["buffer_ms"]),
-        (&"kitchen".into(), &1.into(), &500.into())
+        (&"kitchen".into(), &1.into(), &2_000.into())
     );
     assert_eq!(status["term"]["counter"], 1);
     assert_eq!(status["term"]["leader"], status["leader"]);
@@ -134,7 +87,7 @@ fn ask_for_the_status() {
         (&"leader".into(), &status["leader"])
     );
     assert_eq!(of("kitchen")["replica_percent"], 100, "it made all of it");
-    assert_eq!(of("kitchen")["buffer_ms"], 500);
+    assert_eq!(of("kitchen")["buffer_ms"], 2_000);
     let hall = of("hall");
     assert_eq!(
         (&hall["role"], &hall["rank"]),
@@ -231,8 +184,7 @@ fn check_figures(node: &Value) {
 
 #[test]
 fn a_listener_that_has_just_come_is_in_the_status_before_it_has_reported() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     let _sender = sender(&studio, "one.wav");
     let _listener = studio.start("listen --output null --name hall --events -");
     let is_there = |status: &Value| {
@@ -267,8 +219,7 @@ fn a_listener_that_has_just_come_is_in_the_status_before_it_has_reported() {
 
 #[test]
 fn stop_ends_the_programme_for_everybody() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 60_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --once --events -");
     let sender = sender(&studio, "a.wav");
     listener.wait_event("tuned_in");
@@ -281,8 +232,7 @@ fn stop_ends_the_programme_for_everybody() {
 
 #[test]
 fn who_is_stopped_has_not_failed_though_a_file_was_skipped() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 60_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     fs::write(studio.path("broken.wav"), "no music").unwrap();
     let sender = studio.start("send broken.wav a.wav --events -");
     sender.wait_event("track");
@@ -296,7 +246,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
     let studio = Studio::new();
     studio.tone("a tone.wav", 3_000, 440.0);
     let _sender = {
-        let mut command = studio.command(["send", "a tone.wav", "--events", "-", "--http"]);
+        let mut command = studio.command(["send", "a tone.wav", "--buffer", "5s", "--events", "-", "--http"]);
         command.arg(api(&studio).to_string());
         let sender = Process::spawn(command);
         sender.wait_event("track");
@@ -320,7 +270,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
         ),
         (&"a tone".into(), &151.into())
     );
-    let file = ask(&studio, &format!("/tracks/{track}.opus"), None).unwrap();
+    let file = get(api(&studio), &format!("/tracks/{track}.opus"));
     std::fs::write(studio.path("out.opus"), file).unwrap();
     let probe = Command::new("ffprobe")
         .args([
@@ -332,10 +282,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
             "json",
         ])
         .arg(studio.path("out.opus"))
-        .output();
-    let Ok(probe) = probe else {
-        return cannot("reading the exported file", "ffprobe");
-    };
+        .output().expect("this test needs ffprobe, which comes with ffmpeg");
     assert!(
         probe.status.success(),
         "{}",
@@ -372,10 +319,7 @@ fn nonsense_is_refused_and_the_song_goes_on() {
         ("/tracks/00000000000000000000000000000000", None, 404),
         ("/tracks/00000000000000000000000000000000.opus", None, 404),
     ] {
-        match ask(&studio, path, body) {
-            Err(FetchError::Refused { status: said, .. }) => assert_eq!(said, status, "{path}"),
-            other => panic!("{path}: {other:?}"),
-        }
+        assert_eq!(request(api(&studio), path, body).0, status, "{path}");
     }
     sender.finish().exits(0);
     listener.finish().exits(0);
@@ -385,15 +329,11 @@ fn nonsense_is_refused_and_the_song_goes_on() {
 
 #[test]
 fn a_killed_sender_is_not_missed() {
-    again_after_a_stall(kill_the_sender);
-}
-
-fn kill_the_sender() {
     let studio = Studio::new();
-    studio.tone("a.wav", 8_000, 440.0);
+    studio.tone("a.wav", 5_000, 440.0);
     let one = studio.listener("listen --output file:one.wav --once --events -");
     let two = studio.listener("listen --output file:two.wav --once --no-standby --events -");
-    let sender = sender(&studio, "a.wav");
+    let sender = sender(&studio, "a.wav --buffer 2s");
     two.wait_event("tuned_in");
     // How long it takes to encode and to copy depends on the machine.
     one.wait_event_that("replica", |copy| copy["complete"] == true);
@@ -410,17 +350,13 @@ fn kill_the_sender() {
             assert_eq!(named(&events, "stats").last().unwrap()["concealed"], 0);
         }
         let sound = studio.recording(name);
-        assert_eq!(blocks(&sound), 401, "{name}");
+        assert_eq!(blocks(&sound), 251, "{name}");
         assert!(strength(&sound, 440.0) > 9_000.0);
     }
 }
 
 #[test]
 fn a_young_station_that_yields_to_one_that_is_never_heard_again_plays_its_song_all_the_same() {
-    again_after_a_stall(yield_to_nobody);
-}
-
-fn yield_to_nobody() {
     let studio = Studio::new();
     studio.tone("a.wav", 3_000, 440.0);
     let witness = Witness::of(&studio);
@@ -437,7 +373,7 @@ fn yield_to_nobody() {
         young: false,
         state: State::Idle,
         next: FrameIndex(0),
-        buffer_ms: 500,
+        buffer_ms: 2_000,
         plan: PlanDigest(1),
         run: None,
         tracks: [None, None],
@@ -465,12 +401,8 @@ fn yield_to_nobody() {
 
 #[test]
 fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwise() {
-    again_after_a_stall(lose_the_quorum);
-}
-
-fn lose_the_quorum() {
     let studio = Studio::new();
-    studio.tone("one.wav", 10_000, 440.0);
+    studio.tone("one.wav", 8_000, 440.0);
     let sender = studio.start("send one.wav --quorum 2 --name kitchen --events -");
     let warning = sender.wait_event("warning");
     let text = warning["text"].as_str().unwrap();
@@ -480,9 +412,7 @@ fn lose_the_quorum() {
     let first = studio.start("listen --output null --no-standby --quorum 3 --events -");
     sender.wait_event("on_air");
     first.wait_event("tuned_in");
-    let other = first.wait_event("warning");
-    let text = other["text"].as_str().unwrap();
-    assert!(text.contains("set it to 2"), "{text}");
+    first.wait_event_that("warning", |warning| warning["text"].as_str().unwrap().contains("set it to 2"));
     let status: Value =
         serde_json::from_slice(&studio.run("status --json").exits(0).stdout).unwrap();
     assert_eq!(status["quorum"], 2);

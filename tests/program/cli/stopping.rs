@@ -11,7 +11,6 @@ use nix::sys::signal::Signal;
 use crate::cli::network::Witness;
 use crate::cli::sound::{blocks, raw_samples, strength, tone, wav};
 use crate::cli::support::{Process, Studio, named};
-use crate::takeover::stalls::again_after_a_stall;
 
 const SIGNALS: [Signal; 3] = [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP];
 
@@ -28,8 +27,7 @@ fn listener_without_a_station_stops_at_each_signal() {
 
 #[test]
 fn listener_in_the_middle_stops_at_each_signal_with_a_valid_file() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 20_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let sender = studio.start("send a.wav --events -");
     let listeners: Vec<_> = SIGNALS
         .iter()
@@ -41,7 +39,7 @@ fn listener_in_the_middle_stops_at_each_signal_with_a_valid_file() {
         })
         .collect();
     for (signal, listener) in listeners {
-        listener.wait_event_after("tuned_in", "stats");
+        wait_played(&listener, 25);
         listener.signal(*signal);
         listener.finish().exits(0);
         let sound = studio.recording(&format!("{signal}.wav"));
@@ -58,8 +56,7 @@ fn listener_in_the_middle_stops_at_each_signal_with_a_valid_file() {
 
 #[test]
 fn sound_that_is_heard_is_faded_out_and_not_cut() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 20_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let _sender = studio.start("send a.wav");
     let listener = studio.start("listen --output - --events events.jsonl");
     listener.wait_stdout_bytes(20 * 3840);
@@ -77,8 +74,7 @@ fn sound_that_is_heard_is_faded_out_and_not_cut() {
 #[test]
 fn sender_without_a_standby_stops_at_each_signal_and_listeners_play_to_its_last_frame() {
     for signal in SIGNALS {
-        let studio = Studio::new();
-        studio.tone("a.wav", 20_000, 440.0);
+        let studio = studio_with(&[("a", 440)]);
         let witness = Witness::of(&studio);
         let listener =
             studio.listener("listen --output file:out.wav --once --no-standby --events -");
@@ -109,8 +105,7 @@ fn sender_without_a_standby_stops_at_each_signal_and_listeners_play_to_its_last_
 
 #[test]
 fn sender_that_is_killed_without_a_standby_is_lost_after_five_seconds() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 20_000, 440.0);
+    let studio = studio_with(&[("a", 440)]);
     let witness = Witness::of(&studio);
     let listener = studio.listener("listen --output file:out.wav --once --no-standby --events -");
     let sender = studio.start("send a.wav");
@@ -148,13 +143,9 @@ fn sender_waiting_for_its_pipe_stops_at_once() {
 
 #[test]
 fn sender_of_a_pipe_that_stays_open_hands_over_what_came_through_it_at_the_first_signal() {
-    again_after_a_stall(hand_over_an_open_pipe);
-}
-
-fn hand_over_an_open_pipe() {
     let studio = Studio::new();
     let listener = studio.listener("listen --output file:out.wav --once --events -");
-    let mut command = studio.command(["send", "-", "--events", "-"]);
+    let mut command = studio.command(["send", "-", "--buffer", "2s", "--events", "-"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
     // 5 s have come through, and the pipe stays open.
@@ -165,7 +156,7 @@ fn hand_over_an_open_pipe() {
     listener.wait_event_after("tuned_in", "replica");
     sender.signal(Signal::SIGTERM);
     let sender = sender.finish().exits(0);
-    assert_eq!(named(&sender.events(), "handed_over").len(), 1);
+    assert_left_the_lead(&sender.events());
     let events = listener.finish().exits(0).events();
     assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
     assert_eq!(named(&events, "stats").last().unwrap()["concealed"], 0);

@@ -12,8 +12,6 @@ use lanradio::wire::report::{Bursts, Lately, NodeReport, Report, Totals};
 use lanradio::wire::{NodeId, StationId};
 use serde_json::Value;
 
-use crate::cli::members::{node, status, status_when};
-use crate::cli::station::api;
 use crate::cli::support::{PATIENCE, Process, Studio, named};
 
 /// A listener that only says that it is there, and how it fares.
@@ -96,8 +94,7 @@ impl Made<'_> {
 
 #[test]
 fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     let line = format!(
         "send one.wav --name kitchen --events - --http {}",
         api(&studio)
@@ -191,8 +188,7 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
 
 #[test]
 fn who_has_just_come_listens_or_has_not_reported_yet() {
-    let studio = Studio::new();
-    studio.tone("one.wav", 60_000, 440.0);
+    let studio = studio_with(&[("one", 440)]);
     let line = format!("send one.wav --events - --http {}", api(&studio));
     let sender = studio.start(&line);
     sender.wait_event("track");

@@ -1,6 +1,5 @@
 //! Terminal output: a status line cut to the width, plain lines elsewhere, and colours only where wanted.
 
-use std::fs;
 use std::process::Command;
 use std::time::Duration;
 
@@ -13,29 +12,15 @@ use crate::cli::support::{Finished, Process, Studio, named, tagged};
 const TITLE: &str = "Evil\u{1b}[31mRed\u{7}\r\nTwo\u{9b}2J\u{85}Three \u{97f3}\u{697d}\u{97f3}\u{697d}\u{97f3}\u{697d} and a very long tail \
                      that does not fit on any line of any terminal that a sane person has on a desk";
 
-/// A file with that title, or with a harmless one where there is no ffmpeg to make it; what its shown title begins with.
-fn nasty(studio: &Studio) -> &'static str {
-    if tagged(
-        studio,
-        "nasty.flac",
-        2_600,
-        TITLE,
-        "Mallory\u{1b}]0;owned\u{7}",
-    ) {
-        "Evil"
-    } else {
-        fs::rename(studio.path("nasty.flac.wav"), studio.path("nasty.flac")).unwrap();
-        "nasty"
-    }
-}
+
 
 /// A listener (on a terminal of `columns`, if any) that hears the nasty programme; what it and its sender printed.
 fn watch(
     studio: &Studio,
     columns: Option<u16>,
     extra: &[&str],
-) -> (Finished, Finished, &'static str) {
-    let title = nasty(studio);
+) -> (Finished, Finished) {
+    tagged(studio, "nasty.flac", 2_600, TITLE, "Mallory\u{1b}]0;owned\u{7}");
     let command = |line: &[&str]| -> Command {
         let mut command = studio.command(line);
         command.args(extra);
@@ -52,7 +37,7 @@ fn watch(
         listener.wait_stderr("lo");
     }
     let sender = spawn(command(&["send", "nasty.flac", "--events", "-"]));
-    (sender.finish().exits(0), listener.finish().exits(0), title)
+    (sender.finish().exits(0), listener.finish().exits(0))
 }
 
 /// `text` without escape sequences (CSI … final byte, or ESC and one character).
@@ -73,7 +58,7 @@ fn unescaped(text: &str) -> String {
 fn live_line_is_cut_to_the_terminal() {
     for columns in [40, 100] {
         let studio = Studio::new();
-        let (sender, listener, title) = watch(&studio, Some(columns), &[]);
+        let (sender, listener) = watch(&studio, Some(columns), &[]);
         for printed in [sender, listener] {
             // A terminal makes \r\n of each line end.
             let rewritten = printed.stderr.replace("\r\n", "\n");
@@ -84,7 +69,7 @@ fn live_line_is_cut_to_the_terminal() {
                 "a line that is rewritten: {:?}",
                 printed.stderr
             );
-            let shows_song = |line: &&str| line.contains(title) && line.contains("  0:0");
+            let shows_song = |line: &&str| line.contains("Evil") && line.contains("  0:0");
             assert!(redrawn.iter().any(shows_song), "{redrawn:?}");
             // Lines that are rewritten must fit; lines that stay may be wrapped by the terminal.
             for line in text.lines().filter(|line| line.contains('\r')) {
@@ -96,7 +81,7 @@ fn live_line_is_cut_to_the_terminal() {
                     );
                 }
             }
-            assert!(text.contains(title), "the title is shown: {text:?}");
+            assert!(text.contains("Evil"), "the title is shown: {text:?}");
         }
     }
 }
@@ -104,7 +89,7 @@ fn live_line_is_cut_to_the_terminal() {
 #[test]
 fn text_from_tags_is_stripped_before_it_is_shown() {
     let studio = Studio::new();
-    let (sender, listener, title) = watch(&studio, Some(200), &["--color", "never"]);
+    let (sender, listener) = watch(&studio, Some(200), &["--color", "never"]);
     for printed in [sender, listener] {
         for forbidden in ["\u{1b}", "\u{7}", "\u{9b}", "\u{85}"] {
             assert!(
@@ -113,7 +98,7 @@ fn text_from_tags_is_stripped_before_it_is_shown() {
                 printed.stderr
             );
         }
-        assert!(printed.stderr.contains(title), "{:?}", printed.stderr);
+        assert!(printed.stderr.contains("Evil"), "{:?}", printed.stderr);
         let track = named(&printed.events(), "track").remove(0);
         for key in ["title", "artist"] {
             let text = track[key].as_str().unwrap();
@@ -125,7 +110,7 @@ fn text_from_tags_is_stripped_before_it_is_shown() {
 #[test]
 fn without_a_terminal_lines_are_plain() {
     let studio = Studio::new();
-    let (sender, listener, _) = watch(&studio, None, &[]);
+    let (sender, listener) = watch(&studio, None, &[]);
     for printed in [sender, listener] {
         assert!(!printed.stderr.is_empty());
         assert!(
@@ -141,7 +126,7 @@ fn without_a_terminal_lines_are_plain() {
 fn quiet_is_silent_on_a_terminal_and_elsewhere() {
     for columns in [None, Some(80)] {
         let studio = Studio::new();
-        let (sender, listener, _) = watch(&studio, columns, &["-q"]);
+        let (sender, listener) = watch(&studio, columns, &["-q"]);
         assert_eq!((sender.stderr.as_str(), listener.stderr.as_str()), ("", ""));
     }
 }

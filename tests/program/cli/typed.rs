@@ -46,11 +46,11 @@ fn folder_plays_in_reading_order_at_the_buffer_and_volume_that_were_meant() {
         fs::write(studio.path("Album").join(other), "track 2.wav\n").unwrap();
     }
     let listener = studio.listener("listen -o heard.wav --once --volume 50% --events -");
-    let sender = studio.run("send Album/ --buffer 300 --events -").exits(0);
+    let sender = studio.run("send Album/ --buffer 1500 --events -").exits(0);
     assert_eq!(titles(&sender.events()), ["track 2", "track 10"]);
     let sender = sender.says_not(&["cover", "notes", "list.m3u", "hidden", "warning"]);
     let stats = named(&sender.events(), "stats").pop().unwrap();
-    assert_eq!(stats["buffer_ms"], 300);
+    assert_eq!(stats["buffer_ms"], 1_500);
     listener.finish().exits(0);
     let heard = studio.recording("heard.wav");
     let second = 2 * 48_000;
@@ -127,9 +127,7 @@ fn address_of_another_scheme_is_answered_with_a_command_that_plays_it() {
     let at = refused.stderr.find("ffmpeg -").unwrap();
     let command = refused.stderr[at..].trim_end();
     assert!(command.ends_with("| lanradio send -"), "{command}");
-    if Command::new("ffmpeg").arg("-version").output().is_err() {
-        return cannot("playing an address", "ffmpeg");
-    }
+    require("ffmpeg");
     let listener = studio.listener("listen -o heard.wav --once");
     let program = Path::new(env!("CARGO_BIN_EXE_lanradio")).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());

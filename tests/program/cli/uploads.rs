@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::cli::station::api;
 use crate::cli::support::{PATIENCE, Process, Studio};
 
 /// Begins to send a file: its first `sent` bytes.
@@ -52,9 +51,8 @@ fn spooled(studio: &Studio) -> usize {
     fs::read_dir(studio.path("spool")).unwrap().count()
 }
 
-fn song(studio: &Studio, name: &str, hz: f64) -> Vec<u8> {
-    studio.tone(name, 30_000, hz);
-    fs::read(studio.path(name)).unwrap()
+fn song(hz: f64) -> Vec<u8> {
+    wav(48_000, &tone(1_000, hz).repeat(30), &[])
 }
 
 fn titles(studio: &Studio) -> Vec<String> {
@@ -72,7 +70,7 @@ fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
     let listener = listener(&studio);
     let at = api(&studio);
     // Nothing is on air.
-    let (status, told) = send(at, "PUT /first.wav", &song(&studio, "a.wav", 440.0));
+    let (status, told) = send(at, "PUT /first.wav", &song(440.0));
     assert_eq!(status, 200, "{told:?}");
     let title = (&told[0]["title"], &told[0]["artist"]);
     assert_eq!(title, (&"first".into(), &"".into()));
@@ -88,15 +86,15 @@ fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
     let (_, last) = send(
         at,
         "POST /api/v1/songs?name=last.wav",
-        &song(&studio, "b.wav", 550.0),
+        &song(550.0),
     );
     assert_eq!(last[1]["safe_on"], 1, "{last:?}");
     let before = format!(
         "PUT /api/v1/songs/third.wav?before={}",
         last[0]["id"].as_str().unwrap()
     );
-    send(at, &before, &song(&studio, "c.wav", 660.0));
-    send(at, "PUT /second.wav?next", &song(&studio, "d.wav", 770.0));
+    send(at, &before, &song(660.0));
+    send(at, "PUT /second.wav?next", &song(770.0));
     assert_eq!(titles(&studio), ["first", "second", "third", "last"]);
     assert_eq!(spooled(&studio), 0);
 }
@@ -131,7 +129,7 @@ fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
 fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
     let studio = Studio::new();
     let mut listener = listener(&studio);
-    let file = song(&studio, "a.wav", 440.0);
+    let file = song(440.0);
     let half = begin(api(&studio), "PUT /half.wav", &file, file.len() / 2);
     let held = || {
         let open = fs::read_dir(format!("/proc/{}/fd", listener.pid())).unwrap();

@@ -16,14 +16,11 @@ use nix::sys::signal::Signal;
 use socket2::{Domain, Socket, Type};
 
 use super::{await_line, listener, run, sender};
-use crate::lan::capture::{Capture, first_copies, media, open_tap};
+use crate::lan::capture::{Capture, Frame, first_copies, media, open_tap};
 use crate::lan::net::{Host, Lan, ip_inside};
-use crate::lan::process::{HUNG, Node, wait_until};
+use crate::lan::process::{HUNG, wait_until};
 use crate::lan::{reference, wav};
-use crate::report::{Figure, Goal};
 use crate::takeover::song::Song;
-use crate::takeover::stalls::again_after_a_stall;
-use crate::{in_full, times};
 
 /// Where things are in an Ethernet frame with IPv4.
 const PROTOCOL: usize = 23;
@@ -154,14 +151,14 @@ fn occupy(pupil: &Host, server: SocketAddr) -> Vec<Socket> {
     pupil.enter(move || (0..400).map(connect).collect())
 }
 
-fn locked_hub(lan: Option<Lan>) -> Option<Lan> {
-    let lan = lan?;
+fn locked_hub(hosts: usize) -> Lan {
+    let lan = Lan::new(hosts);
     lan.lock();
     ip_inside(
         &lan.switch,
         &["link", "set", "sw", "type", "bridge", "ageing_time", "0"],
     );
-    Some(lan)
+    lan
 }
 
 /// An evening at which a room was muted, and the music paused and stopped.
@@ -179,67 +176,61 @@ fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
 
 #[test]
 fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_over() {
-    again_after_a_stall(|| {
-        let Some(lan) = locked_hub(Lan::new(5)) else {
-            return;
-        };
-        let song = Song::of(times(25, 60));
-        let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
-        let mut room = lan.listen(2, "plain", &["--once", "--no-standby"]);
-        await_line(&room, "replays a recording");
-        assert!(room.events_named("on_air").is_empty());
+    let lan = locked_hub(5);
+    let song = Song::of(25);
+    let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
+    let mut room = lan.listen(2, "plain", &["--once", "--no-standby"]);
+    await_line(&room, "replays a recording");
+    assert!(room.events_named("on_air").is_empty());
 
-        let mut sender = lan.start(
-            0,
-            "sender",
-            &["send", "--http", "10.77.0.1:5030", &song.save(&lan, "song")],
-        );
-        room.await_event("tuned_in", 1);
-        let _held = occupy(&lan.hosts[4], "10.77.0.1:5030".parse().unwrap());
-        run(&lan, 3, "status").exits(0);
-        let mut heir = lan.listen(1, "heir", &["--once"]);
-        for command in ["stop", "next", "volume mute"] {
-            run(&lan, 4, &format!("{command} --no-key")).exits(1);
-        }
-        sender.await_event("safe", 1);
-        sender.signal(Signal::SIGKILL);
-        heir.await_event("took_over", 1);
-        run(&lan, 3, "play").exits(0);
-        wait_until("most of the song", || {
-            room.last_stat("received") as usize + 250 > song.payloads.len()
-        });
-        let tape = pupil.finish();
-        room.wait_for_code(0);
-        heir.wait_for_code(0);
-
-        reference::assert_same(
-            &wav::read_blocks(&lan.wav("plain")),
-            &reference::decode_payloads(song.payloads.iter()),
-            "plain",
-        );
-        assert_eq!(heir.last_stat("concealed"), 0);
-        assert!(
-            tape.sent > 5_000 && tape.requests.0 > 0 && tape.requests.1 == 0,
-            "{} {:?}",
-            tape.sent,
-            tape.requests
-        );
-        let by = &room.events_named("stats").pop().unwrap()["rejected_by"];
-        assert!(
-            ["replayed", "wrong_tag", "unproven"]
-                .iter()
-                .all(|reason| by[reason].as_u64() > Some(100)),
-            "{by}"
-        );
-        assert!(room.events_named("warning").len() <= 16);
+    let mut sender = lan.start(
+        0,
+        "sender",
+        &["send", "--buffer", "2s", "--http", "10.77.0.1:5030", &song.save(&lan, "song")],
+    );
+    room.await_event("tuned_in", 1);
+    let _held = occupy(&lan.hosts[4], "10.77.0.1:5030".parse().unwrap());
+    run(&lan, 3, "status").exits(0);
+    let mut heir = lan.listen(1, "heir", &["--once"]);
+    for command in ["stop", "next", "volume mute"] {
+        run(&lan, 4, &format!("{command} --no-key")).exits(1);
+    }
+    sender.await_event("safe", 1);
+    sender.signal(Signal::SIGKILL);
+    heir.await_event("took_over", 1);
+    run(&lan, 3, "play").exits(0);
+    wait_until("most of the song", || {
+        room.last_stat("received") as usize + 250 > song.payloads.len()
     });
+    let tape = pupil.finish();
+    room.wait_for_code(0);
+    heir.wait_for_code(0);
+
+    reference::assert_same(
+        &wav::read_blocks(&lan.wav("plain")),
+        &reference::decode_payloads(song.payloads.iter()),
+        "plain",
+    );
+    assert_eq!(heir.last_stat("concealed"), 0);
+    assert!(
+        tape.sent > 5_000 && tape.requests.0 > 0 && tape.requests.1 == 0,
+        "{} {:?}",
+        tape.sent,
+        tape.requests
+    );
+    let by = &room.events_named("stats").pop().unwrap()["rejected_by"];
+    assert!(
+        ["replayed", "wrong_tag", "unproven"]
+            .iter()
+            .all(|reason| by[reason].as_u64() > Some(100)),
+        "{by}"
+    );
+    assert!(room.events_named("warning").len() <= 16);
 }
 
 #[test]
 fn yesterdays_listings_keep_no_listener_from_todays_station() {
-    let Some(lan) = locked_hub(Lan::new(4)) else {
-        return;
-    };
+    let lan = locked_hub(4);
     let _pupil = Pupil::start(&lan.hosts[3], yesterday(&lan, &lan.hosts[3]));
     // This one's firewall lets in only multicast, and answers.
     lan.hosts[2].nft("table inet wall { chain input { type filter hook input priority 0; ip daddr 10.77.0.3 ct state new drop; }; }");
@@ -248,118 +239,35 @@ fn yesterdays_listings_keep_no_listener_from_todays_station() {
     assert_eq!(room.await_event("track", 1)["title"], "jazz");
 }
 
-/// CPU time of a node's main thread, in nanoseconds.
-fn cpu_ns(node: &Node) -> f64 {
-    let said = std::fs::read_to_string(format!("/proc/{}/schedstat", node.pid())).unwrap();
-    said.split(' ').next().unwrap().parse().unwrap()
-}
-
-fn figure(what: &str, unit: &'static str, values: Vec<f64>, goal: Option<Goal>, note: String) {
-    let made_by =
-        "LANRADIO_PROOF=1 cargo test --test program -- --nocapture what_the_tag_costs".into();
-    if in_full() {
-        Figure {
-            what: what.into(),
-            unit,
-            values,
-            goal,
-            note,
-            made_by,
-        }
-        .write()
-        .unwrap();
-    }
-}
-
-/// Two stations side by side with the same song, one with a passphrase.
 #[test]
-fn what_the_tag_costs() {
-    let (rounds, round) = (times(1, 7), Duration::from_secs(times(2, 5) as u64));
-    let song = Song::of(times(12, 70));
-    let start = |is_locked: bool| {
-        let lan = Lan::new(3)?;
-        if is_locked {
-            lan.lock();
-        }
-        let (capture, room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
-        let sender = lan.start(0, "sender", &["send", "--loop", &song.save(&lan, "song")]);
-        Some(([sender, room], capture, lan))
-    };
-    let (Some(mut open), Some(mut locked)) = (start(false), start(true)) else {
-        return;
-    };
-    open.0[0].await_event("safe", 1);
-    locked.0[0].await_event("safe", 1);
-    let more_ns = || [0, 1].map(|node| cpu_ns(&locked.0[node]) - cpu_ns(&open.0[node]));
-    let mut percent = [Vec::new(), Vec::new()];
-    for _ in 0..rounds {
-        let before = more_ns();
-        thread::sleep(round);
-        (0..2).for_each(|node| {
-            percent[node].push((more_ns()[node] - before[node]) / round.as_nanos() as f64 * 100.0)
-        });
+fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
+    // The RTP header, and the header extension that a station without a passphrase has, too.
+    const OPEN_HEADER: usize = 12 + 20;
+    const FORGED: u64 = 2_000;
+    let song = Song::of(4);
+    let lan = Lan::new(3);
+    lan.lock();
+    let (capture, mut room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
+    let _sender = lan.start(0, "sender", &["send", "--loop", "--buffer", "2s", &song.save(&lan, "song")]);
+    wait_until("a hundred packets", || capture.media_count() >= 100);
+    let packets = capture.stop();
+    let sound: Vec<_> = packets.iter().filter(|packet| packet.to.port() == 5_004).collect();
+    assert!(sound.len() >= 100);
+    for packet in sound {
+        let opus = Frame::read(packet).opus;
+        assert_eq!(packet.payload.len(), OPEN_HEADER + 16 + opus.len());
     }
-    let packets = [open.1.stop(), locked.1.stop()];
-    let [before, after] = packets.each_ref().map(|packets| {
-        let media: Vec<_> = packets
-            .iter()
-            .filter(|packet| packet.to.port() == 5_004)
-            .take(times(90, 1_500))
-            .collect();
-        media
-            .iter()
-            .map(|packet| packet.payload.len())
-            .sum::<usize>() as f64
-            / media.len() as f64
-    });
-    assert_eq!(
-        first_copies(media(&packets[1]))[0].opus,
-        song.payloads[0],
-        "nothing is hidden"
-    );
-    let more = (after / before - 1.0) * 100.0;
-    assert!((3.0..6.0).contains(&more), "{before} and {after} bytes");
-    figure(
-        "passphrase: more bytes in the stream",
-        "%",
-        vec![more],
-        Some(Goal::AtMost(6.0)),
-        format!("RTP packets of {before:.0} and {after:.0} bytes, captured"),
-    );
-    for (who, percent) in ["send", "listen"].into_iter().zip(percent) {
-        figure(
-            &format!("passphrase: more CPU for `{who}`"),
-            "%",
-            percent,
-            Some(Goal::AtMost(0.1)),
-            "of the main thread, beside an open station".into(),
-        );
+    assert_eq!(first_copies(media(&packets))[0].opus, song.payloads[0], "nothing is hidden");
+
+    let is_beat = |payload: &&Vec<u8>| matches!(overhear(payload), Some(Message::Heartbeat(_)));
+    let beat = packets.iter().map(|packet| &packet.payload).find(is_beat).unwrap();
+    // The tag covers the source address, so it is wrong when another host sends it.
+    let socket = lan.hosts[2].socket();
+    for _ in 0..FORGED / 20 {
+        (0..20).for_each(|_| _ = socket.send_to(beat, "239.255.77.77:5006").unwrap());
+        thread::sleep(Duration::from_millis(1));
     }
-    let beat = packets[1]
-        .iter()
-        .find(|packet| matches!(overhear(&packet.payload), Some(Message::Heartbeat(_))));
-    flood(&locked.2.hosts[2], &mut locked.0[1], &beat.unwrap().payload);
+    let stats = room.await_event("stats", room.events_named("stats").len() + 2);
+    assert_eq!(stats["rejected_by"]["wrong_tag"], FORGED);
 }
 
-/// What a wrong tag costs a listener: some 20,000 of them a second.
-fn flood(from: &Host, room: &mut Node, datagram: &[u8]) {
-    let (socket, count, before_ns) = (from.socket(), times(2_000, 200_000), cpu_ns(room));
-    for _ in 0..count / 20 {
-        (0..20).for_each(|_| _ = socket.send_to(datagram, "239.255.77.77:5006").unwrap());
-        thread::sleep(Duration::from_micros(800));
-    }
-    let us = (cpu_ns(room) - before_ns) / 1e3 / count as f64;
-    let stats = room.await_event("stats", room.events_named("stats").len() + 2);
-    assert_eq!(stats["rejected_by"]["wrong_tag"], count);
-    let note = format!(
-        "{count} in a flood, waking and reading included; {} frames concealed",
-        stats["concealed"]
-    );
-    figure(
-        "passphrase: CPU for a forged datagram",
-        "µs",
-        vec![us],
-        None,
-        note,
-    );
-}

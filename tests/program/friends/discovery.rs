@@ -31,10 +31,8 @@ fn count(lan: &Lan, tool: &str, words: &[&str]) -> usize {
 
 #[test]
 fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
-    if !has("avahi-browse") {
-        return cannot("mDNS", "avahi-browse");
-    }
-    let Some(lan) = Lan::new(3) else { return };
+    require("avahi-browse");
+    let lan = Lan::new(3);
     fs::write(lan.dir.join("avahi.sh"), AVAHI).unwrap();
     let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&lan, "avahi", words) > 0);
     let mut room = listener(&lan, 1, "kitchen", "--station bar --mpd");
@@ -105,10 +103,8 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
 
 #[test]
 fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
-    if !has("vlc") {
-        return cannot("SAP", "vlc");
-    }
-    let Some(lan) = Lan::new(4) else { return };
+    require("vlc");
+    let lan = Lan::new(4);
     // It does not run as root.
     let vlc = "--reuid=65534 --regid=65534 --clear-groups vlc --ignore-config --intf dummy --no-dbus -vv --services-discovery sap";
     let _vlc = Tool::start(&lan, 3, "vlc", "setpriv", vlc);

@@ -1,14 +1,17 @@
 //! The passphrase as users see it: creating, typing, changing and mistyping it.
 
 use std::fs;
+use std::io::{Read, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
+
+use nix::pty::OpenptyResult;
+use nix::sys::termios::{LocalFlags, tcgetattr};
 
 use super::{await_line, http, listener, run, run_under, said_after, sender, text};
 use crate::cli::support::{Finished, Process, Studio, feed, named};
 use crate::lan::net::Lan;
 use crate::lan::process::wait_until;
-use crate::takeover::stalls::again_after_a_stall;
 
 fn typed(studio: &Studio, line: &str, words: &str) -> Finished {
     let mut command = studio.command(line.split_whitespace());
@@ -106,28 +109,24 @@ fn the_prompt_shows_nothing_and_keeps_nothing() {
     let words = text(studio.run("key"));
     fs::remove_file(studio.path("lanradio.key")).unwrap();
     let plain = studio.command([""; 0]);
-    let mut terminal = Command::new("script");
-    terminal.args([
-        "-qec",
-        &format!("{} status --ask-key", plain.get_program().display()),
-        "/dev/null",
-    ]);
-    terminal.envs(
-        plain
-            .get_envs()
-            .filter_map(|(name, value)| Some((name, value?))),
-    );
-    terminal.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut asking = Process::spawn(terminal);
-    asking.wait_stdout_bytes("Passphrase: ".len());
-    // The echo is switched off a moment after the prompt.
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    feed(&mut asking, format!("{words}\n").into());
-    let shown = text(asking.finish().exits(0));
-    assert!(
-        shown.contains("sent by") && !shown.contains(&words) && !studio.has("lanradio.key"),
-        "{shown}"
-    );
+    let OpenptyResult { master, slave } = terminal(100);
+    // The prompt uses the controlling terminal.
+    let mut command = Command::new("setsid");
+    command.arg("--ctty").arg(plain.get_program()).args(["status", "--ask-key"]);
+    command.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    command.stdin(slave).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let asking = Process::spawn(command);
+    let mut screen = fs::File::from(master);
+    wait_until("the echo is switched off", || {
+        !tcgetattr(&screen).unwrap().local_flags.contains(LocalFlags::ECHO)
+    });
+    writeln!(screen, "{words}").unwrap();
+    let finished = asking.finish().exits(0);
+    let mut shown = Vec::new();
+    let _ = screen.read_to_end(&mut shown); // a terminal ends with an error
+    let shown = String::from_utf8_lossy(&shown) + &*finished.stderr;
+    assert!(shown.contains("Passphrase: ") && !shown.contains(&words), "{shown}");
+    assert!(text(finished).contains("sent by") && !studio.has("lanradio.key"));
 }
 
 #[test]
@@ -169,59 +168,59 @@ fn a_wrong_passphrase_and_none_are_told_on_both_sides() {
 
 #[test]
 fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
-    again_after_a_stall(|| {
-        let (studio, sender) = on_air("");
-        for file in ["room", "old"] {
-            fs::copy(studio.path("lanradio.key"), studio.path(file)).unwrap();
+    let (studio, sender) = on_air("--buffer 2s");
+    for file in ["room", "old"] {
+        fs::copy(studio.path("lanradio.key"), studio.path(file)).unwrap();
+    }
+    let room = studio.start("listen -o null --no-standby --once --key-file room --events -");
+    room.wait_event("tuned_in");
+    let (mut new, old_password) = (String::new(), text(studio.run("key api")));
+    for (step, [here, there]) in [["next", "enter-next"], ["switch"; 2], ["retire"; 2]]
+        .iter()
+        .enumerate()
+    {
+        let has_read =
+            |node: &Process| node.stderr().matches("key file has changed").count() > step;
+        let printed = text(studio.run(&format!("key {here}")).exits(0));
+        if step == 0 {
+            new = printed;
         }
-        let room = studio.start("listen -o null --no-standby --once --key-file room --events -");
-        room.wait_event("tuned_in");
-        let (mut new, old_password) = (String::new(), text(studio.run("key api")));
-        for (step, [here, there]) in [["next", "enter-next"], ["switch"; 2], ["retire"; 2]]
-            .iter()
-            .enumerate()
-        {
-            let has_read =
-                |node: &Process| node.stderr().matches("key file has changed").count() > step;
-            let printed = text(studio.run(&format!("key {here}")).exits(0));
-            if step == 0 {
-                new = printed;
-            }
-            wait_until(here, || has_read(&sender));
-            studio.run("status --key-file room").exits(0);
-            typed(&studio, &format!("key {there} --key-file room"), &new).exits(0);
-            wait_until(there, || has_read(&room));
-        }
-        fs::rename(studio.path("room"), studio.path("away")).unwrap();
-        room.wait_stderr("the keys of before count");
-        fs::rename(studio.path("away"), studio.path("room")).unwrap();
-        studio
-            .run("status --key-file old")
-            .exits(1)
-            .says(&["old key"]);
-        assert_eq!(
-            http(
-                &said_after(&sender, "http://"),
-                "GET /status",
-                &old_password
-            )
-            .0,
-            401
-        );
-        assert_eq!(text(studio.run("key --key-file room")), new);
-        studio.run("stop").exits(0);
-        let stats = named(&room.finish().exits(0).events(), "stats")
-            .pop()
-            .unwrap();
-        assert!(
-            stats["concealed"] == 0 && stats["received"].as_u64() > Some(200),
-            "{stats}"
-        );
-    });
+        wait_until(here, || has_read(&sender));
+        studio.run("status --key-file room").exits(0);
+        typed(&studio, &format!("key {there} --key-file room"), &new).exits(0);
+        wait_until(there, || has_read(&room));
+    }
+    fs::rename(studio.path("room"), studio.path("away")).unwrap();
+    room.wait_stderr("the keys of before count");
+    fs::rename(studio.path("away"), studio.path("room")).unwrap();
+    studio
+        .run("status --key-file old")
+        .exits(1)
+        .says(&["old key"]);
+    assert_eq!(
+        http(
+            &said_after(&sender, "http://"),
+            "GET /status",
+            &old_password
+        )
+        .0,
+        401
+    );
+    assert_eq!(text(studio.run("key --key-file room")), new);
+    room.wait_event_that("stats", |stats| stats["received"].as_u64() > Some(200));
+    studio.run("stop").exits(0);
+    let stats = named(&room.finish().exits(0).events(), "stats")
+        .pop()
+        .unwrap();
+    assert!(
+        stats["concealed"] == 0 && stats["received"].as_u64() > Some(200),
+        "{stats}"
+    );
 }
 
 #[test]
 fn each_password_opens_its_own_door_and_no_other() {
+    require("mpc");
     let (studio, sender) = on_air("--mpd=127.0.0.1:0");
     let [page, api, mpd, metrics] =
         ["page", "api", "mpd", "metrics"].map(|of| text(studio.run(&format!("key {of}"))));
@@ -243,7 +242,7 @@ fn each_password_opens_its_own_door_and_no_other() {
     }
     let port = said_after(&sender, ", port ");
     let mut babbler = std::net::TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
-    assert!(std::io::Write::write_all(&mut babbler, &b"noidle\n".repeat(4 << 20)).is_err());
+    assert!(babbler.write_all(&b"noidle\n".repeat(4 << 20)).is_err());
     for (login, is_let_in) in [
         (String::new(), false),
         (api + "@", false),
@@ -283,7 +282,8 @@ fn guests_of_a_station_with_a_passphrase_look_and_add_and_are_no_nodes() {
 #[test]
 fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
     const IN_1970: [&str; 3] = ["DONT_FAKE_MONOTONIC=1", "faketime", "1970-01-02"];
-    let Some(lan) = Lan::new(2) else { return };
+    require("faketime");
+    let lan = Lan::new(2);
     lan.lock();
     let mut sender = sender(&lan, 0, "song", "");
     std::thread::scope(|scope| {
@@ -309,10 +309,10 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
 }
 
 #[test]
-#[ignore = "make proof builds the program of then"]
+#[ignore = "run by make release-check"]
 fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
     let program = std::env::var("LANRADIO_RELEASED").expect("a program of 6c19b42");
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     lan.lock();
     let (new, mut room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));
     let mut old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});

@@ -18,7 +18,7 @@ fn first_song(node: &mut Node) -> serde_json::Value {
 
 #[test]
 fn stations_are_listed_chosen_by_name_and_keep_it_through_a_takeover() {
-    let Some(lan) = Lan::new(4) else { return };
+    let lan = Lan::new(4);
     assert!(text(run(&lan, 3, "stations").exits(0)).contains("nothing is on air"));
     let key = format!("--key-file {}", lan.path("hall.key"));
     run(&lan, 1, &format!("key {key}")).exits(0);
@@ -68,7 +68,7 @@ fn stations_are_listed_chosen_by_name_and_keep_it_through_a_takeover() {
 
 #[test]
 fn a_listener_without_a_choice_takes_the_only_station_and_stays_with_it() {
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     let (mut early, chosen) = (
         listener(&lan, 1, "early", ""),
         listener(&lan, 1, "chosen", "--group 239.255.77.77"),
@@ -88,7 +88,7 @@ fn a_listener_without_a_choice_takes_the_only_station_and_stays_with_it() {
 
 #[test]
 fn two_names_with_one_group_get_out_of_each_others_way() {
-    let Some(lan) = Lan::new(4) else { return };
+    let lan = Lan::new(4);
     let twin = (0..)
         .map(|n| format!("room{n}"))
         .find(|name| groups(name)[0] == groups("bar")[0])
@@ -111,7 +111,7 @@ fn two_names_with_one_group_get_out_of_each_others_way() {
 
 #[test]
 fn invented_listings_lure_nobody_away_who_has_the_passphrase() {
-    let Some(lan) = Lan::new(3) else { return };
+    let lan = Lan::new(3);
     lan.lock();
     let (mut locked, open) = (
         listener(&lan, 1, "locked", "--station bar"),

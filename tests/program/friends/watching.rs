@@ -47,7 +47,7 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
     let told = sender.wait_events("missing", 2).remove(0);
     let since: jiff::Timestamp = told["since"].as_str().unwrap().parse().unwrap();
     assert!(
-        (since.as_second() - killed_at.as_second()).abs() <= 3 && told["reason"] == "lost",
+        (killed_at.as_second() - 3..=jiff::Timestamp::now().as_second() - 1).contains(&since.as_second()) && told["reason"] == "lost",
         "{told}"
     );
     sender.wait_stderr("attic has been missing since 20");
@@ -84,9 +84,6 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
 
 #[test]
 fn a_listener_whose_sound_device_goes_is_silent_until_it_is_back() {
-    if !crate::sound::has_sound_server() {
-        return;
-    }
     let ((studio, sender), mut server) = (on_air(), Server::start());
     let _room = crate::sound::start(&studio, &server, 1, "listen --name bar --no-standby");
     sender.wait_event("joined");
@@ -103,9 +100,7 @@ fn a_listener_whose_sound_device_goes_is_silent_until_it_is_back() {
 
 #[test]
 fn promtool_finds_nothing_wrong_and_the_figures_move() {
-    if !has("promtool") {
-        return cannot("/metrics", "promtool");
-    }
+    require("promtool");
     let (studio, sender) = on_air();
     let [_odd, gone] =
         [r#"a"b\c}"#, "gone"].map(|name| room(&studio, &format!("{name} --no-standby")));

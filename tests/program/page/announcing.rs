@@ -11,9 +11,7 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     studio.tone("voice.wav", 5_000, 1_500.0);
     let room = Room::new(&studio);
     let _music = studio.start("send music.wav --loop");
-    let Some(phone) = Browser::open(&studio.dir, &room.0.page()) else {
-        return;
-    };
+    let phone = Browser::open(&studio.dir, &room.0.page());
     phone.wait("document.querySelector('#title').textContent === 'music'");
     phone.enter("#voice", studio.path("voice.wav").to_str().unwrap());
     room.await_tone(1_500.0, true);

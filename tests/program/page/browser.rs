@@ -37,18 +37,15 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
-    /// Opens this address; none, after saying so, where there is no Chromium.
-    pub(crate) fn open(dir: &Path, url: &str) -> Option<Browser> {
+    /// Opens this address.
+    pub(crate) fn open(dir: &Path, url: &str) -> Browser {
         Browser::open_by(Command::new("chromedriver"), dir, url)
     }
 
     /// The same by a driver with an environment of its own.
-    pub(crate) fn open_by(mut driver: Command, dir: &Path, url: &str) -> Option<Browser> {
-        let is_there = |program| Command::new(program).arg("--version").output().is_ok();
-        if !is_there("chromium") || !is_there("chromedriver") {
-            cannot("the page", "chromium and chromedriver");
-            return None;
-        }
+    pub(crate) fn open_by(mut driver: Command, dir: &Path, url: &str) -> Browser {
+        require("chromium");
+        require("chromedriver");
         let mut driver = driver
             .arg("--port=0")
             .env("LC_ALL", "C.UTF-8") // or it finds no file with an umlaut
@@ -75,7 +72,7 @@ impl Browser {
         let begun = browser.ask("", &json!({ "capabilities": { "alwaysMatch": wanted } }));
         browser.session += &format!("/{}", begun["sessionId"].as_str().unwrap());
         browser.ask("/url", &json!({ "url": url }));
-        Some(browser)
+        browser
     }
 
     fn ask(&self, command: &str, about: &Value) -> Value {

@@ -21,7 +21,7 @@ impl Station {
 
     pub(crate) fn in_studio(studio: Studio, title: &str) -> Station {
         for (name, title) in [("a.wav", title), ("b.wav", "second")] {
-            let song = wav(48_000, &tone(30_000, 440.0), &[(b"INAM", title.as_bytes())]);
+            let song = wav(48_000, &tone(1_000, 440.0).repeat(60), &[(b"INAM", title.as_bytes())]);
             std::fs::write(studio.path(name), song).unwrap();
         }
         let rooms = ["kitchen", "bar"]
@@ -47,8 +47,8 @@ impl Station {
         format!("http://{}", address.split_whitespace().next().unwrap())
     }
 
-    /// The page of one of the rooms in a browser of its own; none where there is no browser.
-    pub(crate) fn open(&self, room: usize) -> Option<Browser> {
+    /// The page of one of the rooms in a browser of its own.
+    pub(crate) fn open(&self, room: usize) -> Browser {
         Browser::open(&self.studio.dir, &self.address(room))
     }
 }
@@ -60,8 +60,8 @@ const BAR: &str = "Number([...document.querySelectorAll('.room')].find(room => r
 #[test]
 fn what_is_done_at_one_page_is_seen_at_another() {
     let station = Station::on_air("first");
-    let Some(phone) = station.open(0) else { return };
-    let Some(desk) = station.open(1) else { return };
+    let phone = station.open(0);
+    let desk = station.open(1);
     let plays = "document.querySelector('#toggle').title === 'Pause'";
     phone.wait(&format!("{TITLE} === 'first' && !({plays})"));
     phone.click("#skip");
@@ -82,7 +82,7 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     station.rooms[1].wait_event_that("volume", |event| event["percent"] == turned);
     desk.wait(&format!("{BAR} === {turned}"));
 
-    let song = wav(48_000, &tone(20_000, 880.0), &[(b"INAM", b"from a phone")]);
+    let song = wav(48_000, &tone(1_000, 880.0).repeat(10), &[(b"INAM", b"from a phone")]);
     let file = station.studio.path("phone.wav");
     std::fs::write(&file, song).unwrap();
     phone.enter("#files", file.to_str().unwrap());
@@ -94,7 +94,7 @@ fn what_is_done_at_one_page_is_seen_at_another() {
 #[test]
 fn the_page_goes_on_at_another_node_when_its_own_dies() {
     let station = Station::on_air("first");
-    let Some(page) = station.open(0) else { return };
+    let page = station.open(0);
     page.wait(&format!("{TITLE} === 'first'"));
     let before = station.address(0);
     station.rooms[0].signal(Signal::SIGKILL);
@@ -111,7 +111,7 @@ fn the_page_goes_on_at_another_node_when_its_own_dies() {
 fn a_title_made_of_html_stays_text() {
     let title = "<img src=x onerror=\"document.title='taken over'\"><script>document.title='taken over'</script>";
     let station = Station::on_air(title);
-    let Some(page) = station.open(0) else { return };
+    let page = station.open(0);
     page.wait(&format!(
         "{TITLE} !== 'One moment…' && document.title.includes('lanradio')"
     ));

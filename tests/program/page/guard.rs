@@ -60,15 +60,16 @@ fn a_foreign_host_or_origin_is_refused() {
 #[test]
 fn the_page_of_another_address_skips_nothing() {
     let station = Station::on_air("first");
-    let Some(browser) = station.open(0) else {
-        return;
-    };
+    let browser = station.open(0);
     // Of another port, which is another origin.
     let other = station.address(1);
     let skip = format!(
         "return fetch('{other}/api/v1/next', {{ method: 'POST', mode: 'no-cors' }}).then(() => 'sent', () => 'not sent')"
     );
     assert_eq!(browser.run(&skip), "sent");
-    std::thread::sleep(std::time::Duration::from_secs(2));
+    // A command is answered once it has been carried out, so a skip would show by now.
+    let status = station.studio.run("status --json").exits(0).stdout;
+    let status: serde_json::Value = serde_json::from_slice(&status).unwrap();
+    assert_eq!(status["playing"]["title"], "first");
     browser.wait(&format!("{TITLE} === 'first'"));
 }

@@ -22,7 +22,7 @@ fn printed(station: &Station, line: &str) -> String {
 #[test]
 fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
     let station = locked();
-    let Some(page) = station.open(0) else { return };
+    let page = station.open(0);
     page.wait("!$('lock').hidden && $('wrong').hidden");
     page.enter("#password", "let me in\n");
     page.wait("!$('wrong').hidden");
@@ -60,9 +60,7 @@ fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
 #[test]
 fn the_address_in_the_code_opens_the_page_whose_hash_is_blake3() {
     let station = locked();
-    let Some(page) = Browser::open(&station.studio.dir, &printed(&station, "qr")) else {
-        return;
-    };
+    let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
     page.wait(&format!("{TITLE} === 'first'"));
     for length in [
         0, 1, 63, 64, 65, 1_023, 1_024, 1_025, 2_048, 2_049, 3_072, 5_000,
