@@ -417,9 +417,6 @@ fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
 /// and blocks that are long and short at once. What is wrong with those is loud.
 #[test]
 fn recorders_stereo_and_mixed_blocks_are_heard_as_ffmpeg_hears_them() {
-    if Folder::with_ffmpeg().is_none() {
-        return;
-    }
     for (name, layout) in [("block-lengths.mp3", STEREO), ("mixed-blocks.mp3", MONO)] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/files/recorded");
         let path = folder.join(name);

@@ -73,11 +73,6 @@ const REFUSED: &[Refused] = &[
     ("qcelp.voc", STEREO, "-c:a pcm_u8", "Creative Voice"),
 ];
 
-/// The encoders that some ffmpeg is built without.
-fn may_be_missing(why: &str) -> bool {
-    why.contains("Unknown encoder") || why.contains("Requested output format")
-}
-
 #[test]
 fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
     let folder = Folder::new();
@@ -85,7 +80,7 @@ fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
         let path = folder.path(name);
         let options: Vec<&str> = options.split(' ').collect();
         if let Err(why) = ffmpeg::encode(&path, 48_000, *layout, 0.5, &options) {
-            return (!may_be_missing(&why)).then(|| format!("{name}: cannot be made: {why}"));
+            return Some(format!("{name}: cannot be made: {why}"));
         }
         complaint(
             Source::open(&path).err().map(|error| error.to_string()),

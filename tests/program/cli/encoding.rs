@@ -22,7 +22,7 @@ fn piece() -> Vec<i16> {
 }
 
 /// The packets of bare libopus: 20 ms, audio, no prediction between frames, no in-band FEC; padded until all came out.
-fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<Vec<u8>> {
+pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(48_000, Channels::Stereo, Application::Audio).unwrap();
     encoder.set_bitrate(Bitrate::Bits(kbps * 1_000)).unwrap();
     encoder.set_complexity(complexity).unwrap();

@@ -28,6 +28,7 @@ mod sdp;
 mod settings;
 mod signals;
 mod slow_readers;
+mod smoke;
 pub(crate) mod sound;
 mod station;
 mod stopping;

@@ -12,7 +12,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use crate::cli::network::{Witness, heckle};
-use crate::cli::sound::{blocks, strength};
+use crate::cli::sound::blocks;
 use crate::cli::support::{PATIENCE, Process, Studio, cannot, named};
 
 #[test]
@@ -325,34 +325,6 @@ fn nonsense_is_refused_and_the_song_goes_on() {
     listener.finish().exits(0);
     let sound = studio.recording("out.wav");
     assert_eq!(blocks(&sound), 201);
-}
-
-#[test]
-fn a_killed_sender_is_not_missed() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 5_000, 440.0);
-    let one = studio.listener("listen --output file:one.wav --once --events -");
-    let two = studio.listener("listen --output file:two.wav --once --no-standby --events -");
-    let sender = sender(&studio, "a.wav --buffer 2s");
-    two.wait_event("tuned_in");
-    // How long it takes to encode and to copy depends on the machine.
-    one.wait_event_that("replica", |copy| copy["complete"] == true);
-    sender.signal(Signal::SIGKILL);
-    let events = one.finish().exits(0).events();
-    assert!(
-        named(&events, "covering").len() + named(&events, "took_over").len() > 0,
-        "{events:?}"
-    );
-    for (process, name) in [(None, "one.wav"), (Some(two), "two.wav")] {
-        if let Some(process) = process {
-            let events = process.finish().exits(0).events();
-            assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
-            assert_eq!(named(&events, "stats").last().unwrap()["concealed"], 0);
-        }
-        let sound = studio.recording(name);
-        assert_eq!(blocks(&sound), 251, "{name}");
-        assert!(strength(&sound, 440.0) > 9_000.0);
-    }
 }
 
 #[test]

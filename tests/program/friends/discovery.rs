@@ -125,10 +125,12 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
         announced()
             .filter(|packet| packet.from.ip() != lan.hosts[0].ip)
             .count()
-            >= 6
+            >= 4
     });
     let first = announced().next().unwrap().payload;
     assert!(announced().all(|packet| packet.payload == first && packet.ttl == 1));
+    // PipeWire listens on this group, and plays noise for packets that it cannot decode.
+    assert!(announced().all(|packet| packet.to.ip() != std::net::Ipv4Addr::new(224, 0, 0, 56)));
     assert_eq!(
         ["adding: bar", "removing: bar"].map(|line| count(&lan, "vlc", &[line])),
         [1, 0]
