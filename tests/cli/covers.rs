@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::sound::{tone, wav};
+use testkit::{Studio, TIMEOUT};
 
-use crate::cli::sound::{tone, wav};
-use crate::cli::support::{PATIENCE, Studio};
+use crate::scene::{api, get, request, studio_with};
 
 /// A JPEG as far as its first bytes tell.
 fn picture(bytes: usize) -> Vec<u8> {
@@ -35,7 +36,7 @@ fn song(studio: &Studio, name: &str, picture: &[u8]) {
 /// The songs of the queue as a node tells them, as soon as it has the covers of the first two.
 #[track_caller]
 fn songs_with_covers(addr: SocketAddr) -> Vec<Value> {
-    let patience = Instant::now() + PATIENCE;
+    let patience = Instant::now() + TIMEOUT;
     loop {
         let queue = request(addr, "/api/v1/queue", None).1;
         let queue: Value = serde_json::from_slice(&queue).unwrap_or_default();

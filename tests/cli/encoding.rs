@@ -1,10 +1,9 @@
 //! Packets on air are byte for byte what libopus makes at the requested settings.
 
 use opus::{Application, Bitrate, Channels, Encoder};
-
-use crate::cli::network::Witness;
-use crate::cli::sound::{frames_of, wav};
-use crate::cli::support::Studio;
+use testkit::Studio;
+use testkit::network::Witness;
+use testkit::sound::{frames_of, wav};
 
 /// Music enough for a codec: two voices that glide, other ones left and right.
 fn piece() -> Vec<i16> {

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::cli::sound::strength;
-use crate::cli::support::Studio;
+use testkit::sound::strength;
+use testkit::{Studio, named};
 
 #[test]
 fn bad_value_in_a_variable_is_a_usage_error_that_names_it() {

@@ -9,9 +9,10 @@ use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FRAME, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term};
 use nix::time::{ClockId, clock_gettime};
 use serde_json::Value;
+use testkit::network::heckle;
+use testkit::{Studio, TIMEOUT, named, parse_events};
 
-use crate::cli::network::heckle;
-use crate::cli::support::{PATIENCE, Studio, named, parse_events};
+use crate::scene::warnings;
 
 /// The keys of a `stats` event.
 const STATS: [&str; 20] = [
@@ -84,7 +85,10 @@ fn check_frame(events: &[Value], from: i64, to: i64, began: Timestamp) {
         last = t_us;
         let at: Timestamp = event["at"].as_str().unwrap().parse().unwrap();
         let during = began.as_second()..=Timestamp::now().as_second();
-        assert!(during.contains(&at.as_second()), "{event} is not from {during:?}");
+        assert!(
+            during.contains(&at.as_second()),
+            "{event} is not from {during:?}"
+        );
         assert!(!event["event"].as_str().unwrap().is_empty());
     }
 }
@@ -155,7 +159,12 @@ fn stats_come_once_a_second_with_totals() {
     let stats = named(&listener.events(), "stats");
     // One for each second of the song at least, and at most one for each second of the run and one at the end.
     let expected = 4..=listener.took.as_secs() as usize + 2;
-    assert!(expected.contains(&stats.len()), "{} stats in {:?}", stats.len(), listener.took);
+    assert!(
+        expected.contains(&stats.len()),
+        "{} stats in {:?}",
+        stats.len(),
+        listener.took
+    );
     for line in &stats {
         for key in STATS {
             assert!(line.get(key).is_some(), "no {key} in {line}");
@@ -262,7 +271,7 @@ fn frames_that_never_came_are_told_as_bursts() {
         {
             break stats;
         }
-        assert!(begun.elapsed() < PATIENCE, "{:?}", listener.events().pop());
+        assert!(begun.elapsed() < TIMEOUT, "{:?}", listener.events().pop());
     };
     check_losses(&stats);
     let bursts = &stats["loss_bursts"];
@@ -341,8 +350,12 @@ fn buffer_that_becomes_short_by_itself_is_warned_about_once() {
     let short = studio.listener(listen);
     let bounded = studio.listener(&format!("{listen} --min-buffer 100ms"));
     studio.run("send a.wav --buffer 80ms").exits(0);
-    let [short, bounded] = [short, bounded].map(|listener| warnings(&listener.finish().exits(0).events(), "takeover"));
-    assert!(matches!(&short[..], [text] if text.contains("--min-buffer 100ms")), "{short:?}");
+    let [short, bounded] =
+        [short, bounded].map(|listener| warnings(&listener.finish().exits(0).events(), "takeover"));
+    assert!(
+        matches!(&short[..], [text] if text.contains("--min-buffer 100ms")),
+        "{short:?}"
+    );
     assert!(bounded.is_empty(), "{bounded:?}");
 }
 

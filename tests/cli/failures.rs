@@ -5,9 +5,8 @@ use std::net::UdpSocket;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
-
-use crate::cli::sound::{blocks, strength, wav};
-use crate::cli::support::{Studio, named};
+use testkit::sound::{blocks, strength, wav};
+use testkit::{Studio, named};
 
 #[test]
 fn sources_without_sound_are_named_and_exit_1() {

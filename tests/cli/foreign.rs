@@ -3,9 +3,9 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::cli::network::heckle;
-use crate::cli::sound::{blocks, frames_of};
-use crate::cli::support::{Studio, named};
+use testkit::network::heckle;
+use testkit::sound::{blocks, frames_of};
+use testkit::{Studio, named};
 
 /// Sends `count` packets of source 9, 20 ms of silence each, in real time.
 fn send_rtp(studio: &Studio, count: u16) {

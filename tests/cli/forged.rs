@@ -5,10 +5,11 @@ use lanradio::wire::election::{Round, Stale, TakeoverReadiness, VoteRequest};
 use lanradio::wire::ids::{NodeId, Numbering};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, Term};
+use testkit::network::heckle;
+use testkit::sound::{blocks, strength};
+use testkit::{Process, Studio, named};
 
-use crate::cli::network::heckle;
-use crate::cli::sound::{blocks, strength};
-use crate::cli::support::{Studio, named};
+use crate::scene::{sender, warnings};
 
 fn forged(station: StationId, counter: u32) -> Vec<Message> {
     let term = Term {
@@ -93,7 +94,11 @@ fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
     // In small bursts until both have counted enough, because an ordinary user's socket buffer holds few datagrams.
     let mut round = 0_u64;
     while !(has_counted(&sender) && has_counted(&listener)) {
-        assert!(round < 150, "{:?}", [&sender, &listener].map(|node| node.events().pop()));
+        assert!(
+            round < 150,
+            "{:?}",
+            [&sender, &listener].map(|node| node.events().pop())
+        );
         round += 1;
         std::thread::sleep(std::time::Duration::from_millis(40));
         for message in forged(station, u32::MAX) {
@@ -123,7 +128,11 @@ fn what_is_sent_in_the_stations_name_is_counted_and_the_song_goes_on() {
         for change in [named(events, "took_over"), named(events, "leader")].concat() {
             assert!(change["term"]["counter"].as_u64() < Some(10), "{change}");
         }
-        assert_eq!(warnings(events, "term_leap").len(), 1, "once a minute: {events:?}");
+        assert_eq!(
+            warnings(events, "term_leap").len(),
+            1,
+            "once a minute: {events:?}"
+        );
     }
     let last = named(&heard, "stats").pop().unwrap();
     assert_eq!(last["concealed"], 0);

@@ -1,6 +1,6 @@
 //! Help texts, man pages and completions.
 
-use crate::cli::support::Studio;
+use testkit::{Process, Studio};
 
 const COMMANDS: [&str; 4] = ["", "send", "listen", "sdp"];
 
@@ -151,8 +151,7 @@ fn version_is_the_package_version() {
 #[test]
 fn help_needs_no_terminal_and_survives_a_closed_pipe() {
     let studio = Studio::new();
-    let (process, pipe) =
-        Process::spawn_unread(studio.command(["listen", "--help"]));
+    let (process, pipe) = Process::spawn_unread(studio.command(["listen", "--help"]));
     drop(pipe);
     process
         .finish()

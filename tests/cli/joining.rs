@@ -5,10 +5,11 @@ use std::process::Stdio;
 
 use lanradio::wire::media::MediaPacket;
 use nix::sys::signal::Signal;
+use testkit::network::Witness;
+use testkit::sound::{blocks, strength, tone, wav};
+use testkit::{Process, Studio, named};
 
-use crate::cli::network::Witness;
-use crate::cli::sound::{blocks, strength, tone, wav};
-use crate::cli::support::{Process, Studio, named};
+use crate::scene::assert_left_the_lead;
 
 /// The frames of what the station plays first: long enough for somebody to join it meanwhile.
 const FRAMES: usize = 301;
@@ -31,7 +32,7 @@ fn joiner(studio: &Studio) -> Process {
     bytes.truncate(bytes.len() / 2);
     let stdin = joiner.stdin.as_mut().unwrap();
     stdin.write_all(&bytes).unwrap();
-    joiner.wait_stderr("kitchen is on air with \"a\": your music joins the programme");
+    joiner.wait_stderr("kitchen is on air with \"a\": your music joins the queue");
     joiner
 }
 
@@ -48,7 +49,7 @@ fn sender_that_joined_ends_its_pipe_at_the_first_ctrl_c_and_stays_until_that_is_
     joiner.says(&[
         "Ctrl-C again to leave now",
         "stream: copied to ",
-        "plays on",
+        "keeps playing",
     ]);
     leader.finish().exits(0);
     let events = listener.finish().exits(0).events();
@@ -66,7 +67,9 @@ fn what_is_sent_to_a_leader_without_an_api_is_said_and_plays_when_that_station_i
     studio.tone("b.wav", 2_000, 880.0);
     let witness = Witness::of(&studio);
     let port = studio.port + 3;
-    let leader = studio.start(&format!("send a.wav --buffer 1s --events - --http 127.0.0.2:{port}"));
+    let leader = studio.start(&format!(
+        "send a.wav --buffer 1s --events - --http 127.0.0.2:{port}"
+    ));
     leader.wait_event("track");
     let joiner = studio.start("send b.wav --buffer 1s --events -");
     let warning = joiner.wait_event("warning");
@@ -88,22 +91,6 @@ fn what_is_sent_to_a_leader_without_an_api_is_said_and_plays_when_that_station_i
 }
 
 #[test]
-fn what_a_lone_listener_has_of_a_song_is_played_and_then_the_source_is_lost() {
-    let studio = studio_with(&[("a", 440)]);
-    let listener = studio.listener("listen --output file:out.wav --once --events - --cache 1MiB");
-    let sender = studio.start("send a.wav --events - --bitrate 510 --buffer 2s");
-    listener.wait_stderr("no room for more than");
-    sender.signal(Signal::SIGKILL);
-    drop(sender);
-    let events = listener.finish().exits(0).events();
-    assert_eq!(named(&events, "off_air")[0]["reason"], "source_lost");
-    assert_eq!(named(&events, "stats").last().unwrap()["concealed"], 0);
-    assert_eq!(warnings(&events, "is lost").len(), 1, "{events:?}");
-    let heard = blocks(&studio.recording("out.wav"));
-    assert!((100..2_500).contains(&heard), "{heard} frames");
-}
-
-#[test]
 fn sender_that_leads_goes_when_its_own_files_are_over_and_what_others_added_plays_on() {
     let studio = Studio::new();
     let (leader, mut listener) = station(&studio);
@@ -112,7 +99,7 @@ fn sender_that_leads_goes_when_its_own_files_are_over_and_what_others_added_play
     other.wait_event("safe");
     let leader = leader.finish().exits(0);
     assert_left_the_lead(&leader.events());
-    assert!(listener.runs() && other.runs(), "they go on");
+    assert!(listener.is_running() && other.is_running(), "they go on");
     other.finish().exits(0);
     let events = listener.finish().exits(0).events();
     assert_eq!(named(&events, "off_air")[0]["reason"], "ended");

@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 use nix::pty::OpenptyResult;
 use nix::sys::signal::Signal;
 use nix::sys::termios::{LocalFlags, tcgetattr};
+use testkit::pseudo_terminal::terminal;
+use testkit::{Process, TIMEOUT, named};
 
-use crate::cli::pseudo_terminal::terminal;
-use crate::cli::support::{PATIENCE, Process, Studio, cannot, named};
+use crate::scene::studio_with;
 
 /// Somebody at a terminal.
 struct Person(File);
@@ -23,7 +24,7 @@ impl Person {
     /// Waits until the terminal shows what is typed and hands over whole lines, or does neither.
     #[track_caller]
     fn sees_lines(&self, whole: bool) {
-        let patience = Instant::now() + PATIENCE;
+        let patience = Instant::now() + TIMEOUT;
         let lines = LocalFlags::ICANON | LocalFlags::ECHO;
         let expected = if whole { lines } else { LocalFlags::empty() };
         while tcgetattr(&self.0).unwrap().local_flags & lines != expected {
@@ -86,51 +87,4 @@ fn a_pause_is_one_key_at_a_sender_which_turns_all_rooms() {
     // Whoever asks it to end has the terminal back, though it still waits for others.
     sender.signal(Signal::SIGTERM);
     person.sees_lines(true);
-}
-
-/// A shell that leaves a terminal as its jobs leave it.
-#[test]
-fn a_job_reads_the_terminal_only_in_front_and_leaves_it_as_it_was() {
-    let studio = Studio::new();
-    let OpenptyResult { master, slave } = terminal(100);
-    let mut command = Command::new("setsid");
-    command
-        .args(["--ctty", "dash", "-i"])
-        .current_dir(&studio.dir);
-    for (name, value) in studio.command([""; 0]).get_envs() {
-        command.env(name, value.unwrap_or_default());
-    }
-    let program = env!("CARGO_BIN_EXE_lanradio");
-    command
-        .env("PS1", "ready> ")
-        .stdin(Stdio::from(slave.try_clone().unwrap()));
-    command
-        .stdout(Stdio::from(slave.try_clone().unwrap()))
-        .stderr(Stdio::from(slave));
-    let mut shell = command.spawn().expect("this test needs setsid and dash");
-    drop(command);
-    let person = Person(File::from(master));
-    person.types(format!("{program} listen --output null --events events\n").as_bytes());
-    person.sees_lines(false);
-    person.types(b"\x1a");
-    person.sees_lines(true);
-    person.types(b"fg\n");
-    person.sees_lines(false);
-    person.types(b"\x1a");
-    person.sees_lines(true);
-    person.types(b"bg\n");
-    // What is typed now is for the shell.
-    person.types(b"echo $(( 6 * 7 )) > answer\n");
-    let patience = Instant::now() + PATIENCE;
-    while !studio.has("answer") {
-        assert!(Instant::now() < patience, "the shell does not answer");
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    person.sees_lines(true);
-    person.types(b"fg\n");
-    person.sees_lines(false);
-    person.types(b"\x03");
-    person.sees_lines(true);
-    person.types(b"exit\n");
-    shell.wait().unwrap();
 }

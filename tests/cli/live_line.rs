@@ -1,22 +1,14 @@
 //! The status line on a terminal, and the log that replaces it elsewhere.
 
-use std::fs::{self, File};
-use std::io::Read;
-use std::os::fd::OwnedFd;
-use std::process::{Command, Stdio};
-use std::sync::mpsc::{Receiver, channel};
-use std::thread;
+use std::fs;
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
-use nix::pty::OpenptyResult;
-use nix::sys::signal::Signal;
 use serde_json::Value;
-use unicode_width::UnicodeWidthStr;
+use testkit::{Process, Studio};
 
-use crate::cli::pseudo_terminal::terminal;
-use crate::cli::support::{PATIENCE, Process, Studio};
+use crate::scene::{api, node, status_when, studio_with};
 
 /// The live lines of a process, in order, without what moves the cursor.
 fn live_lines(stderr: &str) -> Vec<String> {
@@ -56,57 +48,6 @@ fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
             "{said:?}"
         );
     }
-}
-
-/// What a terminal's other end reads, as it comes.
-fn read(master: OwnedFd) -> Receiver<String> {
-    let (sender, said) = channel();
-    thread::spawn(move || {
-        let (mut master, mut chunk) = (File::from(master), [0; 4096]);
-        // The end is an error there.
-        while let Ok(count) = master.read(&mut chunk) {
-            let text = String::from_utf8_lossy(&chunk[..count]).into_owned();
-            if count == 0 || sender.send(text).is_err() {
-                return;
-            }
-        }
-    });
-    said
-}
-
-/// The live line that is there when one ends in `text`.
-fn wait_line(said: &Receiver<String>, text: &str) -> String {
-    let mut all = String::new();
-    loop {
-        all += &said.recv_timeout(PATIENCE).expect(&all);
-        if let Some(line) = live_lines(&all)
-            .into_iter()
-            .find(|line| line.contains(text))
-        {
-            return line;
-        }
-    }
-}
-
-#[test]
-fn line_follows_the_width_of_the_terminal() {
-    let studio = Studio::new();
-    let title = "A title that is longer than what is left of a small terminal";
-    studio.tone(&format!("{title}.wav"), 60_000, 440.0);
-    let OpenptyResult { master, slave } = terminal(100);
-    let said = read(master);
-    let mut command = studio.command(["send", &format!("{title}.wav")]);
-    let resize = slave.try_clone().unwrap();
-    command.stderr(Stdio::from(slave));
-    let sender = Process::spawn(command);
-    let wide = wait_line(&said, " / 1:00");
-    assert!(wide.starts_with(&format!("♪ {title}  0:0")), "{wide:?}");
-    let mut stty = Command::new("stty");
-    stty.args(["cols", "40"]).stdin(resize);
-    assert!(stty.status().unwrap().success());
-    let narrow = wait_line(&said, "…  0:");
-    assert!(narrow.width() < 40, "{narrow:?}");
-    sender.signal(Signal::SIGKILL);
 }
 
 #[test]
@@ -171,7 +112,7 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
     let studio = studio_with(&[("one", 440)]);
     let settings = studio.path(".asoundrc");
     fs::write(&settings, "pcm.!default {\n type null\n").unwrap();
-    let mistake = format!("there is a mistake in {}", settings.display());
+    let mistake = format!("there is an error in {}", settings.display());
     let at_home = |line: &str| {
         let mut command = studio.command(line.split(' '));
         command
@@ -186,7 +127,10 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
         "{listed}"
     );
 
-    let sender = format!("send one.wav --buffer 2s --events - --http {}", api(&studio));
+    let sender = format!(
+        "send one.wav --buffer 2s --events - --http {}",
+        api(&studio)
+    );
     let sender = studio.start(&sender);
     sender.wait_event("track");
     let listener = at_home("listen --name attic --events -");

@@ -2,9 +2,15 @@
 //!
 //! Each test drives the real binary on the loopback interface, with a group and ports of its own. They need no root and no
 //! program but ffmpeg. Packets on a real network and sound devices are tested in `tests/program`.
+#![cfg(target_os = "linux")]
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "tests of real processes read real clocks and sleep"
+)]
+#![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod covers;
-mod disk;
 mod encoding;
 mod environment;
 mod events;
@@ -17,9 +23,7 @@ mod keys;
 mod live_line;
 mod members;
 mod mpd;
-pub(crate) mod network;
 mod playing;
-pub(crate) mod pseudo_terminal;
 mod queue;
 mod remedies;
 mod remotes;
@@ -27,13 +31,10 @@ mod scene;
 mod sdp;
 mod settings;
 mod signals;
-mod slow_readers;
 mod smoke;
-pub(crate) mod sound;
 mod station;
 mod stopping;
 mod suffering;
-pub(crate) mod support;
 mod terminal;
 mod typed;
 mod uploads;

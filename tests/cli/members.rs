@@ -1,26 +1,15 @@
 //! What standbys and new leaders report about themselves and their station.
 
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
-
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::{Process, Studio, named, wait_until};
 
-use crate::cli::support::{PATIENCE, Process, Studio, named};
+use crate::scene::{api, json, node, sender, status_when, studio_with};
 
-/// Waits until a node has said of so many tracks that it holds all of them.
+/// Waits until a node has reported complete copies of so many tracks.
 #[track_caller]
 fn wait_copied(node: &Process, tracks: usize) {
-    let copied = || -> BTreeSet<String> {
-        let events = named(&node.events(), "replica").into_iter();
-        let complete = events.filter(|event| event["complete"] == true);
-        complete.map(|event| event["track"].to_string()).collect()
-    };
-    let patience = Instant::now() + PATIENCE;
-    while copied().len() < tracks {
-        assert!(Instant::now() < patience, "{} of {tracks}", copied().len());
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait_until("complete copies", || node.copied() >= tracks);
 }
 
 #[test]
@@ -120,7 +109,7 @@ fn a_node_whose_api_others_cannot_reach_says_so_and_what_to_do() {
     ));
     let warning = hidden.wait_event("warning");
     let text = warning["text"].as_str().unwrap();
-    assert!(text.contains("go on in its place"), "{text}");
+    assert!(text.contains("cannot take over"), "{text}");
     assert!(text.contains(&format!("--http 0.0.0.0:{port}")), "{text}");
     drop(hidden);
     for quiet in ["--http 0.0.0.0", "--no-standby --http 127.0.0.2"] {

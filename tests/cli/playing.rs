@@ -4,9 +4,9 @@ use std::fs;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::cli::network::{Witness, heckle};
-use crate::cli::sound::{blocks, frames_of, raw_samples, read_wav, strength, tone, wav};
-use crate::cli::support::{PATIENCE, Process, Studio, cannot, feed, named, tagged};
+use testkit::network::{Witness, heckle};
+use testkit::sound::{blocks, frames_of, raw_samples, read_wav, strength, tone, wav};
+use testkit::{Process, Studio, TIMEOUT, named, require};
 
 /// received + concealed of the last statistics.
 fn played(events: &[serde_json::Value]) -> u64 {
@@ -27,7 +27,10 @@ fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
     let patient = studio.listener("listen --output file:patient.wav --events -");
 
     let started = Instant::now();
-    let sender = studio.start("send a.wav --buffer 2s --events -").finish().exits(0);
+    let sender = studio
+        .start("send a.wav --buffer 2s --events -")
+        .finish()
+        .exits(0);
     assert!(
         started.elapsed() >= Duration::from_millis(1_500 + 2_000),
         "send stays until the last frame has had time to play: {:?}",
@@ -73,9 +76,8 @@ fn one_programme_gives_every_listener_the_same_samples_at_its_own_volume() {
     }
 
     // Without --once a listener waits for the next programme, and its counters stay right.
-    let mut patient = patient;
     patient.wait_event_after("off_air", "stats");
-    assert!(patient.runs());
+    assert!(patient.is_running());
     assert_eq!(played(&patient.events()), frames_of(samples) as u64);
     studio.tone("b.wav", 300, 660.0);
     studio.start("send b.wav").finish().exits(0);
@@ -117,7 +119,7 @@ fn standard_input_is_played_like_a_file() {
     let mut command = studio.command(["send", "-", "--buffer", "2s"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
-    feed(&mut sender, wav(48_000, &samples, &[]));
+    sender.feed(wav(48_000, &samples, &[]));
     sender.finish().exits(0);
     listener.finish().exits(0);
     let sound = studio.recording("out.wav");
@@ -132,7 +134,7 @@ fn standard_input_without_music_exits_1() {
         let mut command = studio.command(["send", "-"]);
         command.stdin(Stdio::piped());
         let mut sender = Process::spawn(command);
-        feed(&mut sender, bytes);
+        sender.feed(bytes);
         sender.finish().exits(1).says(&["stdin"]);
     }
 }
@@ -141,11 +143,11 @@ fn standard_input_without_music_exits_1() {
 fn pipe_with_the_index_of_an_m4a_at_its_end_exits_1_and_says_so() {
     let studio = Studio::new();
     // (ffmpeg writes the index at the end unless asked for `-movflags faststart`)
-    tagged(&studio, "a.m4a", 500, "Song", "Singer");
+    studio.tagged("a.m4a", 500, "Song", "Singer");
     let mut command = studio.command(["send", "-"]);
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
-    feed(&mut sender, fs::read(studio.path("a.m4a")).unwrap());
+    sender.feed(fs::read(studio.path("a.m4a")).unwrap());
     sender.finish().exits(1).says(&["stdin", "index", "end"]);
 }
 
@@ -251,7 +253,7 @@ fn file_is_valid_at_every_moment_and_after_sigkill() {
     let sender = studio.start("send a.wav");
     listener.wait_event("tuned_in");
     let (mut looks, mut seen) = (0, 0);
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     // Looks very often while the first second and a half is written.
     while seen < 75 {
         assert!(Instant::now() < until, "the file never grew: {seen} blocks");
@@ -407,26 +409,26 @@ fn formats_of_the_world_are_played_with_their_titles() {
     assert_eq!(tracks.len(), 5);
 }
 
-/// A list has 4,096 songs at a time; the rest comes in as the first ones are over, in every lap.
 #[test]
-fn a_loop_of_more_songs_than_a_list_has_loses_none() {
+#[cfg_attr(not(debug_assertions), ignore = "needs a debug build")]
+fn a_full_wav_file_goes_on_in_the_next_part_without_losing_a_sample() {
     let studio = Studio::new();
-    fs::create_dir(studio.path("many")).unwrap();
-    for number in 0..4_200 {
-        studio.tone(&format!("many/{number}.wav"), 20, 440.0);
-    }
-    let _sender = sender(&studio, "--loop many");
-    let began = Instant::now();
-    for title in ["4199", "0", "1"] {
-        loop {
-            let programme = json(&studio, "/programme");
-            let tracks = programme["tracks"].as_array().unwrap();
-            let mut later = tracks.iter().skip(1);
-            if later.any(|track| track["title"] == title) {
-                break;
-            }
-            assert!(began.elapsed() < PATIENCE, "no {title} of {}", tracks.len());
-            std::thread::sleep(Duration::from_millis(100));
-        }
-    }
+    studio.tone("a.wav", 3_000, 440.0);
+    // 50 blocks of 3,840 bytes after a header of 44.
+    let small = [("LANRADIO_DEBUG_WAV_BYTES", "192044")];
+    let parts = studio.start_with(&small, "listen --output file:out.wav --once");
+    parts.wait_stderr("lo");
+    let whole = studio.listener("listen --output file:whole.wav --once");
+    studio.run("send a.wav --buffer 2s").exits(0);
+    parts.finish().exits(0);
+    whole.finish().exits(0);
+
+    let names = ["out.wav", "out-2.wav", "out-3.wav", "out-4.wav"];
+    let recordings = names.map(|name| studio.recording(name));
+    assert_eq!(
+        recordings.each_ref().map(|part| blocks(part)),
+        [50, 50, 50, 1]
+    );
+    assert_eq!(recordings.concat(), studio.recording("whole.wav"));
+    assert!(!studio.has("out-5.wav"));
 }

@@ -1,9 +1,10 @@
 //! Queue and volume commands, as every listener hears them.
 
 use serde_json::Value;
+use testkit::sound::{blocks, strength};
+use testkit::{Studio, named};
 
-use crate::cli::sound::{blocks, strength, wav};
-use crate::cli::support::{Studio, named};
+use crate::scene::{studio_with, wait_played};
 
 fn json(studio: &Studio, line: &str) -> Value {
     let finished = studio.run(line).exits(0);
@@ -47,7 +48,7 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
         (&true.into(), &"d".into())
     );
     let text = String::from_utf8(studio.run("queue").exits(0).stdout).unwrap();
-    assert!(text.contains("paused: lanradio play goes on"), "{text}");
+    assert!(text.contains("paused (resume with lanradio play)"), "{text}");
     studio.run("play").exits(0);
     studio.run("repeat all").exits(0);
     assert_eq!(json(&studio, "queue --json")["repeat"], "all");
@@ -73,32 +74,6 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
         blocks(&sound) > 100 && strength(&sound, 880.0) < 1_000.0,
         "c was never heard"
     );
-}
-
-#[test]
-fn the_length_of_a_song_is_known_long_before_it_is_encoded() {
-    const HOUR: usize = 3_600;
-    const RATE: usize = 8_000;
-    let studio = Studio::new();
-    let hiss = (0..2 * HOUR * RATE).map(|at| (at % 7 * 100) as i16);
-    let song = wav(RATE as u32, &hiss.collect::<Vec<_>>(), &[]);
-    std::fs::write(studio.path("long.wav"), &song).unwrap();
-    std::fs::write(studio.path("next.wav"), &song).unwrap();
-    let sender = studio.start("send long.wav next.wav --events -");
-    sender.wait_event("track");
-    let status = json(&studio, "status --json");
-    let queue = json(&studio, "queue --json");
-    let songs = [
-        &status["playing"],
-        &status["queue"][0],
-        &queue["songs"][0],
-        &queue["songs"][1],
-    ];
-    for song in songs {
-        let length = song["duration_ms"].as_u64();
-        let seconds = length.map(|ms| (ms + 500) / 1_000);
-        assert_eq!(seconds, Some(HOUR as u64), "{song}");
-    }
 }
 
 #[test]
@@ -141,7 +116,7 @@ fn music_that_is_added_plays_on_without_who_added_it() {
     studio
         .run("add a.wav b.wav")
         .exits(0)
-        .says(&["added: it plays on"]);
+        .says(&["added: the station plays it"]);
     assert!(titles(&json(&studio, "queue --json")).contains(&"a*".to_owned()));
     studio.run("add --next c.wav").exits(0);
     studio.run("add --at 2 d.wav").exits(0);
@@ -178,7 +153,7 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
     assert_eq!(kitchen.wait_events("volume", 3)[2]["muted"], true);
     let refused = studio.run("volume cellar 10").exits(1);
     assert!(
-        refused.stderr.contains("there are: kitchen"),
+        refused.stderr.contains("the rooms are: kitchen"),
         "{}",
         refused.stderr
     );
@@ -210,7 +185,14 @@ fn what_was_taken_out_of_a_loop_stays_out_when_its_sender_returns() {
 
 #[test]
 fn a_loop_plays_added_songs_where_the_queue_shows_them() {
-    let studio = studio_with(&[("a", 440), ("b", 440), ("c", 440), ("x", 440), ("y", 440), ("z", 440)]);
+    let studio = studio_with(&[
+        ("a", 440),
+        ("b", 440),
+        ("c", 440),
+        ("x", 440),
+        ("y", 440),
+        ("z", 440),
+    ]);
     let listener = studio.listener("listen --output null --events -");
     let sender = studio.start("send --loop a.wav b.wav c.wav --events -");
     sender.wait_event_that("safe", |event| event["title"] == "c");
@@ -228,27 +210,4 @@ fn a_loop_plays_added_songs_where_the_queue_shows_them() {
             title
         );
     }
-}
-
-#[test]
-fn a_song_behind_one_that_is_still_encoded_is_copied_and_known_to_be_safe() {
-    let studio = studio_with(&[("x", 440)]);
-    let hiss = (0..2 * 3_600 * 8_000).map(|at| (at % 7 * 100) as i16);
-    std::fs::write(
-        studio.path("hour.wav"),
-        wav(8_000, &hiss.collect::<Vec<_>>(), &[]),
-    )
-    .unwrap();
-    let listener = studio.listener("listen --output null --events -");
-    let sender = studio.start("send hour.wav --events -");
-    listener.wait_event("track");
-    studio.run("add x.wav").exits(0);
-    let added = json(&studio, "queue --json")["songs"][1]["id"].take();
-    listener.wait_event_that("replica", |copy| {
-        copy["track"] == added && copy["complete"] == true
-    });
-    assert!(
-        named(&sender.events(), "safe").is_empty(),
-        "the hour is not encoded yet"
-    );
 }

@@ -5,8 +5,8 @@ use std::fs::{self, File};
 use std::os::unix::ffi::OsStrExt;
 use std::process::Stdio;
 
-use crate::cli::sound::{blocks, frames_of};
-use crate::cli::support::{Process, Studio};
+use testkit::sound::{blocks, frames_of, read_wav};
+use testkit::{Process, Studio};
 
 /// Starts `lanradio` with standard output on a full disk.
 fn onto_full_disk(studio: &Studio, line: &str) -> Process {
@@ -73,10 +73,7 @@ fn paths_need_not_be_utf_8() {
     studio.run("send a.wav").exits(0);
     listener.finish().exits(0);
     let path = |name: &[u8]| studio.dir.join(OsStr::from_bytes(name));
-    assert_eq!(
-        blocks(&read_wav(&path(b"\xfe.wav"))),
-        frames_of(samples)
-    );
+    assert_eq!(blocks(&read_wav(&path(b"\xfe.wav"))), frames_of(samples));
     let events = fs::read_to_string(path(b"\xff.jsonl")).unwrap();
     assert!(events.contains("tuned_in"));
 }
@@ -146,12 +143,12 @@ fn timeouts_pipes_and_logs_have_remedies() {
     studio
         .run("listen --output null --events fifo")
         .exits(1)
-        .says(&["fifo", "start its reader first"]);
+        .says(&["fifo", "start the reader first"]);
     let mut command = studio.command(["send", "-"]);
     command.stdin(Stdio::null());
     Process::spawn(command)
         .finish()
         .exits(1)
-        .says(&["nothing came through the pipe"])
+        .says(&["no data came through the pipe"])
         .says_not(&["download"]);
 }

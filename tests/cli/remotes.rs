@@ -5,8 +5,9 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 
 use serde_json::Value;
 use socket2::{Domain, SockAddr, Socket, Type};
+use testkit::{Studio, TIMEOUT, named};
 
-use crate::cli::support::{PATIENCE, Studio, named};
+use crate::scene::{api, sender, studio_with};
 
 /// What a page is told, event by event.
 struct Page {
@@ -17,7 +18,7 @@ struct Page {
 impl Page {
     fn open(at: SocketAddr) -> Page {
         let mut stream = TcpStream::connect(at).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         // An answer to HTTP/1.0 comes as it is, and not in chunks.
         write!(stream, "GET /api/v1/events HTTP/1.0\r\nhost: {at}\r\n\r\n").unwrap();
         let unread = String::new();
@@ -48,7 +49,7 @@ impl Page {
 /// The status of an answer, and its body.
 fn ask(at: SocketAddr, request: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(at).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     write!(stream, "{request}\r\nconnection: close\r\n\r\n").unwrap();
     let mut said = String::new();
     stream.read_to_string(&mut said).unwrap();
@@ -168,7 +169,7 @@ fn connect_from(last: u8, to: SocketAddr) -> Option<TcpStream> {
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     let from = SocketAddr::from((Ipv4Addr::new(127, 0, 0, last), 0));
     socket.bind(&SockAddr::from(from)).unwrap();
-    socket.connect_timeout(&to.into(), PATIENCE).ok()?;
+    socket.connect_timeout(&to.into(), TIMEOUT).ok()?;
     Some(socket.into())
 }
 

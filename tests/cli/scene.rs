@@ -4,9 +4,8 @@ use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 
 use serde_json::Value;
-
-use crate::cli::sound::{tone, wav};
-use crate::cli::support::{PATIENCE, Process, Studio, named};
+use testkit::sound::{tone, wav};
+use testkit::{Process, Studio, TIMEOUT, named};
 
 /// A studio with a one-minute tone `NAME.wav` for each name and pitch. Its senders encode at the lowest complexity, to save CPU time.
 pub(crate) fn studio_with(songs: &[(&str, u16)]) -> Studio {
@@ -15,7 +14,11 @@ pub(crate) fn studio_with(songs: &[(&str, u16)]) -> Studio {
     for (name, hz) in songs {
         // A second holds whole periods, so it repeats without a click.
         let minute = tone(1_000, f64::from(*hz)).repeat(60);
-        fs::write(studio.path(&format!("{name}.wav")), wav(48_000, &minute, &[])).unwrap();
+        fs::write(
+            studio.path(&format!("{name}.wav")),
+            wav(48_000, &minute, &[]),
+        )
+        .unwrap();
     }
     studio
 }
@@ -38,7 +41,7 @@ pub(crate) fn sender(studio: &Studio, arguments: &str) -> Process {
 /// Sends a GET request, or a POST if there is a body. Returns the status and the body of the response.
 pub(crate) fn request(at: SocketAddr, path: &str, body: Option<&[u8]>) -> (u16, Vec<u8>) {
     let agent: ureq::Agent = ureq::Agent::config_builder()
-        .timeout_global(Some(PATIENCE))
+        .timeout_global(Some(TIMEOUT))
         .http_status_as_error(false)
         .proxy(None)
         .build()
@@ -76,7 +79,7 @@ pub(crate) fn status(studio: &Studio) -> Value {
 /// Polls the status until `is_so` holds.
 #[track_caller]
 pub(crate) fn status_when(studio: &Studio, is_so: impl Fn(&Value) -> bool) -> Value {
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TIMEOUT;
     loop {
         let status = status(studio);
         if is_so(&status) {
@@ -90,7 +93,9 @@ pub(crate) fn status_when(studio: &Studio, is_so: impl Fn(&Value) -> bool) -> Va
 /// The entry of a node in a status; null if it is not listed.
 pub(crate) fn node<'a>(status: &'a Value, name: &str) -> &'a Value {
     let mut nodes = status["nodes"].as_array().unwrap().iter();
-    nodes.find(|node| node["name"] == name).unwrap_or(&Value::Null)
+    nodes
+        .find(|node| node["name"] == name)
+        .unwrap_or(&Value::Null)
 }
 
 /// Waits until a listener has played so many frames.
@@ -112,6 +117,9 @@ pub(crate) fn assert_left_the_lead(events: &[Value]) {
     let changes = ["took_over", "handed_over", "stepped_down"];
     let mut names = events.iter().filter_map(|event| event["event"].as_str());
     let last = names.rfind(|name| changes.contains(name));
-    assert!(matches!(last, Some("handed_over" | "stepped_down")), "{events:?}");
+    assert!(
+        matches!(last, Some("handed_over" | "stepped_down")),
+        "{events:?}"
+    );
     assert!(named(events, "handed_over").len() <= 1, "{events:?}");
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::cli::support::{Studio, tagged};
+use testkit::Studio;
 
 /// The lines of an SDP text, which must all end in CR LF.
 #[track_caller]
@@ -87,7 +87,7 @@ fn ttl_is_in_the_connection_line() {
 fn station_on_air_is_described_by_its_name_or_title() {
     let studio = Studio::new();
     let title = "Quiet\r\nm=video 9 RTP/AVP 33\u{1b}[2J Night";
-    tagged(&studio, "a.flac", 20_000, title, "The Owls");
+    studio.tagged("a.flac", 20_000, title, "The Owls");
     let sender = studio.start("send a.flac --name attic --events -");
     sender.wait_event("on_air");
     sender.wait_event("track");

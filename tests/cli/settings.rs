@@ -2,7 +2,7 @@
 //!
 //! The system-wide file is tested with the packages.
 
-use crate::cli::support::Studio;
+use testkit::Studio;
 
 fn studio_with(settings: &str) -> Studio {
     let studio = Studio::new();

@@ -3,9 +3,10 @@
 use std::fs;
 
 use nix::sys::signal::Signal::{self, SIGCONT, SIGHUP, SIGINT, SIGSTOP, SIGTERM};
+use testkit::sound::{blocks, wav};
+use testkit::{Studio, named};
 
-use crate::cli::sound::{blocks, wav};
-use crate::cli::support::{Studio, named};
+use crate::scene::assert_left_the_lead;
 
 #[test]
 fn logging_out_sends_several_signals_at_once_and_the_song_goes_on() {
@@ -52,7 +53,7 @@ fn second_ctrl_c_a_second_later_ends_what_waits_to_be_copied_and_a_hang_up_does_
     sender.wait_events("stats", told() + 3);
     sender.signal(SIGHUP);
     sender.wait_events("stats", told() + 1);
-    assert!(sender.runs());
+    assert!(sender.is_running());
     sender.signal(SIGINT);
     sender.finish().exits(130);
     drop(listener);

@@ -11,11 +11,11 @@ use std::process::{Command, Stdio};
 use nix::sys::signal::Signal;
 use opus::{Channels, Decoder};
 use serde_json::Value;
+use testkit::sound::{strength, wav};
+use testkit::{Process, Studio, TIMEOUT, named};
 
-use crate::cli::encoding::bare_packets;
-use crate::cli::scene::{api, assert_left_the_lead, request, studio_with, wait_played};
-use crate::cli::sound::{strength, wav};
-use crate::cli::support::{PATIENCE, Process, Studio, named};
+use crate::encoding::bare_packets;
+use crate::scene::{api, assert_left_the_lead, request, studio_with, wait_played};
 
 /// The melody: each note lasts half a second, and holds whole periods in a tenth of a second.
 const NOTES: [u16; 10] = [300, 400, 500, 600, 700, 800, 900, 1_000, 1_100, 1_200];
@@ -27,7 +27,10 @@ const SEND: &str = "send song.wav --buffer 2s --events -";
 #[test]
 fn a_song_is_heard_sample_for_sample() {
     let studio = studio_with_song();
-    let rooms = [room(&studio, "one", ""), room(&studio, "two", "--no-standby")];
+    let rooms = [
+        room(&studio, "one", ""),
+        room(&studio, "two", "--no-standby"),
+    ];
     studio.run(SEND).exits(0);
     assert_heard_the_song(&studio, rooms);
 }
@@ -35,9 +38,14 @@ fn a_song_is_heard_sample_for_sample() {
 #[test]
 fn a_killed_sender_is_not_missed() {
     let studio = studio_with_song();
-    let rooms = [room(&studio, "heir", ""), room(&studio, "other", "--no-standby")];
+    let rooms = [
+        room(&studio, "heir", ""),
+        room(&studio, "other", "--no-standby"),
+    ];
     let sender = studio.start(SEND);
-    rooms[0].process.wait_event_that("replica", |copy| copy["complete"] == true);
+    rooms[0]
+        .process
+        .wait_event_that("replica", |copy| copy["complete"] == true);
     sender.signal(Signal::SIGKILL);
     let [heir, _] = assert_heard_the_song(&studio, rooms);
     assert!(!named(&heir, "took_over").is_empty(), "{heir:?}");
@@ -46,7 +54,10 @@ fn a_killed_sender_is_not_missed() {
 #[test]
 fn ctrl_c_hands_the_song_over() {
     let studio = studio_with_song();
-    let rooms = [room(&studio, "heir", ""), room(&studio, "other", "--no-standby")];
+    let rooms = [
+        room(&studio, "heir", ""),
+        room(&studio, "other", "--no-standby"),
+    ];
     let sender = studio.start(SEND);
     sender.wait_event("safe");
     sender.signal(Signal::SIGINT);
@@ -59,7 +70,11 @@ fn ctrl_c_hands_the_song_over() {
 fn a_song_uploaded_to_a_listener_is_heard_in_every_room() {
     let studio = studio_with_song();
     let rooms = [
-        room(&studio, "host", &format!("--buffer 2s --http {}", api(&studio))),
+        room(
+            &studio,
+            "host",
+            &format!("--buffer 2s --http {}", api(&studio)),
+        ),
         room(&studio, "other", "--buffer 2s"),
     ];
     rooms[0].process.wait_event("stats");
@@ -74,7 +89,10 @@ fn with_a_passphrase_a_stranger_cannot_stop_the_song() {
     let studio = studio_with_song();
     studio.run("key").exits(0);
     studio.run("key --key-file wrong").exits(0);
-    let rooms = [room(&studio, "heir", ""), room(&studio, "other", "--no-standby")];
+    let rooms = [
+        room(&studio, "heir", ""),
+        room(&studio, "other", "--no-standby"),
+    ];
     let sender = studio.start(SEND);
     sender.wait_event("track");
     let strangers = ["stop --no-key", "stop --key-file wrong"].map(|line| studio.start(line));
@@ -91,17 +109,33 @@ fn an_mpd_client_skips_to_the_next_song() {
     fs::write(studio.path("song.wav"), wav(48_000, &melody(), &[])).unwrap();
     let room = room(&studio, "room", "");
     let at = api(&studio);
-    let sender = studio.start(&format!("send first.wav song.wav --buffer 2s --mpd {at} --events -"));
+    let sender = studio.start(&format!(
+        "send first.wav song.wav --buffer 2s --mpd {at} --events -"
+    ));
     sender.wait_event_that("safe", |event| event["title"] == "song");
     wait_played(&room.process, 25);
 
     let mut client = TcpStream::connect(at).unwrap();
-    client.set_read_timeout(Some(PATIENCE)).unwrap();
-    client.write_all(b"playlistinfo\nnext\ncurrentsong\nclose\n").unwrap();
+    client.set_read_timeout(Some(TIMEOUT)).unwrap();
+    client
+        .write_all(b"playlistinfo\nnext\ncurrentsong\nclose\n")
+        .unwrap();
     let mut said = String::new();
     client.read_to_string(&mut said).unwrap();
-    let lines = said.lines().filter(|line| ["OK", "ACK", "Title"].iter().any(|word| line.starts_with(word)));
-    let expected = ["OK MPD 0.23.5", "Title: first", "Title: song", "OK", "OK", "Title: song", "OK"];
+    let lines = said.lines().filter(|line| {
+        ["OK", "ACK", "Title"]
+            .iter()
+            .any(|word| line.starts_with(word))
+    });
+    let expected = [
+        "OK MPD 0.23.5",
+        "Title: first",
+        "Title: song",
+        "OK",
+        "OK",
+        "Title: song",
+        "OK",
+    ];
     assert_eq!(lines.collect::<Vec<_>>(), expected, "{said}");
 
     room.process.finish().exits(0);
@@ -113,7 +147,10 @@ fn an_mpd_client_skips_to_the_next_song() {
 fn internet_radio_is_heard_with_its_title() {
     let studio = studio_with_song();
     let mp3 = Command::new("ffmpeg")
-        .args("-v error -stream_loop 5 -i song.wav -write_xing 0 -id3v2_version 0 -f mp3 -".split(' '))
+        .args(
+            "-v error -stream_loop 5 -i song.wav -write_xing 0 -id3v2_version 0 -f mp3 -"
+                .split(' '),
+        )
         .current_dir(&studio.dir)
         .stdin(Stdio::null())
         .output()
@@ -122,7 +159,9 @@ fn internet_radio_is_heard_with_its_title() {
     let line = format!("send {} --buffer 2s", serve_radio(mp3.stdout));
     let room = room(&studio, "room", "");
     let sender = studio.start_with(&[("NO_PROXY", "*")], &line);
-    room.process.wait_event_that("track", |track| track["artist"] == "Zoë" && track["title"] == "Scales");
+    room.process.wait_event_that("track", |track| {
+        track["artist"] == "Zoë" && track["title"] == "Scales"
+    });
     wait_played(&room.process, 250);
     studio.run("stop").exits(0);
     sender.finish().exits(0);
@@ -176,7 +215,11 @@ fn assert_heard_the_song(studio: &Studio, rooms: [Room; 2]) -> [Vec<Value>; 2] {
         assert_eq!(named(&events, "off_air")[0]["reason"], "ended", "{name}");
         let heard = studio.recording(&format!("{name}.wav"));
         let pairs = heard.chunks(FRAME).zip(expected.chunks(FRAME));
-        let wrong: Vec<_> = (0..).zip(pairs).filter(|(_, (one, other))| one != other).map(|(frame, _)| frame).collect();
+        let wrong: Vec<_> = (0..)
+            .zip(pairs)
+            .filter(|(_, (one, other))| one != other)
+            .map(|(frame, _)| frame)
+            .collect();
         assert!(
             wrong.is_empty() && heard.len() == expected.len(),
             "{name}: {} of {} frames, and these differ: {wrong:?}",
@@ -189,10 +232,16 @@ fn assert_heard_the_song(studio: &Studio, rooms: [Room; 2]) -> [Vec<Value>; 2] {
 
 /// The pitches that sound at full strength for at least 0.3 s, in order. A note with a gap in it is missing, or listed twice.
 fn notes(sound: &[i16]) -> Vec<u16> {
-    let pitch = |tenth| (200..=1_200).step_by(100).find(|hz| strength(tenth, f64::from(*hz)) > 14_000.0);
+    let pitch = |tenth| {
+        (200..=1_200)
+            .step_by(100)
+            .find(|hz| strength(tenth, f64::from(*hz)) > 14_000.0)
+    };
     let pitches: Vec<_> = sound.chunks_exact(5 * FRAME).map(pitch).collect();
     let runs = pitches.chunk_by(|one, next| one == next);
-    runs.filter(|run| run.len() >= 3).filter_map(|run| run[0]).collect()
+    runs.filter(|run| run.len() >= 3)
+        .filter_map(|run| run[0])
+        .collect()
 }
 
 /// Serves `mp3` to one client as a SHOUTcast stream with a title, and keeps the connection open. Returns its URL.

@@ -10,10 +10,11 @@ use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{FrameIndex, PlanDigest, StationId, Term};
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::network::{Witness, heckle};
+use testkit::sound::blocks;
+use testkit::{Process, Studio, TIMEOUT, named};
 
-use crate::cli::network::{Witness, heckle};
-use crate::cli::sound::blocks;
-use crate::cli::support::{PATIENCE, Process, Studio, cannot, named};
+use crate::scene::{api, get, json, node, request, sender, status_when, studio_with};
 
 #[test]
 fn without_a_station_status_and_stop_exit_3_after_a_second() {
@@ -246,7 +247,15 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
     let studio = Studio::new();
     studio.tone("a tone.wav", 3_000, 440.0);
     let _sender = {
-        let mut command = studio.command(["send", "a tone.wav", "--buffer", "5s", "--events", "-", "--http"]);
+        let mut command = studio.command([
+            "send",
+            "a tone.wav",
+            "--buffer",
+            "5s",
+            "--events",
+            "-",
+            "--http",
+        ]);
         command.arg(api(&studio).to_string());
         let sender = Process::spawn(command);
         sender.wait_event("track");
@@ -259,7 +268,7 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
         if !programme["tracks"][0]["frames"].is_null() {
             break programme;
         }
-        assert!(began.elapsed() < PATIENCE, "{programme}");
+        assert!(began.elapsed() < TIMEOUT, "{programme}");
         std::thread::sleep(Duration::from_millis(50));
     };
     let track = programme["tracks"][0]["track"].as_str().unwrap().to_owned();
@@ -282,7 +291,8 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
             "json",
         ])
         .arg(studio.path("out.opus"))
-        .output().expect("this test needs ffprobe, which comes with ffmpeg");
+        .output()
+        .expect("this test needs ffprobe, which comes with ffmpeg");
     assert!(
         probe.status.success(),
         "{}",
@@ -378,13 +388,15 @@ fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwis
     let sender = studio.start("send one.wav --quorum 2 --name kitchen --events -");
     let warning = sender.wait_event("warning");
     let text = warning["text"].as_str().unwrap();
-    assert!(text.contains("2 nodes have to agree"), "{text}");
+    assert!(text.contains("2 computers must agree"), "{text}");
     assert!(named(&sender.events(), "on_air").is_empty());
     // It waits for anybody, one that will not take over too; and what another one wants does not count.
     let first = studio.start("listen --output null --no-standby --quorum 3 --events -");
     sender.wait_event("on_air");
     first.wait_event("tuned_in");
-    first.wait_event_that("warning", |warning| warning["text"].as_str().unwrap().contains("set it to 2"));
+    first.wait_event_that("warning", |warning| {
+        warning["text"].as_str().unwrap().contains("set it to 2")
+    });
     let status: Value =
         serde_json::from_slice(&studio.run("status --json").exits(0).stdout).unwrap();
     assert_eq!(status["quorum"], 2);

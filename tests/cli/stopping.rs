@@ -7,10 +7,11 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
+use testkit::network::Witness;
+use testkit::sound::{blocks, raw_samples, strength, tone, wav};
+use testkit::{Process, Studio, named};
 
-use crate::cli::network::Witness;
-use crate::cli::sound::{blocks, raw_samples, strength, tone, wav};
-use crate::cli::support::{Process, Studio, named};
+use crate::scene::{assert_left_the_lead, studio_with, wait_played};
 
 const SIGNALS: [Signal; 3] = [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP];
 

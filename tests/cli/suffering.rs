@@ -11,8 +11,9 @@ use lanradio::wire::control::{Hello, Message};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, Report, Totals};
 use lanradio::wire::{NodeId, StationId};
 use serde_json::Value;
+use testkit::{Process, Studio, TIMEOUT, named};
 
-use crate::cli::support::{PATIENCE, Process, Studio, named};
+use crate::scene::{api, node, status, status_when, studio_with};
 
 /// A listener that only says that it is there, and how it fares.
 struct Made<'a> {
@@ -134,7 +135,7 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
     let table = String::from_utf8(table.stdout).unwrap();
     let lines: Vec<_> = table.lines().collect();
     let at = lines.iter().position(|line| line.contains("role")).unwrap();
-    let summary = "sent by kitchen · 2 listening, 1 with trouble (!)";
+    let summary = "sent by kitchen · 2 listening, 1 with problems (!)";
     assert_eq!(lines[at - 2], summary);
     assert!(lines[at + 1].starts_with("! attic "), "{table}");
     assert!(
@@ -174,7 +175,7 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
         let said = sender.stderr();
         let last = said.rsplit('\r').find(|line| line.contains("♪ "));
         let last = last.unwrap().to_owned();
-        if !last.contains("gaps") || begun.elapsed() > PATIENCE {
+        if !last.contains("gaps") || begun.elapsed() > TIMEOUT {
             break last;
         }
         thread::sleep(Duration::from_millis(50));

@@ -1,26 +1,17 @@
 //! Terminal output: a status line cut to the width, plain lines elsewhere, and colours only where wanted.
 
 use std::process::Command;
-use std::time::Duration;
 
-use nix::sys::signal::Signal;
+use testkit::{Finished, Process, Studio, named};
 use unicode_width::UnicodeWidthStr;
-
-use crate::cli::support::{Finished, Process, Studio, named, tagged};
 
 /// A title that is dangerous (escape sequences, C1 controls, line breaks) and long and wide.
 const TITLE: &str = "Evil\u{1b}[31mRed\u{7}\r\nTwo\u{9b}2J\u{85}Three \u{97f3}\u{697d}\u{97f3}\u{697d}\u{97f3}\u{697d} and a very long tail \
                      that does not fit on any line of any terminal that a sane person has on a desk";
 
-
-
 /// A listener (on a terminal of `columns`, if any) that hears the nasty programme; what it and its sender printed.
-fn watch(
-    studio: &Studio,
-    columns: Option<u16>,
-    extra: &[&str],
-) -> (Finished, Finished) {
-    tagged(studio, "nasty.flac", 2_600, TITLE, "Mallory\u{1b}]0;owned\u{7}");
+fn watch(studio: &Studio, columns: Option<u16>, extra: &[&str]) -> (Finished, Finished) {
+    studio.tagged("nasty.flac", 2_600, TITLE, "Mallory\u{1b}]0;owned\u{7}");
     let command = |line: &[&str]| -> Command {
         let mut command = studio.command(line);
         command.args(extra);
@@ -188,42 +179,4 @@ fn interface_is_printed_at_start() {
         .run("listen --output null --timeout 100ms")
         .exits(3)
         .says(&["lo", &studio.group()]);
-}
-
-#[test]
-fn long_waits_and_long_programmes_are_told_about_in_plain_lines() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 11_500, 440.0);
-    let listener = studio.listener("listen --output null --once");
-    let sender = studio.start("send a.wav");
-    let alone = Studio::new();
-    let waiting = alone.start("listen --output null");
-
-    waiting.wait_stderr("waiting for it on lo");
-    let waited = waiting.age();
-    assert!(
-        waited >= Duration::from_millis(900),
-        "where it waits is said after 1 s, not {waited:?}"
-    );
-    assert!(!waiting.stderr().contains("firewall"), "that comes later");
-    waiting.wait_stderr("firewall");
-    assert!(
-        waiting.age() > Duration::from_secs(9),
-        "the hint comes after 10 s, not {:?}",
-        waiting.age()
-    );
-    waiting.signal(Signal::SIGINT);
-    waiting
-        .finish()
-        .exits(0)
-        .says(&["firewall", "docker", "host", "wi-fi", "--interface"])
-        .says_not(&["\r"]);
-
-    // What goes on as it should is no news.
-    for process in [sender, listener] {
-        process
-            .finish()
-            .exits(0)
-            .says_not(&["concealed", "encoded"]);
-    }
 }

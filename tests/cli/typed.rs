@@ -4,13 +4,12 @@ use std::fs;
 use std::io::Write;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::thread;
 
 use serde_json::Value;
-
-use crate::cli::sound::strength;
-use crate::cli::support::{Process, Studio, cannot, named};
+use testkit::sound::strength;
+use testkit::{Process, Studio, named, require};
 
 /// What plays, in order, by the events of its sender.
 fn titles(events: &[Value]) -> Vec<String> {
@@ -65,7 +64,7 @@ fn picture_beside_music_is_left_out_without_advice() {
     fs::write(studio.path("cover.jpg"), [0xFF, 0xD8, 0xFF, 0xE0]).unwrap();
     let sender = studio.run("send cover.jpg x.wav --events -").exits(0);
     assert_eq!(titles(&sender.events()), ["x"]);
-    let said = "not music files, so left out: cover.jpg";
+    let said = "skipping files that are not music: cover.jpg";
     sender
         .says(&[said])
         .says_not(&["ffmpeg", "skipped", "warning"]);
@@ -129,17 +128,10 @@ fn address_of_another_scheme_is_answered_with_a_command_that_plays_it() {
     assert!(command.ends_with("| lanradio send -"), "{command}");
     require("ffmpeg");
     let listener = studio.listener("listen -o heard.wav --once");
-    let program = Path::new(env!("CARGO_BIN_EXE_lanradio")).parent().unwrap();
+    let program = Path::new(testkit::binary()).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
-    let mut shell = Command::new("sh");
+    let mut shell = studio.program("sh");
     shell.arg("-c").arg(command).env("PATH", path);
-    for (key, value) in studio.command([""; 0]).get_envs() {
-        if let Some(value) = value {
-            shell.env(key, value);
-        }
-    }
-    shell.current_dir(&studio.dir).stdin(Stdio::null());
-    shell.stdout(Stdio::piped()).stderr(Stdio::piped());
     Process::spawn(shell).finish().exits(0);
     listener.finish().exits(0);
     let heard = studio.recording("heard.wav");

@@ -7,13 +7,15 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use testkit::sound::{tone, wav};
+use testkit::{Process, Studio, TIMEOUT};
 
-use crate::cli::support::{PATIENCE, Process, Studio};
+use crate::scene::api;
 
 /// Begins to send a file: its first `sent` bytes.
 fn begin(at: SocketAddr, request: &str, file: &[u8], sent: usize) -> TcpStream {
     let mut stream = TcpStream::connect(at).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     let length = file.len();
     let head = format!("{request} HTTP/1.0\r\nhost: {at}\r\ncontent-length: {length}\r\n\r\n");
     stream.write_all(head.as_bytes()).unwrap();
@@ -83,11 +85,7 @@ fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
     listener.wait_event_that("track", |track| track["title"] == "first");
     let standby = studio.start("listen --output null --events -");
     standby.wait_event("tuned_in");
-    let (_, last) = send(
-        at,
-        "POST /api/v1/songs?name=last.wav",
-        &song(550.0),
-    );
+    let (_, last) = send(at, "POST /api/v1/songs?name=last.wav", &song(550.0));
     assert_eq!(last[1]["safe_on"], 1, "{last:?}");
     let before = format!(
         "PUT /api/v1/songs/third.wav?before={}",
@@ -138,14 +136,14 @@ fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
             .filter(|target| target.starts_with(studio.path("spool")))
             .count()
     };
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     while held() == 0 {
         assert!(Instant::now() < until, "nothing is kept");
         thread::sleep(Duration::from_millis(10));
     }
     assert_eq!(spooled(&studio), 0);
     listener.signal(nix::sys::signal::Signal::SIGKILL);
-    assert!(listener.try_finish(PATIENCE).is_some());
+    assert!(listener.try_finish(TIMEOUT).is_some());
     assert_eq!(spooled(&studio), 0);
     drop(half);
 }

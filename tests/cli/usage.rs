@@ -2,8 +2,8 @@
 
 use std::thread;
 
-use crate::cli::pseudo_terminal::terminal_stdin;
-use crate::cli::support::{Process, Studio};
+use testkit::pseudo_terminal::terminal_stdin;
+use testkit::{Process, Studio};
 
 /// A command line that must be refused, and what the refusal must mention.
 type Refusal = (&'static str, &'static [&'static str]);
@@ -83,7 +83,7 @@ const SHAPES: &[Refusal] = &[
     ("listen --output=", &["--output", "default"]),
     (
         "send a.wav --buffer auto",
-        &["--buffer auto", "for listen", "write a duration"],
+        &["--buffer auto", "only with listen", "give a duration"],
     ),
     ("send a.wav --min-buffer 60ms", &["--min-buffer"]),
     (
@@ -100,7 +100,7 @@ const SHAPES: &[Refusal] = &[
     ),
     (
         "listen --output null --buffer auto --min-buffer 3s",
-        &["--min-buffer 3s", "--max-buffer 2s", "give both"],
+        &["--min-buffer 3s", "--max-buffer 2s", "set both"],
     ),
     ("devices extra", &["extra"]),
     ("listen --output file:", &["--output"]),
@@ -123,7 +123,7 @@ const DELAYS: &[Refusal] = &[
     ("listen --output null --delay --10ms", &["--delay"]),
     (
         "listen --output null --buffer 100ms --delay -61ms",
-        &["--delay", "40ms short of the buffer", "-60ms"],
+        &["--delay", "leave 40ms of the buffer", "-60ms"],
     ),
     ("send a.wav --delay 10ms", &["--delay"]),
     ("listen --output null --listen", &["--listen"]),

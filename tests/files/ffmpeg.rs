@@ -1,57 +1,15 @@
 //! ffmpeg as the maker of test files and as the reference decoder.
 
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::music::{self, Layout};
 use crate::table::Kind;
 
-/// A folder for one test's files, removed at its end unless LANRADIO_KEEP says otherwise.
-pub(crate) struct Folder(pub(crate) PathBuf);
-
-impl Folder {
-    /// None (after saying so) where there is no ffmpeg; a failure under `CI=true`.
-    pub(crate) fn with_ffmpeg() -> Option<Folder> {
-        let found = Command::new("ffmpeg").arg("-version").output().is_ok();
-        if found {
-            return Some(Folder::new());
-        }
-        assert!(
-            std::env::var("CI").as_deref() != Ok("true"),
-            "these tests need ffmpeg, and CI=true allows no skipping"
-        );
-        // Not `eprintln!`, which a test that passes swallows.
-        let _ = writeln!(std::io::stderr(), "SKIPPED: a test of files needs ffmpeg");
-        None
-    }
-
-    pub(crate) fn new() -> Folder {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let name = format!("lanradio-files-{}-{number}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir(&path).unwrap();
-        Folder(path)
-    }
-
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.0.join(name)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        if std::env::var_os("LANRADIO_KEEP").is_none() {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
-}
-
 /// Runs ffmpeg with these arguments; what it wrote to standard output, or what it complained of.
 pub(crate) fn try_run<S: AsRef<std::ffi::OsStr>>(arguments: &[S]) -> Result<Vec<u8>, String> {
+    testkit::require("ffmpeg");
     let output = Command::new("ffmpeg")
         .args(["-nostdin", "-hide_banner", "-v", "error", "-y"])
         .args(arguments)

@@ -12,11 +12,12 @@ use lanradio::media::track_encoder::TrackEncoder;
 use lanradio::sources::encoder::{Encoded, Encoder, Next};
 use lanradio::wire::TrackId;
 use lanradio::wire::apart::LAP_FRAMES;
+use testkit::Studio;
 
 use crate::decoded::each;
-use crate::ffmpeg::{self, Folder};
+use crate::ffmpeg;
 use crate::music;
-use crate::programme::{Running, random_group, recording};
+use crate::programme::heard_by_a_listener;
 
 const PITCH_HZ: f64 = 440.0;
 const LOUDNESS: f64 = 0.4;
@@ -45,7 +46,7 @@ const FORMATS: [Format; 9] = [
 ];
 
 /// The tone from one moment to another, as a file.
-fn part(folder: &Folder, format: &Format, from_s: f64, until_s: f64) -> PathBuf {
+fn part(folder: &Studio, format: &Format, from_s: f64, until_s: f64) -> PathBuf {
     let Format(ending, rate, options) = format;
     let at = |seconds: f64| (seconds * f64::from(*rate)).round() as u64;
     let value = |at: u64| LOUDNESS * (TAU * PITCH_HZ * at as f64 / f64::from(*rate)).sin();
@@ -131,7 +132,7 @@ fn worst_ms(samples: &[f32], at: usize) -> f64 {
 
 #[test]
 fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     // Where the tone is loudest a click would be, too.
     let cut = 308.25 / PITCH_HZ;
     let parts = each(&FORMATS, |format| {
@@ -154,7 +155,7 @@ fn a_tone_that_was_cut_in_two_is_whole_for_every_pair_of_formats() {
 
 #[test]
 fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let second = 0.50123;
     let starts: Vec<f64> = (0..FORMATS.len())
         .map(|part| part as f64 * second)
@@ -162,25 +163,8 @@ fn a_tone_in_nine_files_is_heard_without_a_silent_millisecond() {
     let files: Vec<PathBuf> = (FORMATS.iter().zip(&starts))
         .map(|(format, start)| part(&folder, format, *start, start + second))
         .collect();
-    let (ip, port) = random_group();
-    let group = format!("{ip}:{port}");
-    let arguments = [
-        "listen",
-        "--once",
-        "--timeout",
-        "30s",
-        "--output",
-        "file:heard.wav",
-    ];
-    let mut listener = Running::start(&folder.0, &group, &arguments);
-    listener.wait_said("lo");
-    // With a buffer that a busy machine does not empty.
-    let mut arguments = vec!["send", "--buffer", "5s"];
-    arguments.extend(files.iter().map(|file| file.to_str().unwrap()));
-    let mut sender = Running::start(&folder.0, &group, &arguments);
-    assert_eq!(sender.code(), Some(0), "{}", sender.said());
-    assert_eq!(listener.code(), Some(0), "{}", listener.said());
-    let [left, _] = recording(&folder.path("heard.wav"));
+    let files: Vec<&Path> = files.iter().map(PathBuf::as_path).collect();
+    let [left, _] = heard_by_a_listener(&folder, &files);
     let sounds = LOOKAHEAD + MS..LOOKAHEAD + (second * 48_000.0) as usize * FORMATS.len() - MS;
     for from in sounds.step_by(MS) {
         // In any three milliseconds the tone has been at its loudest.
@@ -199,7 +183,7 @@ fn is_silent(samples: &[f32]) -> bool {
 
 #[test]
 fn each_part_of_a_tone_can_be_heard_without_the_other() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let cut = 308.25 / PITCH_HZ;
     for format in FORMATS.iter().filter(|format| format.2.is_empty()) {
         let files = [
@@ -242,7 +226,7 @@ fn each_part_of_a_tone_can_be_heard_without_the_other() {
 
 #[test]
 fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let files = [(0.0, 5.0), (5.0, 9.99)];
     let files = files.map(|(from, until)| part(&folder, &FORMATS[1], from, until));
     for (looped, order) in [
@@ -300,7 +284,7 @@ fn decoded(packets: &[Vec<u8>]) -> Vec<f32> {
 
 #[test]
 fn a_loop_of_any_length_goes_round_without_a_gap() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     // Whole periods, so that the tone could go on for ever; and 200 frames, more or less.
     for periods in [1_760.0, 1_764.0, 1_771.0] {
         for format in FORMATS.iter().filter(|format| format.2.is_empty()) {

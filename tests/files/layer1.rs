@@ -3,8 +3,9 @@
 //! There is no filter bank: the subbands hold random numbers, different ones left and right. Every decoder must make the same
 //! sound of them.
 
+use testkit::Studio;
+
 use crate::decoded::compare;
-use crate::ffmpeg::Folder;
 use crate::music::Dice;
 use crate::table::{Kind, TABLE};
 
@@ -72,7 +73,7 @@ pub(crate) fn file(frames: usize) -> Vec<u8> {
 
 #[test]
 fn mpeg_layer_1_is_heard_in_full_and_as_ffmpeg_hears_it() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let kind = Kind {
         name: "layer1.mp1",
         knows_its_length: false,

@@ -3,35 +3,157 @@
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
-
-use socket2::{Domain, Socket, Type};
+use std::time::Duration;
 
 use lanradio::media::source::Source;
+use socket2::{Domain, Socket, Type};
+use testkit::{Process, Studio, TIMEOUT};
 
-use crate::ffmpeg::{self, Folder};
+use crate::decoded::each;
+use crate::ffmpeg;
 use crate::music::STEREO;
-use crate::programme::{PATIENCE, Running, random_group};
 
-/// The promise, 250 ms of which are spent listening for a station; `make proof` asks for it.
-const FIRST_PACKET: Duration = Duration::from_millis(500);
-/// Starts of each file there, of which the median counts: single ones stall with a busy machine.
-const STARTS: usize = 7;
+/// File names, and ffmpeg's options for them.
+const FORMATS: [(&str, &[&str]); 5] = [
+    ("long.mp3", &["-b:a", "128k"]),
+    ("long-no-header.mp3", &["-q:a", "4"]),
+    ("long.m4a", &["-c:a", "aac"]),
+    ("long.opus", &["-c:a", "libopus"]),
+    ("long.mkv", &["-c:a", "libvorbis"]),
+];
 
-/// An hour in a few seconds: a minute of music, 60 times in a row without being decoded.
-fn hour(folder: &Folder, name: &str, options: &[&str]) -> PathBuf {
-    let minute = folder.path(&format!("minute-{name}"));
-    ffmpeg::encode(&minute, 48_000, STEREO, 60.0, options).unwrap();
-    let path = folder.path(name);
-    let (minute, hour) = (minute.to_str().unwrap(), path.to_str().unwrap());
-    let mut arguments = vec!["-stream_loop", "59", "-i", minute, "-c", "copy"];
+#[test]
+fn long_files_state_their_length_and_start() {
+    start_each_format(10.0, 12);
+}
+
+mod soak {
+    use super::*;
+
+    #[test]
+    #[ignore = "run by make soak"]
+    fn hour_long_files_state_their_length_and_start() {
+        start_each_format(60.0, 60);
+    }
+
+    #[test]
+    #[ignore = "run by make soak"]
+    fn an_hour_takes_the_documented_memory_and_is_decoded_to_its_end() {
+        let studio = Studio::new();
+        let path = repeated(&studio, ("hour.mp3", &["-b:a", "192k"]), 60.0, 60);
+        let (_, sender) = first_packet(&studio, &path);
+        // All of it is encoded once the peak has not grown for ten seconds.
+        let (mut peak_mib, mut still) = (0.0, 0);
+        while still < 10 {
+            std::thread::sleep(Duration::from_secs(1));
+            let now = sender.peak_memory_kib() as f64 / 1024.0;
+            still = if now > peak_mib + 0.1 { 0 } else { still + 1 };
+            peak_mib = now;
+        }
+        assert!(
+            (50.0..=70.0).contains(&peak_mib),
+            "{peak_mib:.1} MiB, not 10 MiB and 1 MiB a minute"
+        );
+        let mut source = Source::open(&path).unwrap();
+        let (mut samples, mut heard) = (Vec::new(), 0);
+        while source.read(&mut samples).unwrap() > 0 {
+            heard += samples.len() / 2;
+            samples.clear();
+        }
+        assert!(
+            (heard as f64 / 48_000.0 - 3_600.0).abs() < 5.0,
+            "{heard} samples"
+        );
+    }
+}
+
+mod figures {
+    use testkit::figure::{Figure, Goal, Topic};
+
+    use super::*;
+
+    #[test]
+    #[ignore = "measured by make figures"]
+    fn hour_long_files_start_at_once() {
+        let folder = Studio::new();
+        let starts_ms = |format| {
+            let path = repeated(&folder, format, 60.0, 60);
+            let start = |_| first_packet(&Studio::new(), &path).0.as_secs_f64() * 1e3;
+            let mut starts: Vec<f64> = (0..7).map(start).collect();
+            starts.sort_by(f64::total_cmp);
+            fs::remove_file(&path).unwrap();
+            starts
+        };
+        let slowest = FORMATS
+            .into_iter()
+            .map(starts_ms)
+            .max_by(|one, other| one[3].total_cmp(&other[3]));
+        Figure {
+            topic: Topic::Latency,
+            what: "From starting `send` with a one-hour file to its first packet".into(),
+            unit: "ms",
+            values: slowest.unwrap(),
+            goal: Some(Goal::AtMost(500.0)),
+            method: "Seven starts on the loopback interface with the slowest of MP3 (with and without a header), M4A, Opus and Matroska. 250 ms of it are spent looking for a running station.".into(),
+        }
+        .record();
+    }
+}
+
+fn start_each_format(piece_s: f64, pieces: u32) {
+    each(&FORMATS, |&(name, options)| {
+        let studio = Studio::new();
+        let path = repeated(&studio, (name, options), piece_s, pieces);
+        first_packet(&studio, &path);
+        let stated = Source::open(&path).unwrap().known_samples();
+        let share = stated.map(|samples| samples as f64 / 48_000.0 / (piece_s * f64::from(pieces)));
+        // Without a header the length is an estimate from the bitrate of the first frames.
+        let tolerance = if name.contains("no-header") {
+            0.2
+        } else {
+            0.01
+        };
+        assert!(
+            share.is_none_or(|share| (share - 1.0).abs() < tolerance),
+            "{name} states {share:?} of its length"
+        );
+    });
+}
+
+/// Makes a long file quickly: one piece of music is encoded, and its packets are repeated.
+fn repeated(
+    studio: &Studio,
+    (name, options): (&str, &[&str]),
+    piece_s: f64,
+    pieces: u32,
+) -> PathBuf {
+    let piece = studio.path(&format!("piece-{name}"));
+    ffmpeg::encode(&piece, 48_000, STEREO, piece_s, options).unwrap();
+    let (path, repeats) = (studio.path(name), (pieces - 1).to_string());
+    let mut arguments = vec![
+        "-stream_loop",
+        &repeats,
+        "-i",
+        piece.to_str().unwrap(),
+        "-c",
+        "copy",
+    ];
     if name.contains("no-header") {
         arguments.extend(["-write_xing", "0", "-id3v2_version", "0"]);
     }
-    arguments.push(hour);
+    arguments.push(path.to_str().unwrap());
     ffmpeg::try_run(&arguments).unwrap();
     path
+}
+
+/// The time from the start of `send` to its first packet, and the sender, which still runs.
+fn first_packet(studio: &Studio, file: &Path) -> (Duration, Process) {
+    let ears = ears(SocketAddrV4::new(studio.ip, studio.port));
+    ears.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let sender = Process::spawn(studio.command([Path::new("send"), file]));
+    let heard = ears.recv(&mut [0; 2048]);
+    assert!(heard.is_ok(), "nothing was sent: {}", sender.stderr());
+    (sender.age(), sender)
 }
 
 /// A socket that hears the group, beside anybody else.
@@ -43,95 +165,4 @@ fn ears(group: SocketAddrV4) -> UdpSocket {
     ears.join_multicast_v4(group.ip(), &Ipv4Addr::LOCALHOST)
         .unwrap();
     ears
-}
-
-/// From the start of `send` to its first packet; the sender still runs.
-fn first_packet(folder: &Folder, file: &Path) -> (Duration, Running) {
-    let (ip, port) = random_group();
-    let ears = ears(SocketAddrV4::new(ip, port));
-    ears.set_read_timeout(Some(PATIENCE)).unwrap();
-    let began = Instant::now();
-    let file = file.to_str().unwrap();
-    let sender = Running::start(&folder.0, &format!("{ip}:{port}"), &["send", file]);
-    let heard = ears.recv(&mut [0; 2048]);
-    assert!(heard.is_ok(), "nothing was sent: {}", sender.said());
-    (began.elapsed(), sender)
-}
-
-#[test]
-fn hour_long_files_begin_at_once() {
-    let folder = Folder::new();
-    for (name, options) in [
-        ("hour.mp3", &["-b:a", "128k"][..]),
-        ("hour-no-header.mp3", &["-q:a", "4"]),
-        ("hour.m4a", &["-c:a", "aac"]),
-        ("hour.opus", &["-c:a", "libopus"]),
-        ("hour.mkv", &["-c:a", "libvorbis"]),
-    ] {
-        let path = hour(&folder, name, options);
-        let starts = if crate::proof() { STARTS } else { 1 };
-        let mut firsts: Vec<_> = (0..starts)
-            .map(|_| first_packet(&folder, &path).0)
-            .collect();
-        firsts.sort();
-        println!("{name}: first packet after {firsts:?}");
-        let median = firsts[starts / 2];
-        assert!(
-            !crate::proof() || median < FIRST_PACKET,
-            "{name}: {firsts:?}"
-        );
-        let promised = Source::open(&path).unwrap().known_samples();
-        let seconds = promised.map(|samples| samples as f64 / 48_000.0);
-        println!("{name}: {seconds:?} s");
-        // Without a header the length is an estimate from the bitrate of the first frames.
-        let off = if name.contains("no-header") {
-            0.2
-        } else {
-            0.01
-        };
-        let an_hour = seconds.is_none_or(|seconds| (seconds / 3_600.0 - 1.0f64).abs() < off);
-        assert!(an_hour, "{name} promises {seconds:?} s");
-        fs::remove_file(&path).unwrap();
-    }
-}
-
-/// Minutes long, so only in the proof: all of an hour in memory, and played to its end by the library.
-#[test]
-fn hour_in_memory_takes_what_is_promised() {
-    if !crate::proof() {
-        return;
-    }
-    let folder = Folder::new();
-    let path = hour(&folder, "hour.mp3", &["-b:a", "192k"]);
-    let (_, sender) = first_packet(&folder, &path);
-    let peak = || {
-        let status = fs::read_to_string(format!("/proc/{}/status", sender.child.id())).unwrap();
-        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-        let kib = line.unwrap().trim().strip_suffix(" kB").unwrap();
-        kib.parse::<f64>().unwrap() / 1024.0
-    };
-    let mut last = 0.0;
-    // All of it is encoded when nothing is added any more.
-    let mut still = 0;
-    while still < 10 {
-        sleep(Duration::from_secs(1));
-        let now = peak();
-        still = if now > last + 0.1 { 0 } else { still + 1 };
-        last = now;
-    }
-    println!("an hour at 128 kbit/s: {last:.1} MiB");
-    assert!(
-        (50.0..=70.0).contains(&last),
-        "10 MiB and 1 a minute were promised, {last:.1} taken"
-    );
-    let mut source = Source::open(&path).unwrap();
-    let (mut samples, mut heard) = (Vec::new(), 0);
-    while source.read(&mut samples).unwrap() > 0 {
-        heard += samples.len() / 2;
-        samples.clear();
-    }
-    assert!(
-        (heard as f64 / 48_000.0 - 3_600.0).abs() < 5.0,
-        "{heard} samples"
-    );
 }

@@ -5,12 +5,13 @@
 //! binary. Damaged files must be played or named in an error; nothing may panic, hang or exhaust the memory.
 //!
 //! These tests need ffmpeg. `LANRADIO_SEED` repeats a run with damaged files, and `LANRADIO_KEEP=1` keeps the files.
+#![cfg(target_os = "linux")]
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
-    reason = "tests of real processes read real clocks, share lists and sleep"
+    reason = "tests of real processes read real clocks and sleep"
 )]
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
+#![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod decoded;
 mod ffmpeg;
@@ -26,8 +27,3 @@ mod refused;
 mod samples;
 mod table;
 mod titles;
-
-/// Whether the long versions were asked for (`make proof`).
-fn proof() -> bool {
-    std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1")
-}

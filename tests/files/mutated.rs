@@ -3,29 +3,25 @@
 //! They never panic, hang or exhaust the memory. All damage follows from a seed, and a failure names the file and its damage.
 
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
-use std::time::Duration;
 
 use lanradio::media::source::Source;
+use testkit::{Process, Studio, TIMEOUT};
 
 use crate::decoded::each;
-use crate::ffmpeg::{self, Folder};
+use crate::ffmpeg;
 use crate::layer1;
 use crate::music::{Dice, STEREO};
-use crate::programme::{Running, random_group};
 use crate::table::TABLE;
 
-/// What no file of half a second takes, even on a busy machine, whatever rate its header claims.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// Memory that the whole run may add: samples of a few seconds, and the largest tables that a reader may believe in.
 const MAX_MEMORY_MIB: f64 = 300.0;
 const SECONDS: f64 = 0.6;
 
 /// A whole file of each kind: its name and its bytes.
-fn originals(folder: &Folder) -> Vec<(&'static str, Vec<u8>)> {
+fn originals(folder: &Studio) -> Vec<(&'static str, Vec<u8>)> {
     let mut originals = each(TABLE, |kind| {
         let path = folder.path(kind.name);
         ffmpeg::make(&path, kind, SECONDS).unwrap();
@@ -124,7 +120,7 @@ fn guarded(path: PathBuf) -> Result<Fate, String> {
     thread::spawn(move || {
         let _ = done.send(play(&path));
     });
-    let fate = fate.recv_timeout(PATIENCE).map_err(|error| match error {
+    let fate = fate.recv_timeout(TIMEOUT).map_err(|error| match error {
         RecvTimeoutError::Timeout => "hangs".to_owned(),
         RecvTimeoutError::Disconnected => "panicked (see above)".to_owned(),
     })?;
@@ -150,13 +146,29 @@ fn peak_mib() -> f64 {
 
 #[test]
 fn damaged_files_are_played_or_named_and_never_panic_or_hang() {
-    let folder = Folder::new();
-    let seed = std::env::var("LANRADIO_SEED").ok();
-    let seed: u64 = seed.map_or(20_260_101, |text| text.parse().unwrap());
-    // Not `println!`: whatever ends this process, the seed is known.
-    let _ = writeln!(std::io::stderr(), "damaged files: LANRADIO_SEED={seed}");
+    // The seed is fixed, so that a rare new find does not block an unrelated change. The soak test looks for those.
+    let is_chosen = std::env::var_os("LANRADIO_SEED").is_some();
+    damage_files(
+        200,
+        if is_chosen {
+            testkit::seed::get()
+        } else {
+            20_260_101
+        },
+    );
+}
+
+mod soak {
+    #[test]
+    #[ignore = "run by make soak"]
+    fn two_thousand_damaged_files_are_played_or_named() {
+        super::damage_files(2_000, testkit::seed::get());
+    }
+}
+
+fn damage_files(count: usize, seed: u64) {
+    let folder = Studio::new();
     let originals = originals(&folder);
-    let count = if crate::proof() { 2_000 } else { 200 };
     let before_mib = peak_mib();
     let mutants: Vec<usize> = (0..count).collect();
     let fates = each(&mutants, |&number| {
@@ -198,7 +210,7 @@ fn damaged_files_are_played_or_named_and_never_panic_or_hang() {
 /// In Matroska a packet's duration counts milliseconds, if it is there at all.
 #[test]
 fn packets_that_are_skipped_are_not_missing_at_the_end() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let path = folder.path("holes.mkv");
     let options = ["-c:a", "libmp3lame", "-b:a", "128k"];
     ffmpeg::encode(&path, 48_000, STEREO, 3.0, &options).unwrap();
@@ -222,7 +234,7 @@ fn packets_that_are_skipped_are_not_missing_at_the_end() {
 const PLAYLIST: usize = 20;
 
 /// All that fail through the real binary: each is named in a line of its own.
-fn the_program_names_them(folder: &Folder, fates: &[(PathBuf, Fate)]) {
+fn the_program_names_them(folder: &Studio, fates: &[(PathBuf, Fate)]) {
     let names = |fails: fn(&Fate) -> bool| {
         let failed = fates.iter().filter(|(_, fate)| fails(fate));
         let names = failed.map(|(path, _)| path.file_name().unwrap().to_str().unwrap());
@@ -234,30 +246,31 @@ fn the_program_names_them(folder: &Folder, fates: &[(PathBuf, Fate)]) {
     assert!(unheard.len() >= 8 && broken.len() >= 4);
     let playlists: Vec<&[&str]> = unheard.chunks(PLAYLIST).collect();
     each(&playlists, |names| {
-        let mut sender = send(folder, names);
-        assert_eq!(sender.code(), Some(1), "{names:?}: {}", sender.said());
-        assert_named(names, &sender.said());
+        let (_studio, sender) = send(folder, names);
+        assert_named(names, &sender.finish().exits(1).stderr);
     });
     // What is wrong with them is known long before they are heard to their ends, so nobody waits for these.
     let playlists: Vec<&[&str]> = broken.chunks(PLAYLIST).collect();
     each(&playlists, |names| {
-        let sender = send(folder, names);
+        let (_studio, sender) = send(folder, names);
         names
             .iter()
-            .for_each(|name| sender.wait_said(&naming(name)));
-        assert_named(names, &sender.said());
+            .for_each(|name| sender.wait_stderr(&naming(name)));
+        assert_named(names, &sender.stderr());
     });
     // A file that is heard in part is no failure. Not those whose header claims that they last long.
     let short = names(|fate| matches!(fate, Fate::Played(1..96_000, Some(_))));
     let short = &short[..short.len().min(4)];
-    let mut sender = send(folder, short);
-    assert_eq!(sender.code(), Some(0), "{short:?}: {}", sender.said());
+    let (_studio, sender) = send(folder, short);
+    sender.finish().exits(0);
 }
 
-fn send(folder: &Folder, names: &[&str]) -> Running {
-    let (ip, port) = random_group();
-    let arguments = [&["send"], names].concat();
-    Running::start(&folder.0, &format!("{ip}:{port}"), &arguments)
+/// Sends files of `folder` in a studio of their own, which must outlive the process.
+fn send(folder: &Studio, names: &[&str]) -> (Studio, Process) {
+    let studio = Studio::new();
+    let mut command = studio.command(["send"]);
+    command.args(names).current_dir(&folder.dir);
+    (studio, Process::spawn(command))
 }
 
 /// How a line about a file begins, after whose line it is: one file's name may be the end of another's.

@@ -6,9 +6,10 @@ use std::fs;
 use std::path::Path;
 
 use lanradio::media::source::Source;
+use testkit::Studio;
 
 use crate::decoded::drained;
-use crate::ffmpeg::{self, Folder, try_run};
+use crate::ffmpeg::{self, try_run};
 use crate::measure;
 use crate::music::{Layout, MONO, STEREO};
 
@@ -56,7 +57,7 @@ fn is_whole(path: &Path, seconds: f64) {
 }
 
 pub(crate) fn encoded(
-    folder: &Folder,
+    folder: &Studio,
     name: &str,
     rate_hz: u32,
     layout: Layout,
@@ -70,7 +71,7 @@ pub(crate) fn encoded(
 
 #[test]
 fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let plain = "-b:a 128k";
     let stereo = encoded(&folder, "stereo.mp3", 44_100, STEREO, plain);
     let mono = encoded(&folder, "mono.mp3", 44_100, MONO, "-b:a 64k");
@@ -120,7 +121,7 @@ fn joined_mp3s_are_heard_to_the_end_of_the_last_one() {
 /// As a radio recorder leaves them: with a tag and its picture between two songs, and at another rate after it.
 #[test]
 fn joined_aac_is_heard_to_the_end_of_the_last_one() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let first = encoded(&folder, "first.aac", 44_100, STEREO, "-c:a aac");
     let second = encoded(&folder, "second.aac", 22_050, MONO, "-c:a aac");
     let mut dice = crate::music::Dice(7);
@@ -147,7 +148,7 @@ fn joined_aac_is_heard_to_the_end_of_the_last_one() {
 /// The first frame of a file counts the others, and a program that joins or cuts files does not count again.
 #[test]
 fn header_that_counts_wrongly_ends_nothing_and_promises_nothing() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let mut bytes = encoded(
         &folder,
         "plain.mp3",
@@ -167,7 +168,7 @@ fn header_that_counts_wrongly_ends_nothing_and_promises_nothing() {
 /// Sizes that programs do not know, or that a recorder never came to write.
 #[test]
 fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let wav = encoded(
         &folder,
         "plain.wav",
@@ -239,7 +240,7 @@ fn wav_and_aiff_with_wrong_sizes_are_heard_whole() {
 /// A recorder that was killed, a pipe, a download that broke off.
 #[test]
 fn caf_without_a_length_and_without_its_end_is_heard() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let plain = encoded(&folder, "plain.caf", 48_000, STEREO, "-c:a pcm_s24le");
     let expected = heard(&folder.path("plain.caf"));
     let data = plain.windows(4).position(|word| word == b"data").unwrap();
@@ -260,7 +261,7 @@ fn caf_without_a_length_and_without_its_end_is_heard() {
 /// A recording whose program or computer died: what there is of the last fragment is in the file.
 #[test]
 fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let options = "-c:a aac -movflags frag_keyframe+empty_moov -frag_duration 1000000";
     let whole = encoded(&folder, "whole.mp4", 48_000, STEREO, options);
     let path = folder.path("cut.mp4");
@@ -275,7 +276,7 @@ fn film_in_fragments_is_heard_to_where_it_was_cut_off() {
 
 #[test]
 fn what_lies_behind_the_sound_is_no_damage() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let song = encoded(&folder, "plain.webm", 48_000, STEREO, "-c:a libopus");
     let path = folder.path("longer.webm");
     fs::write(&path, [song, vec![0; 3_000]].concat()).unwrap();
@@ -293,7 +294,7 @@ fn what_lies_behind_the_sound_is_no_damage() {
 /// ffmpeg copies the sound between two moments, and the header of the whole.
 #[test]
 fn piece_of_a_song_is_not_called_cut_off() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     for (name, options) in [
         ("whole.flac", "-sample_fmt s16"),
         ("whole.webm", "-c:a libopus"),
@@ -313,7 +314,7 @@ fn piece_of_a_song_is_not_called_cut_off() {
 /// The first part's header counts samples, and those of the last part are longer.
 #[test]
 fn song_that_goes_on_at_another_rate_is_not_called_cut_off_in_a_pipe() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let fast = encoded(&folder, "fast.mp3", 48_000, MONO, "-b:a 64k");
     let slow = encoded(&folder, "slow.mp3", 8_000, MONO, "-b:a 16k");
     let pipe = std::io::Cursor::new([fast, slow].concat());
@@ -324,7 +325,7 @@ fn song_that_goes_on_at_another_rate_is_not_called_cut_off_in_a_pipe() {
 
 #[test]
 fn flac_with_tags_after_it_and_with_an_old_header_is_heard_to_its_last_sample() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let plain = encoded(&folder, "plain.flac", 48_000, STEREO, "-sample_fmt s16");
     let expected = heard(&folder.path("plain.flac"));
     assert_eq!(expected[0].len(), 96_000);
@@ -348,7 +349,7 @@ fn flac_with_tags_after_it_and_with_an_old_header_is_heard_to_its_last_sample() 
 /// Its sound is not what was encoded, but no noise and no gap.
 #[test]
 fn damaged_frame_of_a_flac_is_silent() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let mut bytes = encoded(&folder, "plain.flac", 48_000, STEREO, "-sample_fmt s16");
     let whole = heard(&folder.path("plain.flac"));
     let middle = bytes.len() / 2;
@@ -371,7 +372,7 @@ fn damaged_frame_of_a_flac_is_silent() {
 /// What is wrong in one frame says where the next one's data are.
 #[test]
 fn damaged_frame_of_an_mp3_is_no_noise() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let options = "-b:a 128k -write_xing 0 -id3v2_version 0";
     let plain = encoded(&folder, "plain.mp3", 48_000, STEREO, options);
     let [whole, _] = heard(&folder.path("plain.mp3"));
@@ -397,7 +398,7 @@ fn damaged_frame_of_an_mp3_is_no_noise() {
 /// A station that has been up for an hour, or for a week.
 #[test]
 fn ogg_from_a_radio_is_as_long_as_what_was_recorded() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     for (name, options) in [
         ("week.ogg", "-c:a libvorbis -q:a 4 -output_ts_offset 604800"),
         ("hour.opus", "-c:a libopus -output_ts_offset 3600"),
@@ -430,7 +431,7 @@ fn recorders_stereo_and_mixed_blocks_are_heard_as_ffmpeg_hears_them() {
 /// An audiobook shop's AAC says that it depends on another coder, which it does not.
 #[test]
 fn aac_with_a_flag_that_means_nothing_is_heard() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let mut bytes = encoded(&folder, "plain.m4a", 44_100, STEREO, "-c:a aac");
     let plain = heard(&folder.path("plain.m4a"));
     let config = [0x05, 0x80, 0x80, 0x80, 0x05, 0x12, 0x10];
@@ -444,7 +445,7 @@ fn aac_with_a_flag_that_means_nothing_is_heard() {
 /// A float WAV may hold anything.
 #[test]
 fn nothing_is_louder_than_full_scale() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let mut dice = crate::music::Dice(7);
     let loud: Vec<f32> = (0..48_000)
         .map(|_| match dice.below(4_000) {

@@ -4,9 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use lanradio::media::source::Source;
+use testkit::Studio;
 
 use crate::decoded::each;
-use crate::ffmpeg::{self, Folder};
+use crate::ffmpeg;
 use crate::music::{FIVE_ONE, Layout, MONO, STEREO};
 
 /// A file's name, how ffmpeg makes it, and what the error must call it.
@@ -69,13 +70,13 @@ const REFUSED: &[Refused] = &[
     ("film.avi", STEREO, "-c:a mp2", "AVI"),
     ("film.flv", STEREO, "-c:a libmp3lame -ar 44100", "Flash"),
     ("film.ts", STEREO, "-c:a mp2", "MPEG transport stream"),
-    ("film.mpg", STEREO, "-c:a mp2", "MPEG programme stream"),
+    ("film.mpg", STEREO, "-c:a mp2", "MPEG program stream"),
     ("qcelp.voc", STEREO, "-c:a pcm_u8", "Creative Voice"),
 ];
 
 #[test]
 fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let wrong = each(REFUSED, |(name, layout, options, called)| {
         let path = folder.path(name);
         let options: Vec<&str> = options.split(' ').collect();
@@ -107,7 +108,7 @@ fn complaint(text: Option<String>, called: &str) -> Option<String> {
 /// No program makes one from music of one's own: what is locked is told by the name of its entry, which is changed here.
 #[test]
 fn what_a_shop_has_locked_is_not_called_silent() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     for entry in [b"drms", b"enca"] {
         let path = folder.path("bought.m4p");
         ffmpeg::encode(&path, 44_100, STEREO, 0.5, &["-c:a", "aac", "-f", "ipod"]).unwrap();
@@ -124,7 +125,7 @@ fn what_a_shop_has_locked_is_not_called_silent() {
 /// configuration of a plain file is turned into one that announces the sketch.
 #[test]
 fn he_aac_is_named_however_its_file_announces_it() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let path = folder.path("plain.m4a");
     let options = ["-c:a", "aac", "-movflags", "+faststart"];
     ffmpeg::encode(&path, 24_000, STEREO, 0.5, &options).unwrap();
@@ -149,7 +150,7 @@ fn he_aac_is_named_however_its_file_announces_it() {
 
 #[test]
 fn film_without_sound_and_picture_have_no_audio_track() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let picture = ["-f", "lavfi", "-i", "testsrc=size=64x64:rate=5:duration=1"];
     for name in ["silent.mp4", "silent.mkv"] {
         let path = folder.path(name);
@@ -162,7 +163,7 @@ fn film_without_sound_and_picture_have_no_audio_track() {
 
 /// The ways in which a stream of AAC comes without a word on the sketch: by itself, after a tag with room for a picture, and copied
 /// by ffmpeg into a container whose configuration is made of the stream's own headers.
-fn containers(folder: &Folder, name: &str, stream: &[u8]) -> Vec<PathBuf> {
+fn containers(folder: &Studio, name: &str, stream: &[u8]) -> Vec<PathBuf> {
     let bare = folder.path(&format!("{name}.aac"));
     fs::write(&bare, stream).unwrap();
     let tagged = folder.path(&format!("{name}-tagged.aac"));
@@ -200,7 +201,7 @@ fn said_of(path: &Path) -> [Option<String>; 2] {
 /// The same where only the frames show it: a fill element with SBR's mark is put at the end of each frame of a plain stream.
 #[test]
 fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let kinds = [8_000, 22_050, 24_000, 44_100, 48_000]
         .into_iter()
         .flat_map(|rate_hz| [(rate_hz, MONO), (rate_hz, STEREO)]);

@@ -4,8 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use lanradio::media::source::Source;
+use testkit::Studio;
 
-use crate::ffmpeg::{self, Folder};
+use crate::ffmpeg;
 use crate::music::{MONO, STEREO};
 use crate::odd::{encoded, heard};
 
@@ -22,7 +23,7 @@ fn names(title: &str, artist: &str) -> (Option<String>, Option<String>) {
 
 #[test]
 fn title_artist_and_album_are_read_in_every_container() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     for (name, options) in [
         ("a.wav", ""),
         ("a.aiff", "-write_id3v2 1"),
@@ -69,7 +70,7 @@ fn base64(bytes: &[u8]) -> String {
 
 #[test]
 fn cover_is_read_in_every_container_that_has_one() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     for (kind, media_type) in [("png", "image/png"), ("jpg", "image/jpeg")] {
         let picture = folder.path(&format!("cover.{kind}"));
         let picture = picture.to_str().unwrap();
@@ -149,7 +150,7 @@ fn utf_16(text: &str) -> Vec<u8> {
 
 #[test]
 fn titles_of_old_programs_are_read_by_what_is_in_them() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     // "Кино" and "Группа крови" in Windows-1251; "坂本九" and "上を向いて" in Shift-JIS; all under the name of Latin-1.
@@ -233,7 +234,7 @@ fn titles_of_old_programs_are_read_by_what_is_in_them() {
 /// ID3v1 has room for 30 bytes.
 #[test]
 fn long_title_is_taken_from_the_tag_that_has_room_for_it() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     let title = "Concerto for Two Violins in D minor";
@@ -249,7 +250,7 @@ fn long_title_is_taken_from_the_tag_that_has_room_for_it() {
 
 #[test]
 fn all_artists_of_an_ape_tag_are_shown_though_they_are_one_field() {
-    let folder = Folder::new();
+    let folder = Studio::new();
     let bare = "-b:a 64k -write_xing 0 -id3v2_version 0";
     let sound = encoded(&folder, "bare.mp3", 44_100, MONO, bare);
     let tag = ape(&[("Title", "Duet"), ("Artist", "Anna\0Ben")]);

@@ -15,11 +15,18 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
-mod cli;
+mod apps;
+mod cli {
+    pub(crate) mod network;
+    pub(crate) mod pseudo_terminal;
+    pub(crate) mod sound;
+    pub(crate) mod support;
+}
 mod friends;
 mod insync;
 mod interop;
 mod lan;
+mod loopback;
 mod outlets;
 mod page;
 mod repair;

@@ -3,17 +3,25 @@
 //! Each sample encodes its own position, so the age of every frame can be measured.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
-#[path = "../benches/figures/report.rs"]
-mod report;
-
-use lanradio::media::live::LiveBuffer;
-use lanradio::media::live::pace::{Pace, Step};
-use lanradio::media::opus::FRAME_VALUES;
-use lanradio::time::Instant;
-use lanradio_core::station::random::Random;
+use lanradio_media::live::LiveBuffer;
+use lanradio_media::live::pace::{Pace, Step};
+use lanradio_media::opus::FRAME_VALUES;
+use lanradio_wire::time::Instant;
 
 /// Samples count up to this, and begin again.
 const WRAP: u64 = 48_000;
+
+/// SplitMix64, with a fixed seed: every run is the same.
+struct Random(u64);
+
+impl Random {
+    fn bits(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let bits = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        bits ^ (bits >> 31)
+    }
+}
 
 /// A source at 48 kHz with a clock of its own.
 struct Card {
@@ -33,7 +41,7 @@ const CARD: Card = Card {
 
 /// The age of each frame in ms; none for a silent one. Frames wait for late samples as a node lets them.
 fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
-    let (mut buffer, mut random) = (LiveBuffer::new(48_000, true).unwrap(), Random::new(1));
+    let (mut buffer, mut random) = (LiveBuffer::new(48_000, true).unwrap(), Random(1));
     let rate = 0.048 * (1.0 + card.ppm / 1e6);
     let (mut made, mut at) = (0, (card.piece as f64 / rate) as u64);
     let (from, until, catches_up) = card.stall;
@@ -92,33 +100,33 @@ fn range(ages: &[Option<f64>]) -> (f64, f64) {
         })
 }
 
-fn drifts(ppm: f64) {
-    let seconds = if std::env::var_os("LANRADIO_PROOF").is_some() {
-        86_400
-    } else {
-        300
-    };
+fn drifts(ppm: f64, seconds: u64) {
     let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
-    let figure = report::Figure {
-        what: format!("{seconds} s of a card at {ppm:+} ppm, in virtual time: range of the delay"),
-        unit: "µs",
-        values: vec![(most - least) * 1e3],
-        goal: Some(report::Goal::AtMost(5_000.0)),
-        note: "no gap; one piece in twenty is up to 30 ms late".into(),
-        made_by: "LANRADIO_PROOF=1 cargo test --release --test live".into(),
-    };
-    figure.write().unwrap();
-    assert!(39.0 < least && most < 44.0);
+    assert!(39.0 < least && most < 44.0, "{least} to {most} ms");
+}
+
+mod soak {
+    #[test]
+    #[ignore = "run by make soak"]
+    fn a_day_of_a_slow_card_leaves_no_gap() {
+        super::drifts(-300.0, 86_400);
+    }
+
+    #[test]
+    #[ignore = "run by make soak"]
+    fn a_day_of_a_fast_card_leaves_no_gap() {
+        super::drifts(300.0, 86_400);
+    }
 }
 
 #[test]
 fn a_slow_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
-    drifts(-300.0);
+    drifts(-300.0, 300);
 }
 
 #[test]
 fn a_fast_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow() {
-    drifts(300.0);
+    drifts(300.0, 300);
 }
 
 #[test]

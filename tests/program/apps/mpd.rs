@@ -1,12 +1,10 @@
 //! The MPD server with real clients: `mpc`, `ncmpcpp` in tmux, and Home Assistant's library.
 
-use std::io::{Read, Write};
-use std::net::{Ipv4Addr, TcpStream};
+use std::io::Write;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-
-use crate::cli::support::{Process, Studio, cannot};
+use testkit::{Process, Studio, require};
 
 /// The port of a studio's station for these apps: the one that no node takes.
 fn port(studio: &Studio) -> u16 {
@@ -28,7 +26,8 @@ impl Station {
         }
         let room = studio.listener("listen --output null --name kitchen --events -");
         let at = port(&studio);
-        let line = format!("send a.wav b.wav c.wav d.wav --complexity 0 --mpd 127.0.0.1:{at} --events -");
+        let line =
+            format!("send a.wav b.wav c.wav d.wav --complexity 0 --mpd 127.0.0.1:{at} --events -");
         let sender = studio.start(&line);
         sender.wait_stderr(&format!("host 127.0.0.1, port {at}"));
         sender.wait_event_that("safe", |event| event["title"] == "d");
@@ -42,20 +41,12 @@ impl Station {
         }
     }
 
-    /// Another program in the studio's folder, which is its home, too.
+    /// A client's command, with the station's address in its environment.
     fn command(&self, program: &str) -> Command {
-        let mut command = Command::new(program);
+        let mut command = self.studio.program(program);
         command
-            .current_dir(&self.studio.dir)
-            .env("HOME", &self.studio.dir)
-            .env("XDG_CONFIG_HOME", &self.studio.dir)
             .env("MPD_HOST", "127.0.0.1")
-            .env("MPD_PORT", port(&self.studio).to_string())
-            .env("LC_ALL", "C.UTF-8")
-            .env("TERM", "xterm")
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+            .env("MPD_PORT", port(&self.studio).to_string());
         command
     }
 
@@ -218,44 +209,4 @@ fn home_assistants_library_hears_of_every_change() {
         writeln!(stdin, "{asked}").unwrap();
         told(subsystem, key, value);
     }
-}
-
-/// What a client that says this is answered, until it is hung up on.
-fn say(studio: &Studio, text: &str) -> String {
-    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port(studio))).unwrap();
-    stream.write_all(text.as_bytes()).unwrap();
-    let mut said = Vec::new();
-    // A connection that was closed with something unread ends with an error.
-    let _reset = stream.read_to_end(&mut said);
-    String::from_utf8(said).unwrap()
-}
-
-#[test]
-fn who_speaks_no_mpd_is_hung_up_on_and_what_cannot_be_done_is_said() {
-    let station = Station::start();
-    let studio = &station.studio;
-    let said = say(studio, "POST / HTTP/1.1\r\nhost: a\r\n\r\nnext\n");
-    assert!(["", "OK MPD 0.23.5\n"].contains(&&*said), "{said}");
-    let said = say(
-        studio,
-        "add http://127.0.0.1:1/a.mp3\nadd /etc/passwd\nlsinfo /etc\nupdate\nidle\nping\n",
-    );
-    let lines: Vec<&str> = said.lines().collect();
-    let [greeting, url, path, folder, update] = lines[..] else {
-        panic!("{said}");
-    };
-    assert_eq!(greeting, "OK MPD 0.23.5");
-    assert!(
-        url.starts_with("ACK [50@0] {add} ") && url.contains("lanradio add"),
-        "{url}"
-    );
-    assert!(path.starts_with("ACK [50@0] {add} ") && folder.starts_with("ACK [50@0] {lsinfo} "));
-    assert!(update.starts_with("ACK [5@0] {} "), "{update}");
-    let status = say(
-        studio,
-        "command_list_ok_begin\nping\nplay 9\nping\ncommand_list_end\nclose\n",
-    );
-    assert!(status.contains("\nlist_OK\nACK [2@1] {play} "), "{status}");
-    let taken = studio.run(&format!("listen --mpd 127.0.0.1:{}", port(studio)));
-    taken.exits(1).says(&["--mpd"]);
 }

@@ -11,15 +11,14 @@ use std::time::{Duration, Instant};
 
 use lanradio::wire::control::{EndReason, Message, State};
 use lanradio::wire::seal::overhear;
-use lanradio_core::station::random::Random;
 use nix::sys::signal::Signal;
 use socket2::{Domain, Socket, Type};
+use testkit::capture::{Capture, Frame, first_copies, media, open_tap};
+use testkit::seed::{self, Rng};
+use testkit::{Host, Lan, TIMEOUT, ip_inside, wait_until};
+use testkit::{reference, wav};
 
-use super::{await_line, listener, run, sender};
-use crate::lan::capture::{Capture, Frame, first_copies, media, open_tap};
-use crate::lan::net::{Host, Lan, ip_inside};
-use crate::lan::process::{HUNG, wait_until};
-use crate::lan::{reference, wav};
+use super::{listener, sender};
 use crate::takeover::song::Song;
 
 /// Where things are in an Ethernet frame with IPv4.
@@ -46,11 +45,11 @@ impl Pupil {
     /// Records. If he has a `tape`, he also plays that in a loop, and answers each datagram with three of his own.
     fn start(host: &Host, tape: Tape) -> Pupil {
         let (host, stop) = (host.clone(), Arc::new(AtomicBool::new(false)));
-        let stopped = Arc::clone(&stop);
+        let (stopped, random) = (Arc::clone(&stop), seed::rng());
         Pupil {
             stop,
             thread: Some(thread::spawn(move || {
-                host.enter(move || meddle(tape, &stopped))
+                host.enter(move || meddle(tape, random, &stopped))
             })),
         }
     }
@@ -67,13 +66,13 @@ impl Drop for Pupil {
     }
 }
 
-fn meddle(mut tape: Tape, stop: &AtomicBool) -> Tape {
-    let (mut tap, mut random, began) = (open_tap("lan0"), Random::new(7), Instant::now());
+fn meddle(mut tape: Tape, mut random: Rng, stop: &AtomicBool) -> Tape {
+    let (mut tap, began) = (open_tap("lan0"), Instant::now());
     tap.set_read_timeout(Some(Duration::from_millis(4)))
         .unwrap();
     let mut yesterday = tape.datagrams.clone().into_iter().cycle();
     let (mut buffer, mut requests) = (vec![0; 70_000], Vec::new());
-    while !stop.load(Ordering::Relaxed) && began.elapsed() < HUNG {
+    while !stop.load(Ordering::Relaxed) && began.elapsed() < TIMEOUT {
         let mut out: Vec<Vec<u8>> = yesterday.next().into_iter().collect();
         let length = tap.read(&mut buffer).unwrap_or_default();
         let frame = &mut buffer[..length];
@@ -83,7 +82,7 @@ fn meddle(mut tape: Tape, stop: &AtomicBool) -> Tape {
             frame[PAYLOAD - 2..PAYLOAD].fill(0); // no checksum
             tape.datagrams.push(frame.to_vec());
             if !out.is_empty() {
-                let earlier = tape.datagrams[random.bits() as usize % tape.datagrams.len()].clone();
+                let earlier = tape.datagrams[random.below(tape.datagrams.len())].clone();
                 out.extend([frame.to_vec(), earlier, altered(frame, &mut random)]);
             }
         } else if protocol == Some(TCP) {
@@ -111,7 +110,7 @@ fn meddle(mut tape: Tape, stop: &AtomicBool) -> Tape {
 }
 
 /// The end of the station in place of a heartbeat, with the old tag; of all else, one bit changed.
-fn altered(frame: &[u8], random: &mut Random) -> Vec<u8> {
+fn altered(frame: &[u8], random: &mut Rng) -> Vec<u8> {
     let mut frame = frame.to_vec();
     if let Some(Message::Heartbeat(mut beat)) = overhear(&frame[PAYLOAD..]) {
         (beat.state, beat.number) = (State::Over(EndReason::Stopped), beat.number | 1);
@@ -119,8 +118,8 @@ fn altered(frame: &[u8], random: &mut Random) -> Vec<u8> {
         let plain = Message::Heartbeat(beat).to_bytes();
         frame[PAYLOAD + 1..][..plain.len()].copy_from_slice(&plain);
     } else {
-        let at = random.within(PAYLOAD as u64..=frame.len() as u64 - 1) as usize;
-        frame[at] ^= 1 << random.within(0..=7);
+        let at = PAYLOAD + random.below(frame.len() - PAYLOAD);
+        frame[at] ^= 1 << random.below(8);
     }
     frame
 }
@@ -164,13 +163,13 @@ fn locked_hub(hosts: usize) -> Lan {
 /// An evening at which a room was muted, and the music paused and stopped.
 fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
     let pupil = Pupil::start(pupil, Tape::default());
-    let mut room = listener(lan, 2, "room", "");
-    let mut sender = sender(lan, 0, "yesterday", "");
-    sender.await_event("joined", 1);
+    let room = listener(lan, 2, "room", "");
+    let sender = sender(lan, 0, "yesterday", "");
+    sender.wait_event("joined");
     for command in ["volume room mute", "pause", "stop"] {
-        run(lan, 0, command).exits(0);
+        lan.run(0, command).exits(0);
     }
-    room.await_event("off_air", 1);
+    room.wait_event("off_air");
     pupil.finish()
 }
 
@@ -179,26 +178,33 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
     let lan = locked_hub(5);
     let song = Song::of(25);
     let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
-    let mut room = lan.listen(2, "plain", &["--once", "--no-standby"]);
-    await_line(&room, "replays a recording");
+    let room = lan.listen(2, "plain", &["--once", "--no-standby"]);
+    room.wait_stderr("replaying recorded packets");
     assert!(room.events_named("on_air").is_empty());
 
-    let mut sender = lan.start(
+    let sender = lan.start(
         0,
         "sender",
-        &["send", "--buffer", "2s", "--http", "10.77.0.1:5030", &song.save(&lan, "song")],
+        &[
+            "send",
+            "--buffer",
+            "2s",
+            "--http",
+            "10.77.0.1:5030",
+            &song.save(&lan, "song"),
+        ],
     );
-    room.await_event("tuned_in", 1);
+    room.wait_event("tuned_in");
     let _held = occupy(&lan.hosts[4], "10.77.0.1:5030".parse().unwrap());
-    run(&lan, 3, "status").exits(0);
-    let mut heir = lan.listen(1, "heir", &["--once"]);
+    lan.run(3, "status").exits(0);
+    let heir = lan.listen(1, "heir", &["--once"]);
     for command in ["stop", "next", "volume mute"] {
-        run(&lan, 4, &format!("{command} --no-key")).exits(1);
+        lan.run(4, &format!("{command} --no-key")).exits(1);
     }
-    sender.await_event("safe", 1);
+    sender.wait_event("safe");
     sender.signal(Signal::SIGKILL);
-    heir.await_event("took_over", 1);
-    run(&lan, 3, "play").exits(0);
+    heir.wait_event("took_over");
+    lan.run(3, "play").exits(0);
     wait_until("most of the song", || {
         room.last_stat("received") as usize + 250 > song.payloads.len()
     });
@@ -234,9 +240,9 @@ fn yesterdays_listings_keep_no_listener_from_todays_station() {
     let _pupil = Pupil::start(&lan.hosts[3], yesterday(&lan, &lan.hosts[3]));
     // This one's firewall lets in only multicast, and answers.
     lan.hosts[2].nft("table inet wall { chain input { type filter hook input priority 0; ip daddr 10.77.0.3 ct state new drop; }; }");
-    let mut room = listener(&lan, 2, "today", "");
+    let room = listener(&lan, 2, "today", "");
     let _bar = sender(&lan, 1, "jazz", "--station bar");
-    assert_eq!(room.await_event("track", 1)["title"], "jazz");
+    assert_eq!(room.wait_event("track")["title"], "jazz");
 }
 
 #[test]
@@ -247,27 +253,41 @@ fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
     let song = Song::of(4);
     let lan = Lan::new(3);
     lan.lock();
-    let (capture, mut room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
-    let _sender = lan.start(0, "sender", &["send", "--loop", "--buffer", "2s", &song.save(&lan, "song")]);
+    let (capture, room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
+    let _sender = lan.start(
+        0,
+        "sender",
+        &["send", "--loop", "--buffer", "2s", &song.save(&lan, "song")],
+    );
     wait_until("a hundred packets", || capture.media_count() >= 100);
     let packets = capture.stop();
-    let sound: Vec<_> = packets.iter().filter(|packet| packet.to.port() == 5_004).collect();
+    let sound: Vec<_> = packets
+        .iter()
+        .filter(|packet| packet.to.port() == 5_004)
+        .collect();
     assert!(sound.len() >= 100);
     for packet in sound {
         let opus = Frame::read(packet).opus;
         assert_eq!(packet.payload.len(), OPEN_HEADER + 16 + opus.len());
     }
-    assert_eq!(first_copies(media(&packets))[0].opus, song.payloads[0], "nothing is hidden");
+    assert_eq!(
+        first_copies(media(&packets))[0].opus,
+        song.payloads[0],
+        "nothing is hidden"
+    );
 
     let is_beat = |payload: &&Vec<u8>| matches!(overhear(payload), Some(Message::Heartbeat(_)));
-    let beat = packets.iter().map(|packet| &packet.payload).find(is_beat).unwrap();
+    let beat = packets
+        .iter()
+        .map(|packet| &packet.payload)
+        .find(is_beat)
+        .unwrap();
     // The tag covers the source address, so it is wrong when another host sends it.
     let socket = lan.hosts[2].socket();
     for _ in 0..FORGED / 20 {
         (0..20).for_each(|_| _ = socket.send_to(beat, "239.255.77.77:5006").unwrap());
         thread::sleep(Duration::from_millis(1));
     }
-    let stats = room.await_event("stats", room.events_named("stats").len() + 2);
+    let stats = room.wait_nth_event("stats", room.events_named("stats").len() + 2);
     assert_eq!(stats["rejected_by"]["wrong_tag"], FORGED);
 }
-

@@ -3,13 +3,11 @@
 use std::fs;
 
 use nix::sys::signal::Signal;
+use testkit::capture::Capture;
+use testkit::{Lan, require, wait_until};
 
-use super::{OWN_MOUNTS, listener, run, sender};
-use crate::cli::support::cannot;
-use crate::interop::tools::{Tool, has};
-use crate::lan::capture::Capture;
-use crate::lan::net::Lan;
-use crate::lan::process::wait_until;
+use super::{OWN_MOUNTS, listener, sender};
+use crate::interop::tools;
 
 /// An Avahi with a message bus of its own, which does not meet the machine's.
 const AVAHI: &str = "
@@ -35,17 +33,16 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     let lan = Lan::new(3);
     fs::write(lan.dir.join("avahi.sh"), AVAHI).unwrap();
     let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&lan, "avahi", words) > 0);
-    let mut room = listener(&lan, 1, "kitchen", "--station bar --mpd");
-    room.await_event("stats", 4); // its announcements are over: Avahi has to ask
-    let _avahi = Tool::with_words(
-        &lan,
+    let room = listener(&lan, 1, "kitchen", "--station bar --mpd");
+    room.wait_nth_event("stats", 4); // its announcements are over: Avahi has to ask
+    let _avahi = lan.start_tool(
         2,
         "avahi",
         "env",
         &[&OWN_MOUNTS[..], &[&lan.path("avahi.sh")]].concat(),
     );
     sees(&["+;", "bar on kitchen;_http._tcp"]);
-    let mut studio = sender(&lan, 0, "studio", "--station bar");
+    let studio = sender(&lan, 0, "studio", "--station bar");
     sees(&[
         "=;",
         "bar on studio;_lanradio._tcp",
@@ -63,7 +60,7 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     ]);
     sees(&["=;", "bar on kitchen;_mpd._tcp", "10.77.0.2;6600"]);
 
-    studio.await_event("safe", 1);
+    studio.wait_event("safe");
     studio.signal(Signal::SIGINT);
     sees(&["=;", "bar on kitchen;_lanradio._tcp", "role=leader"]);
     sees(&["-;", "bar on studio;_lanradio._tcp"]);
@@ -71,7 +68,7 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
         [["+;", "_lanradio"], ["-;", "kitchen"]].map(|words| count(&lan, "avahi", &words)),
         [2, 0]
     );
-    run(&lan, 1, "stop --station bar").exits(0);
+    lan.run(1, "stop --station bar").exits(0);
     sees(&["-;", "bar on kitchen;_lanradio._tcp"]);
     assert_eq!(
         count(&lan, "avahi", &["-;", "kitchen;_http"]),
@@ -107,13 +104,13 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
     let lan = Lan::new(4);
     // It does not run as root.
     let vlc = "--reuid=65534 --regid=65534 --clear-groups vlc --ignore-config --intf dummy --no-dbus -vv --services-discovery sap";
-    let _vlc = Tool::start(&lan, 3, "vlc", "setpriv", vlc);
+    let _vlc = tools::start(&lan, 3, "vlc", "setpriv", vlc);
     let capture = Capture::start(&lan);
     let _rooms =
         [(1, "one"), (2, "two")].map(|(host, name)| listener(&lan, host, name, "--station bar"));
-    let mut studio = sender(&lan, 0, "studio", "--station bar");
+    let studio = sender(&lan, 0, "studio", "--station bar");
     wait_until("an entry", || count(&lan, "vlc", &["adding: bar"]) > 0);
-    studio.await_event("safe", 1);
+    studio.wait_event("safe");
     studio.signal(Signal::SIGKILL);
     let announced = || {
         capture
@@ -135,7 +132,7 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
         ["adding: bar", "removing: bar"].map(|line| count(&lan, "vlc", &[line])),
         [1, 0]
     );
-    run(&lan, 1, "stop --station bar").exits(0);
+    lan.run(1, "stop --station bar").exits(0);
     // VLC heeds none, as anybody could send it.
     wait_until("a deletion", || {
         announced().any(|packet| packet.payload[0] == 0x24)

@@ -9,10 +9,9 @@ use lanradio::wire::control::Message;
 use lanradio::wire::presence::Pong;
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::{Finished, Lan, Studio, inside, ip_inside};
 
 use super::{OWN_MOUNTS, json, listener, run_under, sender};
-use crate::cli::support::{Finished, Studio};
-use crate::lan::net::{self, Lan, inside, ip_inside};
 use crate::sound::server::Server;
 
 const DOCTOR: &str = "doctor --json --duration 2s";
@@ -85,15 +84,15 @@ fn a_healthy_station_is_well_with_its_passphrase_and_not_without() {
     lan.lock();
     examine(&lan)
         .fails(&["others"])
-        .says("problem", "swallows multicast");
+        .says("problem", "drops multicast");
     let _room = listener(&lan, 2, "room", "");
     examine(&lan)
         .fails(&[])
-        .says("ok", "room (10.77.0.3) is reached both ways");
+        .says("ok", "room (10.77.0.3) is reachable in both directions");
     let _studio = sender(&lan, 0, "studio", "--buffer 5s");
     let well = examine(&lan)
         .fails(&[])
-        .says("ok", "packets of music")
+        .says("ok", "audio packets")
         .says("ok", "jitter");
     assert!(
         well.0["nodes"][1]["loss_percent"] == 0.0
@@ -113,7 +112,7 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
             HERE,
             "ip protocol udp",
             "firewall others",
-            "does not hear what it sends",
+            "does not receive its own multicast",
         ),
         (HERE, "udp dport 5004", "firewall", "UDP port 5004"),
         (
@@ -144,7 +143,7 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
             0,
             "ip protocol udp",
             "firewall",
-            "hears nothing of this computer",
+            "receives nothing from this computer",
         ),
         (0, "ip protocol tcp", "firewall", "TCP port"),
     ] {
@@ -158,15 +157,14 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
     drop_at(&lan, HERE, "udp dport 5004 numgen inc mod 5 0");
     examine(&lan)
         .fails(&["loss"])
-        .says("problem", "packets of music");
+        .says("problem", "audio packets");
     drop_at(
         &lan,
         0,
         "ip daddr 10.77.0.1 ip protocol udp numgen inc mod 3 0",
     );
     let loss =
-        examine(&lan).says("problem", "and back, the loss").0["nodes"][0]["loss_percent"]
-            .as_f64();
+        examine(&lan).says("problem", "round-trip loss").0["nodes"][0]["loss_percent"].as_f64();
     assert!((25.0..45.0).contains(&loss.unwrap()));
 }
 
@@ -217,10 +215,13 @@ fn a_far_computer_with_another_version_is_told_with_its_delay_and_jitter() {
         .fails(&["version"])
         .says("problem", "--buffer")
         .says("problem", "9.9.9");
-    let [delay, jitter] = ["round_trip_ms", "jitter_ms"]
-        .map(|field| found.0["nodes"][0][field].as_f64().unwrap());
+    let [delay, jitter] =
+        ["round_trip_ms", "jitter_ms"].map(|field| found.0["nodes"][0][field].as_f64().unwrap());
     // Load only adds to the delays of 150 and 210 ms. The upper bounds catch a wrong unit.
-    assert!((150.0..1_500.0).contains(&delay) && (6.0..600.0).contains(&jitter), "{delay} {jitter}");
+    assert!(
+        (150.0..1_500.0).contains(&delay) && (6.0..600.0).contains(&jitter),
+        "{delay} {jitter}"
+    );
 }
 
 #[test]
@@ -249,11 +250,11 @@ fn interfaces_and_the_membership_are_explained() {
         .for_each(ip);
     examine(&lan)
         .fails(&["interface"])
-        .says("problem", "switched off");
+        .says("problem", "is down");
     examine_under(&lan, &unchosen)
         .fails(&["interface"])
         .says("problem", "there is no network");
-    net::run(
+    testkit::run(
         inside(&here.namespace, "sh")
             .args(["-c", "echo 0 > /proc/sys/net/ipv4/igmp_max_memberships"]),
     );
@@ -268,7 +269,7 @@ fn a_querier_is_heard_and_a_user_is_told_what_the_kernel_refuses_him() {
     let lan = Lan::new(2);
     examine(&lan)
         .says("note", "no querier")
-        .says("ok", "buffers have 4096 KiB");
+        .says("ok", "buffers are 4096 KiB");
     let most: usize = fs::read_to_string("/proc/sys/net/core/rmem_max")
         .unwrap()
         .trim()
@@ -276,9 +277,9 @@ fn a_querier_is_heard_and_a_user_is_told_what_the_kernel_refuses_him() {
         .unwrap();
     let limited = examine_under(&lan, &AS_USER)
         .fails(&["others"])
-        .says("note", "only root");
+        .says("note", "needs root");
     if most < 4 << 20 {
-        limited.says("note", &format!("{} KiB, not 4096", most >> 10));
+        limited.says("note", &format!("{} KiB instead of 4096", most >> 10));
     }
     let bridge = |words: &str| {
         ip_inside(
@@ -308,8 +309,8 @@ fn a_full_disk_is_found() {
     let found = examine_under(&lan, &[&OWN_MOUNTS[..], &[&lan.path("fill")]].concat());
     found
         .fails(&["disk", "others"])
-        .says("problem", "no song can be added")
-        .says("problem", "not remembered");
+        .says("problem", "songs cannot be uploaded")
+        .says("problem", "cannot be saved");
 }
 
 #[test]
@@ -329,7 +330,7 @@ fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
     server.signal(Signal::SIGSTOP);
     examine(&server, "")
         .fails(&["sound"])
-        .says("problem", "does not answer");
+        .says("problem", "does not respond");
     server.kill();
     crate::sound::start(&studio, &server, 1, "listen --volume 0 --timeout 1s")
         .finish()
@@ -347,7 +348,7 @@ fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
         concat!(env!("CARGO_MANIFEST_DIR"), "/tests/program/friends/card.c"),
         studio.path("card.so"),
     );
-    net::run(
+    testkit::run(
         Command::new("cc")
             .args(["-shared", "-fPIC", "-DPIC", source, "-lasound", "-o"])
             .arg(&plugin),
@@ -369,5 +370,5 @@ fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
         .fails(&["sound"])
         .says("problem", "in use by another program");
     let _room = studio.listener("listen -o null");
-    examine(&env).says("note", "may be lanradio listen");
+    examine(&env).says("note", "may be `lanradio listen`");
 }

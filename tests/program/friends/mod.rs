@@ -11,11 +11,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use serde_json::Value;
-
-use crate::cli::sound::{tone, wav};
-use crate::cli::support::{Finished, Process};
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, binary, on, wait_until};
+use testkit::sound::{tone, wav};
+use testkit::{Finished, Lan, Process, binary, on};
 
 /// Runs a script with mounts of its own. In a chroot `/` is no mount point, at which `unshare` would give up.
 const OWN_MOUNTS: [&str; 6] = [
@@ -40,10 +37,6 @@ fn run_under(lan: &Lan, host: usize, wrapper: &[&str], line: &str) -> Finished {
     Process::spawn(command).finish()
 }
 
-fn run(lan: &Lan, host: usize, line: &str) -> Finished {
-    run_under(lan, host, &[], line)
-}
-
 fn text(finished: Finished) -> String {
     String::from_utf8(finished.stdout).unwrap().trim().into()
 }
@@ -53,7 +46,7 @@ fn json(finished: Finished) -> Value {
 }
 
 /// A sender that is on air with a tone called `title`, over and over.
-fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Node {
+fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Process {
     let song = lan.path(&format!("{title}.wav"));
     std::fs::write(&song, wav(48_000, &tone(8_000, 440.0), &[])).unwrap();
     let mut words = vec![
@@ -66,22 +59,18 @@ fn sender(lan: &Lan, host: usize, title: &str, flags: &str) -> Node {
         &song,
     ];
     words.extend(flags.split_whitespace());
-    let mut node = lan.start(host, title, &words);
-    node.await_event("track", 1);
+    let node = lan.start(host, title, &words);
+    node.wait_event("track");
     node
 }
 
 /// A listener that has joined its group.
-fn listener(lan: &Lan, host: usize, name: &str, flags: &str) -> Node {
+fn listener(lan: &Lan, host: usize, name: &str, flags: &str) -> Process {
     let mut words = vec!["listen", "--output", "null", "--name", name];
     words.extend(flags.split_whitespace());
     let node = lan.start(host, name, &words);
-    await_line(&node, "on lan0");
+    node.wait_stderr("on lan0");
     node
-}
-
-fn await_line(node: &Node, text: &str) {
-    wait_until(text, || node.stderr().contains(text));
 }
 
 /// The word after `text` in what a process says.

@@ -3,21 +3,20 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::os::unix::fs::PermissionsExt;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use nix::pty::OpenptyResult;
 use nix::sys::termios::{LocalFlags, tcgetattr};
+use testkit::pseudo_terminal::terminal;
+use testkit::{Finished, Lan, Process, Studio, named, require, wait_until};
 
-use super::{await_line, http, listener, run, run_under, said_after, sender, text};
-use crate::cli::support::{Finished, Process, Studio, feed, named};
-use crate::lan::net::Lan;
-use crate::lan::process::wait_until;
+use super::{http, listener, run_under, said_after, sender, text};
 
 fn typed(studio: &Studio, line: &str, words: &str) -> Finished {
     let mut command = studio.command(line.split_whitespace());
     command.stdin(Stdio::piped());
     let mut process = Process::spawn(command);
-    feed(&mut process, words.into());
+    process.feed(words.into());
     process.finish()
 }
 
@@ -54,7 +53,7 @@ fn six_words_are_made_once_kept_private_and_the_same_however_they_are_written() 
         &words.to_uppercase().replace(' ', " - "),
     )
     .exits(0)
-    .says_not(&["mistyped"]);
+    .says_not(&["typing errors"]);
     let saved = format!("\u{feff}# ours\r\n\r\n {words} \r\n");
     fs::write(studio.path("notepad"), &saved).unwrap();
     fs::write(
@@ -81,7 +80,7 @@ fn six_words_are_made_once_kept_private_and_the_same_however_they_are_written() 
     assert_eq!(text(studio.run("key")), words);
     typed(&studio, "key enter", "open sesame\n")
         .exits(0)
-        .says(&["mistyped"]);
+        .says(&["typing errors"]);
     // By Argon2's and BLAKE3's own implementations: later releases have to make the same keys.
     assert_eq!(text(studio.run("key api")), "49ga3vk9mmkfsqdz");
 }
@@ -100,7 +99,7 @@ fn a_key_file_that_is_of_no_use_never_means_an_open_station() {
             .says(&[file, "key"]);
     }
     fs::write(studio.path("lanradio.key"), "").unwrap();
-    studio.run("listen -o null").exits(1).says(&["no key file"]);
+    studio.run("listen -o null").exits(1).says(&["not a key file"]);
 }
 
 #[test]
@@ -108,24 +107,31 @@ fn the_prompt_shows_nothing_and_keeps_nothing() {
     let (studio, _sender) = on_air("");
     let words = text(studio.run("key"));
     fs::remove_file(studio.path("lanradio.key")).unwrap();
-    let plain = studio.command([""; 0]);
     let OpenptyResult { master, slave } = terminal(100);
     // The prompt uses the controlling terminal.
-    let mut command = Command::new("setsid");
-    command.arg("--ctty").arg(plain.get_program()).args(["status", "--ask-key"]);
-    command.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    command.stdin(slave).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut command = studio.program("setsid");
+    command
+        .arg("--ctty")
+        .arg(testkit::binary())
+        .args(["status", "--ask-key"]);
+    command.stdin(slave);
     let asking = Process::spawn(command);
     let mut screen = fs::File::from(master);
     wait_until("the echo is switched off", || {
-        !tcgetattr(&screen).unwrap().local_flags.contains(LocalFlags::ECHO)
+        !tcgetattr(&screen)
+            .unwrap()
+            .local_flags
+            .contains(LocalFlags::ECHO)
     });
     writeln!(screen, "{words}").unwrap();
     let finished = asking.finish().exits(0);
     let mut shown = Vec::new();
     let _ = screen.read_to_end(&mut shown); // a terminal ends with an error
     let shown = String::from_utf8_lossy(&shown) + &*finished.stderr;
-    assert!(shown.contains("Passphrase: ") && !shown.contains(&words), "{shown}");
+    assert!(
+        shown.contains("Passphrase: ") && !shown.contains(&words),
+        "{shown}"
+    );
     assert!(text(finished).contains("sent by") && !studio.has("lanradio.key"));
 }
 
@@ -136,21 +142,21 @@ fn a_wrong_passphrase_and_none_are_told_on_both_sides() {
     studio
         .run("stop --key-file wrong")
         .exits(1)
-        .says(&["another passphrase", "lanradio key enter"]);
+        .says(&["a different passphrase", "lanradio key enter"]);
     studio
         .run("listen -o null --key-file wrong --timeout 3s")
         .exits(3)
-        .says(&["another passphrase"]);
+        .says(&["a different passphrase"]);
     for line in ["stop", "next", "send tone.wav"] {
         studio
             .run(&format!("{line} --no-key"))
             .exits(1)
-            .says(&["has a passphrase, and this computer has none"]);
+            .says(&["has a passphrase and this computer has none"]);
     }
     let outsider = studio.start("listen -o null --no-key --once --events -");
     outsider.wait_event("tuned_in");
     outsider.wait_stderr("can only listen");
-    sender.wait_stderr("has another passphrase");
+    sender.wait_stderr("has a different passphrase");
     sender.wait_stderr("has no passphrase");
     studio.run("stop").exits(0);
     let heard = outsider.finish().exits(0).says(&["tone"]).events();
@@ -191,12 +197,12 @@ fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
         wait_until(there, || has_read(&room));
     }
     fs::rename(studio.path("room"), studio.path("away")).unwrap();
-    room.wait_stderr("the keys of before count");
+    room.wait_stderr("previous keys stay in use");
     fs::rename(studio.path("away"), studio.path("room")).unwrap();
     studio
         .run("status --key-file old")
         .exits(1)
-        .says(&["old key"]);
+        .says(&["out of date"]);
     assert_eq!(
         http(
             &said_after(&sender, "http://"),
@@ -249,7 +255,8 @@ fn each_password_opens_its_own_door_and_no_other() {
         (mpd + "@", true),
     ] {
         let host = format!("--host={login}127.0.0.1");
-        let said = Command::new("mpc")
+        let said = studio
+            .program("mpc")
             .args([&host, "--port", &port, "pause"])
             .output()
             .unwrap();
@@ -285,17 +292,17 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
     require("faketime");
     let lan = Lan::new(2);
     lan.lock();
-    let mut sender = sender(&lan, 0, "song", "");
+    let sender = sender(&lan, 0, "song", "");
     std::thread::scope(|scope| {
         let room = scope.spawn(|| run_under(&lan, 1, &IN_1970, "listen -o null --once --events -"));
-        sender.await_event("safe", 1);
-        let examined = text(run(&lan, 0, "doctor -o null --duration 2s"));
+        sender.wait_event("safe");
+        let examined = text(lan.run(0, "doctor -o null --duration 2s"));
         run_under(&lan, 1, &IN_1970, "stop").exits(0);
         let heard = room
             .join()
             .unwrap()
             .exits(0)
-            .says(&["clock says 1970", "work all the same"]);
+            .says(&["clock says 1970", "still work"]);
         assert_eq!(named(&heard.events(), "tuned_in").len(), 1);
         assert!(
             examined.contains("days; the music does not mind"),
@@ -314,37 +321,32 @@ fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
     let program = std::env::var("LANRADIO_RELEASED").expect("a program of 6c19b42");
     let lan = Lan::new(3);
     lan.lock();
-    let (new, mut room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));
-    let mut old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});
-    old.await_event("tuned_in", 1);
-    await_line(&old, "release");
-    await_line(
-        &new,
-        "10.77.0.2 has no passphrase, or a lanradio that is too old",
-    );
+    let (new, room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));
+    let old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});
+    old.wait_event("tuned_in");
+    old.wait_stderr("release");
+    new.wait_stderr("10.77.0.2 has no passphrase, or a lanradio that is too old");
     assert!(
         !lan.start_program(&program, 1, "stop", &["stop"], |_| {})
             .wait()
             .success()
     );
-    run(&lan, 0, "stop").exits(0);
-    room.await_event("off_air", 1);
+    lan.run(0, "stop").exits(0);
+    room.wait_event("off_air");
     drop((new, old));
 
-    let mut old = lan.start_program(
+    let old = lan.start_program(
         &program,
         1,
         "open",
         &["send", "--loop", &lan.path("song.wav")],
         |_| {},
     );
-    old.await_event("track", 1);
-    run(&lan, 0, "status")
-        .exits(1)
-        .says(&["too old", "--no-key"]);
-    assert!(text(run(&lan, 0, "stations")).contains("song"));
+    old.wait_event("track");
+    lan.run(0, "status").exits(1).says(&["too old", "--no-key"]);
+    assert!(text(lan.run(0, "stations")).contains("song"));
     assert!(
-        text(run(&lan, 0, "doctor --no-key -o null --duration 2s").exits(1))
+        text(lan.run(0, "doctor --no-key -o null --duration 2s").exits(1))
             .contains("older version")
     );
     assert_eq!(room.events_named("tuned_in").len(), 1);

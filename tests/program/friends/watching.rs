@@ -3,11 +3,9 @@
 use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
+use testkit::{Process, Studio, named, require, wait_until};
 
 use super::{http, json, said_after, text};
-use crate::cli::support::{Process, Studio, cannot, feed, named};
-use crate::interop::tools::has;
-use crate::lan::process::wait_until;
 use crate::sound::server::Server;
 
 fn on_air() -> (Studio, Process) {
@@ -47,7 +45,9 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
     let told = sender.wait_events("missing", 2).remove(0);
     let since: jiff::Timestamp = told["since"].as_str().unwrap().parse().unwrap();
     assert!(
-        (killed_at.as_second() - 3..=jiff::Timestamp::now().as_second() - 1).contains(&since.as_second()) && told["reason"] == "lost",
+        (killed_at.as_second() - 3..=jiff::Timestamp::now().as_second() - 1)
+            .contains(&since.as_second())
+            && told["reason"] == "lost",
         "{told}"
     );
     sender.wait_stderr("attic has been missing since 20");
@@ -69,7 +69,7 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
     studio
         .run("dismiss guest")
         .exits(1)
-        .says(&["nobody of that name"]);
+        .says(&["no listener with that name"]);
     assert_eq!(missing(&studio), ["cellar&co"]);
     studio.run("stop").exits(0);
     heir.wait_event_after("off_air", "stats");
@@ -132,6 +132,6 @@ fn promtool_finds_nothing_wrong_and_the_figures_move() {
         .stdin(Stdio::piped())
         .stderr(Stdio::piped());
     let mut check = Process::spawn(check);
-    feed(&mut check, metrics().into());
+    check.feed(metrics().into());
     assert_eq!(check.finish().exits(0).stderr, "");
 }

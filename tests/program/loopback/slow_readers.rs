@@ -8,12 +8,20 @@ use nix::fcntl::{FcntlArg, fcntl};
 use nix::pty::OpenptyResult;
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::pseudo_terminal::terminal;
+use testkit::sound::blocks;
+use testkit::{Process, Studio, named, parse_events};
 
-use crate::cli::pseudo_terminal::terminal;
-use crate::cli::sound::blocks;
-use crate::cli::support::{Process, Studio, named, parse_events};
-
-const SEND: [&str; 8] = ["send", "a.wav", "--buffer", "2s", "--complexity", "0", "--events", "-"];
+const SEND: [&str; 8] = [
+    "send",
+    "a.wav",
+    "--buffer",
+    "2s",
+    "--complexity",
+    "0",
+    "--events",
+    "-",
+];
 const SONG_MS: usize = 10_000;
 const SONG_BLOCKS: usize = SONG_MS / 20 + 1;
 

@@ -1,7 +1,8 @@
 //! Announcements from the web page.
 
+use testkit::Studio;
+
 use super::browser::Browser;
-use crate::cli::support::Studio;
 use crate::sources::signal::Room;
 
 #[test]
@@ -15,5 +16,5 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     phone.wait("document.querySelector('#title').textContent === 'music'");
     phone.enter("#voice", studio.path("voice.wav").to_str().unwrap());
     room.await_tone(1_500.0, true);
-    phone.wait("document.querySelector('#announced').textContent.includes('has voice.wav')");
+    phone.wait("document.querySelector('#announced').textContent.includes('Sent voice.wav')");
 }

@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 
 use nix::unistd::Uid;
 use serde_json::{Value, json};
-
-use crate::cli::support::{PATIENCE, cannot};
+use testkit::{TIMEOUT, require};
 
 /// It must not ask anybody on the internet for anything.
 const ALONE: [&str; 8] = [
@@ -77,7 +76,7 @@ impl Browser {
 
     fn ask(&self, command: &str, about: &Value) -> Value {
         let config = ureq::Agent::config_builder()
-            .timeout_global(Some(PATIENCE))
+            .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .proxy(None)
             .build();
@@ -99,7 +98,7 @@ impl Browser {
     /// Waits until this expression is true.
     #[track_caller]
     pub(crate) fn wait(&self, expression: &str) {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         // A page that is just being left has no script to ask.
         let script = format!("try {{ return Boolean({expression}) }} catch {{ return false }}");
         while self.run(&script) != true {

@@ -1,9 +1,9 @@
 //! Every open web page controls the same station, also while nodes drop out.
 
 use nix::sys::signal::Signal;
+use testkit::sound::{tone, wav};
+use testkit::{Process, Studio};
 
-use crate::cli::sound::{tone, wav};
-use crate::cli::support::{Process, Studio};
 use crate::page::browser::Browser;
 
 /// Two rooms that hear two songs. The music is paused: so it waits for slow machines.
@@ -21,7 +21,11 @@ impl Station {
 
     pub(crate) fn in_studio(studio: Studio, title: &str) -> Station {
         for (name, title) in [("a.wav", title), ("b.wav", "second")] {
-            let song = wav(48_000, &tone(1_000, 440.0).repeat(60), &[(b"INAM", title.as_bytes())]);
+            let song = wav(
+                48_000,
+                &tone(1_000, 440.0).repeat(60),
+                &[(b"INAM", title.as_bytes())],
+            );
             std::fs::write(studio.path(name), song).unwrap();
         }
         let rooms = ["kitchen", "bar"]
@@ -82,12 +86,16 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     station.rooms[1].wait_event_that("volume", |event| event["percent"] == turned);
     desk.wait(&format!("{BAR} === {turned}"));
 
-    let song = wav(48_000, &tone(1_000, 880.0).repeat(10), &[(b"INAM", b"from a phone")]);
+    let song = wav(
+        48_000,
+        &tone(1_000, 880.0).repeat(10),
+        &[(b"INAM", b"from a phone")],
+    );
     let file = station.studio.path("phone.wav");
     std::fs::write(&file, song).unwrap();
     phone.enter("#files", file.to_str().unwrap());
     phone
-        .wait("document.querySelector('#uploads').textContent.includes('other computers have it')");
+        .wait("document.querySelector('#uploads').textContent.includes('copied to 2 other computers')");
     desk.wait("document.querySelector('#songs').textContent.includes('from a phone')");
 }
 
@@ -113,7 +121,7 @@ fn a_title_made_of_html_stays_text() {
     let station = Station::on_air(title);
     let page = station.open(0);
     page.wait(&format!(
-        "{TITLE} !== 'One moment…' && document.title.includes('lanradio')"
+        "{TITLE} !== 'Loading…' && document.title.includes('lanradio')"
     ));
     assert_eq!(page.text("#title"), title);
     assert_eq!(

@@ -1,8 +1,8 @@
 //! The web page of a station with a passphrase: it asks for the password, then works as usual.
 
 use nix::sys::signal::Signal;
+use testkit::Studio;
 
-use crate::cli::support::Studio;
 use crate::page::browser::Browser;
 use crate::page::control::{Station, TITLE};
 
@@ -54,7 +54,7 @@ fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
         "!location.href.startsWith({before:?}) && !location.hash && {TITLE} === 'first'"
     ));
     page.click("#skip");
-    crate::lan::process::wait_until("a skip", || printed(&station, "queue").contains("▶ 2"));
+    testkit::wait_until("a skip", || printed(&station, "queue").contains("▶ 2"));
 }
 
 #[test]
