@@ -1,7 +1,7 @@
 //! The event log: one JSON object per line, with the keys that scripts rely on.
 
 use std::fs;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use jiff::Timestamp;
 use lanradio::wire::ids::Numbering;

@@ -93,9 +93,9 @@ fn what_is_sent_to_a_leader_without_an_api_is_said_and_plays_when_that_station_i
 #[test]
 fn sender_that_leads_goes_when_its_own_files_are_over_and_what_others_added_plays_on() {
     let studio = Studio::new();
-    let (leader, mut listener) = station(&studio);
+    let (leader, listener) = station(&studio);
     studio.tone("b.wav", 4_000, 880.0);
-    let mut other = studio.start("send b.wav --events -");
+    let other = studio.start("send b.wav --events -");
     other.wait_event("safe");
     let leader = leader.finish().exits(0);
     assert_left_the_lead(&leader.events());

@@ -48,7 +48,10 @@ fn the_queue_is_changed_by_commands_and_all_hear_it() {
         (&true.into(), &"d".into())
     );
     let text = String::from_utf8(studio.run("queue").exits(0).stdout).unwrap();
-    assert!(text.contains("paused (resume with lanradio play)"), "{text}");
+    assert!(
+        text.contains("paused (resume with lanradio play)"),
+        "{text}"
+    );
     studio.run("play").exits(0);
     studio.run("repeat all").exits(0);
     assert_eq!(json(&studio, "queue --json")["repeat"], "all");

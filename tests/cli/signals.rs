@@ -46,7 +46,7 @@ fn second_ctrl_c_a_second_later_ends_what_waits_to_be_copied_and_a_hang_up_does_
     let noise: Vec<i16> = noise.collect();
     fs::write(studio.path("noise.wav"), wav(48_000, &noise, &[])).unwrap();
     let listener = studio.listener("listen --output null --cache 1");
-    let mut sender = studio.start("send noise.wav --bitrate 510 --complexity 0 --events -");
+    let sender = studio.start("send noise.wav --bitrate 510 --complexity 0 --events -");
     sender.wait_event("stats");
     sender.signal(SIGINT);
     let told = || named(&sender.events(), "stats").len();

@@ -169,7 +169,7 @@ fn sender_of_a_pipe_that_stays_open_hands_over_what_came_through_it_at_the_first
 fn listener_that_nobody_reads_from_leaves_at_the_second_signal_at_the_latest() {
     let studio = Studio::new();
     studio.tone("a.wav", 8_000, 440.0);
-    let (mut listener, _unread) =
+    let (listener, _unread) =
         Process::spawn_unread(studio.command(["listen", "--output", "-", "--events", "ev.jsonl"]));
     listener.wait_stderr("lo");
     let sender = studio.start("send a.wav --events -");

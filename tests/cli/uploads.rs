@@ -126,7 +126,7 @@ fn what_is_no_music_or_too_long_is_refused_with_the_remedy() {
 #[test]
 fn half_a_song_leaves_nothing_behind_though_its_computer_is_killed() {
     let studio = Studio::new();
-    let mut listener = listener(&studio);
+    let listener = listener(&studio);
     let file = song(440.0);
     let half = begin(api(&studio), "PUT /half.wav", &file, file.len() / 2);
     let held = || {

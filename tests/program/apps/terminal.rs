@@ -73,9 +73,11 @@ fn status_line_follows_the_width_of_the_terminal() {
     let wide = line_with(" / 1:00");
     assert!(wide.starts_with(&format!("♪ {title}  0:0")), "{wide:?}");
     let screen = File::open(format!("/proc/{}/fd/2", sender.pid())).unwrap();
-    run(Command::new("stty")
-        .args(["cols", "40"])
-        .stdin(Stdio::from(screen)));
+    testkit::run(
+        Command::new("stty")
+            .args(["cols", "40"])
+            .stdin(Stdio::from(screen)),
+    );
     let narrow = line_with("…  0:");
     assert!(narrow.width() < 40, "{narrow:?}");
 }

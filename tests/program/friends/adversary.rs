@@ -19,7 +19,6 @@ use testkit::{Host, Lan, TIMEOUT, ip_inside, wait_until};
 use testkit::{reference, wav};
 
 use super::{listener, sender};
-use crate::takeover::song::Song;
 
 /// Where things are in an Ethernet frame with IPv4.
 const PROTOCOL: usize = 23;
@@ -160,6 +159,13 @@ fn locked_hub(hosts: usize) -> Lan {
     lan
 }
 
+/// Writes a song into the test's folder. Returns its path and the packets that it becomes.
+fn song(lan: &Lan, seconds: f64) -> (String, Vec<Vec<u8>>) {
+    let music = testkit::music::piece(48_000, 2, seconds);
+    music.save(&lan.dir.join("song.wav"), &[]);
+    (lan.path("song.wav"), reference::encode(&music))
+}
+
 /// An evening at which a room was muted, and the music paused and stopped.
 fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
     let pupil = Pupil::start(pupil, Tape::default());
@@ -176,7 +182,7 @@ fn yesterday(lan: &Lan, pupil: &Host) -> Tape {
 #[test]
 fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_over() {
     let lan = locked_hub(5);
-    let song = Song::of(25);
+    let (song, payloads) = song(&lan, 25.0);
     let pupil = Pupil::start(&lan.hosts[4], yesterday(&lan, &lan.hosts[4]));
     let room = lan.listen(2, "plain", &["--once", "--no-standby"]);
     room.wait_stderr("replaying recorded packets");
@@ -185,14 +191,7 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
     let sender = lan.start(
         0,
         "sender",
-        &[
-            "send",
-            "--buffer",
-            "2s",
-            "--http",
-            "10.77.0.1:5030",
-            &song.save(&lan, "song"),
-        ],
+        &["send", "--buffer", "2s", "--http", "10.77.0.1:5030", &song],
     );
     room.wait_event("tuned_in");
     let _held = occupy(&lan.hosts[4], "10.77.0.1:5030".parse().unwrap());
@@ -206,7 +205,7 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
     heir.wait_event("took_over");
     lan.run(3, "play").exits(0);
     wait_until("most of the song", || {
-        room.last_stat("received") as usize + 250 > song.payloads.len()
+        room.last_stat("received") as usize + 250 > payloads.len()
     });
     let tape = pupil.finish();
     room.wait_for_code(0);
@@ -214,7 +213,7 @@ fn a_pupil_can_neither_change_a_sample_nor_keep_anybody_from_joining_or_taking_o
 
     reference::assert_same(
         &wav::read_blocks(&lan.wav("plain")),
-        &reference::decode_payloads(song.payloads.iter()),
+        &reference::decode_payloads(payloads.iter()),
         "plain",
     );
     assert_eq!(heir.last_stat("concealed"), 0);
@@ -250,15 +249,11 @@ fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
     // The RTP header, and the header extension that a station without a passphrase has, too.
     const OPEN_HEADER: usize = 12 + 20;
     const FORGED: u64 = 2_000;
-    let song = Song::of(4);
     let lan = Lan::new(3);
+    let (song, payloads) = song(&lan, 4.0);
     lan.lock();
     let (capture, room) = (Capture::start(&lan), listener(&lan, 1, "room", ""));
-    let _sender = lan.start(
-        0,
-        "sender",
-        &["send", "--loop", "--buffer", "2s", &song.save(&lan, "song")],
-    );
+    let _sender = lan.start(0, "sender", &["send", "--loop", "--buffer", "2s", &song]);
     wait_until("a hundred packets", || capture.media_count() >= 100);
     let packets = capture.stop();
     let sound: Vec<_> = packets
@@ -272,7 +267,7 @@ fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
     }
     assert_eq!(
         first_copies(media(&packets))[0].opus,
-        song.payloads[0],
+        payloads[0],
         "nothing is hidden"
     );
 

@@ -99,7 +99,10 @@ fn a_key_file_that_is_of_no_use_never_means_an_open_station() {
             .says(&[file, "key"]);
     }
     fs::write(studio.path("lanradio.key"), "").unwrap();
-    studio.run("listen -o null").exits(1).says(&["not a key file"]);
+    studio
+        .run("listen -o null")
+        .exits(1)
+        .says(&["not a key file"]);
 }
 
 #[test]
@@ -305,7 +308,7 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
             .says(&["clock says 1970", "still work"]);
         assert_eq!(named(&heard.events(), "tuned_in").len(), 1);
         assert!(
-            examined.contains("days; the music does not mind"),
+            examined.contains("days; this does not affect the music"),
             "{examined}"
         );
     });
@@ -325,7 +328,7 @@ fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
     let old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});
     old.wait_event("tuned_in");
     old.wait_stderr("release");
-    new.wait_stderr("10.77.0.2 has no passphrase, or a lanradio that is too old");
+    new.wait_stderr("10.77.0.2 has no passphrase, or its lanradio is too old");
     assert!(
         !lan.start_program(&program, 1, "stop", &["stop"], |_| {})
             .wait()

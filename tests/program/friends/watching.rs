@@ -56,7 +56,7 @@ fn the_dead_are_missed_through_a_takeover_until_they_return_or_are_dismissed() {
             studio
                 .run("status --expect 2")
                 .exits(4)
-                .says(&["1 of the 2", "attic"])
+                .says(&["1 of 2", "attic"])
         )
         .contains("! attic has been missing")
     );

@@ -38,11 +38,11 @@ pub(crate) struct Browser {
 impl Browser {
     /// Opens this address.
     pub(crate) fn open(dir: &Path, url: &str) -> Browser {
-        Browser::open_by(Command::new("chromedriver"), dir, url)
+        Browser::open_with(Command::new("chromedriver"), dir, url)
     }
 
     /// The same by a driver with an environment of its own.
-    pub(crate) fn open_by(mut driver: Command, dir: &Path, url: &str) -> Browser {
+    pub(crate) fn open_with(mut driver: Command, dir: &Path, url: &str) -> Browser {
         require("chromium");
         require("chromedriver");
         let mut driver = driver
@@ -72,6 +72,10 @@ impl Browser {
         browser.session += &format!("/{}", begun["sessionId"].as_str().unwrap());
         browser.ask("/url", &json!({ "url": url }));
         browser
+    }
+
+    pub(crate) fn open_by(driver: Command, dir: &Path, url: &str) -> Option<Browser> {
+        Some(Browser::open_with(driver, dir, url))
     }
 
     fn ask(&self, command: &str, about: &Value) -> Value {

@@ -94,8 +94,9 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     let file = station.studio.path("phone.wav");
     std::fs::write(&file, song).unwrap();
     phone.enter("#files", file.to_str().unwrap());
-    phone
-        .wait("document.querySelector('#uploads').textContent.includes('copied to 2 other computers')");
+    phone.wait(
+        "document.querySelector('#uploads').textContent.includes('copied to 2 other computers')",
+    );
     desk.wait("document.querySelector('#songs').textContent.includes('from a phone')");
 }
 
