@@ -74,7 +74,13 @@ pub(super) fn run(
                 remotes: remotes(&args.remotes, &args.encoder.loudness),
                 ..options(&args.encoder)
             };
-            send::run_with(&send_config(args, console)?, &target()?, &options, console)
+            send::run_with_format(
+                &send_config(args, console)?,
+                &target()?,
+                &options,
+                order.live_format,
+                console,
+            )
         }
         Command::Announce(args) => {
             let speech = args.file.clone().map_or_else(

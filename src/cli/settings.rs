@@ -279,6 +279,18 @@ mod tests {
     }
 
     #[test]
+    fn live_format_is_a_setting() {
+        let format = |text| value(&[text], "send", "live_format");
+        assert_eq!(format("").as_deref(), Ok("s16le"));
+        assert_eq!(format("live-format = S32_LE").as_deref(), Ok("S32_LE"));
+        assert!(
+            format("live-format = u8")
+                .unwrap_err()
+                .contains("use one of s16le")
+        );
+    }
+
+    #[test]
     fn flag_beats_later_file_beats_section_beats_top() {
         let first = "ttl = 2\n[listen]\nttl = 3";
         for (second, line, expected) in [

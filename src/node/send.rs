@@ -20,6 +20,7 @@ pub use crate::sources::announcement::Speech;
 use crate::sources::encoder::Encoding;
 pub use crate::sources::live::capture::Input;
 use crate::sources::live::live_source::LiveSource;
+use crate::sources::live::sample_format::SampleFormat;
 use crate::sources::music_source::MusicSource;
 use crate::sources::song_list::Songs;
 use lanradio_core::playout::player;
@@ -92,7 +93,24 @@ pub fn run_with(
     options: &Options,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, target, options, Errand::None, console)
+    run_with_format(config, target, options, SampleFormat::default(), console)
+}
+
+/// The same with the sample format of raw PCM in a live pipe. [`Options`] and [`Input`] are released, so they cannot gain a field for it.
+pub(crate) fn run_with_format(
+    config: &SendConfig,
+    target: &Target,
+    options: &Options,
+    live_format: SampleFormat,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    start(
+        config,
+        target,
+        options,
+        Errand::Send { live_format },
+        console,
+    )
 }
 
 /// Adds the files to what is on air, and is done when others have copied them. If nothing is on air, they play at those who listen.
@@ -137,9 +155,9 @@ pub fn announce(
     )
 }
 
-/// What a node has come for that leaves when it is done.
+/// The command that a sending node runs. `add` and `announce` leave when they are done.
 pub(crate) enum Errand {
-    None,
+    Send { live_format: SampleFormat },
     Add(Adding),
     Announce(Announcement),
 }
@@ -152,10 +170,10 @@ pub(crate) fn start(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let (room, remotes) = (options.room, &options.remotes);
-    let (adding, announcement) = match errand {
-        Errand::None => (None, None),
-        Errand::Add(adding) => (Some(adding), None),
-        Errand::Announce(announcement) => (None, Some(announcement)),
+    let (live_format, adding, announcement) = match errand {
+        Errand::Send { live_format } => (live_format, None, None),
+        Errand::Add(adding) => (SampleFormat::default(), Some(adding), None),
+        Errand::Announce(announcement) => (SampleFormat::default(), None, Some(announcement)),
     };
     // Before there is a node, which would be missed while a slow disk tells of many files.
     let songs = Songs {
@@ -175,7 +193,7 @@ pub(crate) fn start(
     let live = options
         .live
         .as_ref()
-        .map(|input| LiveSource::start(input, config.listens, console))
+        .map(|input| LiveSource::start(input, live_format, config.listens, console))
         .transpose()?;
     let volume = room.first_volume(100, memory.as_mut(), &session, console);
     let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, &session);

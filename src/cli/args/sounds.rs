@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::{CommonArgs, EncoderArgs};
 use crate::cli::values;
+use crate::sources::live::sample_format::SampleFormat;
 
 pub(super) const ANNOUNCE_EXAMPLES: &str = "\
 Examples:
@@ -22,12 +23,19 @@ pub struct OrderArgs {
     /// pauses meanwhile.
     #[arg(long, env = "LANRADIO_INPUT", value_name = "default|NAME|lanradio", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
-    /// Send live sound from another program, through standard input (-) or a named pipe: WAV and other formats, or raw stereo PCM.
+    /// Send live sound from another program, through standard input (-) or a named pipe: WAV and other formats, or raw stereo PCM (see
+    /// --live-format and --live-rate).
     #[arg(long, env = "LANRADIO_LIVE", value_name = "-|PIPE")]
     pub live: Option<PathBuf>,
     /// Sample rate of raw PCM in the --live pipe.
     #[arg(long, env = "LANRADIO_LIVE_RATE", value_name = "HZ", default_value_t = 44_100, value_parser = clap::value_parser!(u32).range(8_000..=384_000), hide_short_help = true)]
     pub live_rate: u32,
+    /// Sample format of raw PCM in the --live pipe: s16le, s24le (3 bytes), s24-32le (24 bits in 4 bytes), s32le, f32le or f64le.
+    ///
+    /// The names that ALSA, shairport-sync and librespot use also work, such as S32_LE, S24_3LE (3 bytes), S24_LE (4 bytes) and F32. Input
+    /// that is clearly in another format is muted, with a warning.
+    #[arg(long, env = "LANRADIO_LIVE_FORMAT", value_name = "FORMAT", default_value = "s16le", value_parser = str::parse::<SampleFormat>, hide_short_help = true)]
+    pub live_format: SampleFormat,
     /// Music to play on repeat whenever there is nothing else.
     #[arg(long, env = "LANRADIO_FALLBACK", value_name = "FOLDER")]
     pub fallback: Option<PathBuf>,

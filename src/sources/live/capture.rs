@@ -11,6 +11,8 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use super::format_guard::Notice;
+use super::sample_format::SampleFormat;
 use crate::output::device::sound::{self, DeviceChoice};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
@@ -46,6 +48,8 @@ pub enum Captured {
     Opened(u32),
     /// Stereo pairs, and when they came.
     Samples(Vec<f32>, Instant),
+    /// Raw PCM from a pipe was muted because it is not in the stated format, or is heard again.
+    Format(Notice),
     /// The writer has closed the pipe. To a named one, another may come.
     Closed,
     /// Why nothing comes. A device that has worked is tried again.
@@ -78,12 +82,20 @@ impl Capture {
     /// # Errors
     /// Says why the input cannot be had, and what to do.
     pub fn start(input: &Input, plays: bool) -> Result<Capture, String> {
+        Capture::start_as(input, SampleFormat::default(), plays)
+    }
+
+    /// Like [`Capture::start`], with the `format` of raw PCM in a pipe.
+    ///
+    /// # Errors
+    /// As above.
+    pub fn start_as(input: &Input, format: SampleFormat, plays: bool) -> Result<Capture, String> {
         let (to, captured) = bounded(PIECES);
         let (to, mut sink) = (Teller(to), None);
         let started = match input.clone() {
             Input::Pipe(path, rate) => {
                 pipe::check(&path)?;
-                thread::spawn("input", move || pipe::read(&path, rate, &to))
+                thread::spawn("input", move || pipe::read(&path, rate, format, &to))
             }
             Input::Device(name) => {
                 let source = match name.strip_suffix(".monitor").unwrap_or(&name) {

@@ -9,6 +9,8 @@ use crate::error::AppError;
 use crate::node::member::Member;
 use crate::node::session::Session;
 use crate::sources::live::capture::{Capture, Captured, Input, SINK};
+use crate::sources::live::format_guard::{Guess, Notice};
+use crate::sources::live::sample_format::SampleFormat;
 use lanradio_core::station::node::CUSHION_FRAMES;
 use lanradio_media::live::LiveBuffer;
 use lanradio_wire::FRAME;
@@ -19,6 +21,8 @@ const TITLE: &str = "Live";
 /// A live input of `send`.
 pub(crate) struct LiveSource {
     input: Input,
+    /// The stated format of raw PCM in a pipe.
+    format: SampleFormat,
     /// None at the end: a microphone does not stay open.
     capture: Option<Capture>,
     state: State,
@@ -47,15 +51,17 @@ impl LiveSource {
     /// If the input cannot be had.
     pub(crate) fn start(
         input: &Input,
+        format: SampleFormat,
         plays: bool,
         console: &mut dyn Console,
     ) -> Result<LiveSource, AppError> {
-        let capture = Capture::start(input, plays).map_err(AppError::Refused)?;
+        let capture = Capture::start_as(input, format, plays).map_err(AppError::Refused)?;
         if *input == Input::Device(SINK.into()) {
             console.note("choose the output \"lanradio\" in the sound settings; everything played to that output is sent");
         }
         Ok(LiveSource {
             input: input.clone(),
+            format,
             capture: Some(capture),
             state: State::Waiting,
             has_sounded: false,
@@ -133,6 +139,13 @@ impl LiveSource {
                 Ok(Captured::Samples(samples, arrived)) => buffer
                     .iter_mut()
                     .for_each(|buffer| buffer.push(&samples, arrived)),
+                Ok(Captured::Format(Notice::Muted(guess))) => {
+                    session.warn(console, &muted_warning(self.format, guess))
+                }
+                Ok(Captured::Format(Notice::Unmuted)) => console.note(&format!(
+                    "the live input is {} again, and is no longer muted",
+                    self.format
+                )),
                 Ok(Captured::Closed) if self.state == State::Skipped => self.state = State::Waiting,
                 Ok(Captured::Closed) => {
                     if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Flowing) {
@@ -172,4 +185,13 @@ impl LiveSource {
         node.set_staying(self.is_open());
         Ok(())
     }
+}
+
+fn muted_warning(stated: SampleFormat, guess: Guess) -> String {
+    let remedy = match guess {
+        Guess::Format(format) => format!("It seems to be {format}: use --live-format {format}"),
+        Guess::ByteOrder => "It seems to be big-endian or misaligned: restart the program that writes it, with little-endian output that matches --live-format".into(),
+        Guess::Unknown => "Set --live-format to the format that the other program writes (see `lanradio help send`)".into(),
+    };
+    format!("the live input is muted because it is not {stated} and would play as noise. {remedy}")
 }

@@ -1,0 +1,259 @@
+//! Decoder for raw PCM that mutes input which is clearly not in the stated format.
+//!
+//! Samples read in the wrong format are usually full-scale noise. The guard passes the stream to [`detect`] in short windows, and replaces
+//! wrong input with silence until the input is right again. It does no I/O and reads no clock.
+//!
+//! Good input is passed on as it arrives, without waiting for its window to fill, so the guard adds no delay. The exception is a step
+//! between two samples that is far larger than any recent one, which is how noise begins. Such a step starts a new window, and that
+//! window is held back until it has been judged.
+
+mod detect;
+#[cfg(test)]
+mod tests;
+
+use super::sample_format::SampleFormat;
+pub use detect::Guess;
+use detect::Verdict;
+
+/// A whole number of pairs in every format: 8.7 ms of CD audio, and enough samples for stable statistics.
+const WINDOW_BYTES: usize = 1_536;
+/// A window that needs more evidence grows to this size, which holds half a period of 30 Hz in `f32le`.
+const MAX_WINDOW_BYTES: usize = 4 * WINDOW_BYTES;
+/// A step is sudden if it exceeds this fraction of full scale, and the largest recent step by [`SUDDEN_FACTOR`].
+const SUDDEN_STEP: f32 = 0.05;
+const SUDDEN_FACTOR: f32 = 4.0;
+/// Decay of the largest recent step per window: it halves in about a second.
+const STEP_DECAY: f32 = 0.994;
+/// Wrong windows that must agree on a guess before it is reported.
+const VOTES: u32 = 8;
+/// The same for `s24-32le` (about a second), which looks like the quiet start of a song in `s32le`.
+const VOTES_FOR_S24_IN_32: u32 = 256;
+/// Right windows in a row that end the muting. Each relapse doubles the number, so that borderline input does not flap.
+const RECOVERY_WINDOWS: u32 = 16;
+const MAX_RECOVERY_WINDOWS: u32 = 512;
+
+/// A change that the user should be told about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notice {
+    /// The input is muted. Sent again if the best guess changes.
+    Muted(Guess),
+    /// The input is in the stated format again.
+    Unmuted,
+}
+
+/// Decodes the stream of one writer.
+pub struct FormatGuard {
+    format: SampleFormat,
+    /// The start of a pair whose remaining bytes have not arrived.
+    partial: Vec<u8>,
+    /// Whole pairs that have not been judged. The first `passed_bytes` have already been output.
+    window: Vec<u8>,
+    passed_bytes: usize,
+    steps: Steps,
+    state: State,
+    recovery_windows: u32,
+    notice: Option<Notice>,
+}
+
+enum State {
+    Passing,
+    /// The window began with a sudden step.
+    Holding,
+    Muted(Muted),
+}
+
+#[derive(Default)]
+struct Muted {
+    /// Wrong windows per guess.
+    votes: Vec<(Guess, u32)>,
+    reported: Option<Guess>,
+    right_windows: u32,
+}
+
+/// Sizes of the steps between consecutive samples of a channel.
+#[derive(Default)]
+struct Steps {
+    last_pair: [f32; 2],
+    largest_in_window: f32,
+    largest_recent: f32,
+}
+
+impl FormatGuard {
+    /// A guard for input that is stated to be in `format`.
+    pub fn new(format: SampleFormat) -> FormatGuard {
+        FormatGuard {
+            format,
+            partial: Vec::new(),
+            window: Vec::new(),
+            passed_bytes: 0,
+            steps: Steps::default(),
+            state: State::Passing,
+            recovery_windows: RECOVERY_WINDOWS,
+            notice: None,
+        }
+    }
+
+    /// Takes the next bytes, in pieces of any size, and returns the stereo pairs to play.
+    pub fn handle_bytes(&mut self, bytes: &[u8]) -> Vec<f32> {
+        let bytes = [&self.partial, bytes].concat();
+        let pairs = bytes.chunks_exact(self.format.pair_bytes());
+        self.partial = pairs.remainder().to_vec();
+        let mut out = Vec::new();
+        for pair in pairs {
+            let is_sudden = self.steps.is_sudden(self.format.decode(pair));
+            if is_sudden && matches!(self.state, State::Passing) {
+                self.pass(&mut out);
+                self.window.clear();
+                self.passed_bytes = 0;
+                self.state = State::Holding;
+            }
+            self.window.extend_from_slice(pair);
+            if self.window.len().is_multiple_of(WINDOW_BYTES) {
+                self.judge_window(&mut out);
+            }
+        }
+        if matches!(self.state, State::Passing) {
+            self.pass(&mut out);
+        }
+        out
+    }
+
+    /// Takes the end of the input, and returns the pairs that were held back.
+    pub fn handle_end(&mut self) -> Vec<f32> {
+        let mut out = Vec::new();
+        if let State::Muted(muted) = &mut self.state {
+            self.notice = muted.report(true).or(self.notice);
+        }
+        self.close_window(&mut out);
+        out
+    }
+
+    /// The latest change, once.
+    pub fn poll_notice(&mut self) -> Option<Notice> {
+        self.notice.take()
+    }
+
+    fn judge_window(&mut self, out: &mut Vec<f32>) {
+        let may_grow = self.window.len() < MAX_WINDOW_BYTES;
+        match (
+            detect::judge(&self.window, self.format, may_grow),
+            &mut self.state,
+        ) {
+            (Verdict::NeedsMore, _) => return,
+            (Verdict::Wrong(guess), State::Muted(muted)) => {
+                muted.vote(guess);
+                self.notice = muted.report(false).or(self.notice);
+            }
+            (Verdict::Wrong(guess), _) => {
+                let mut muted = Muted::default();
+                muted.vote(guess);
+                self.state = State::Muted(muted);
+            }
+            (Verdict::Right, State::Muted(muted)) => {
+                muted.right_windows += 1;
+                if muted.right_windows >= self.recovery_windows {
+                    self.notice = muted.reported.map(|_| Notice::Unmuted);
+                    self.recovery_windows = MAX_RECOVERY_WINDOWS.min(2 * self.recovery_windows);
+                    self.steps.largest_recent = 0.0;
+                    self.state = State::Passing;
+                }
+            }
+            (Verdict::Unclear, State::Muted(muted)) => muted.right_windows = 0,
+            (Verdict::Silent, State::Muted(_)) => {}
+            (Verdict::Right | Verdict::Unclear | Verdict::Silent, _) => self.state = State::Passing,
+        }
+        self.close_window(out);
+    }
+
+    /// Outputs the rest of the window, as sound or as silence, and starts the next window.
+    fn close_window(&mut self, out: &mut Vec<f32>) {
+        if let State::Muted(muted) = &self.state {
+            // The silence lasts as long as the input really does, so that the writer keeps its own pace.
+            let format = match muted.leader() {
+                Some((Guess::Format(format), _)) => format,
+                _ => self.format,
+            };
+            let pairs = (self.window.len() - self.passed_bytes) / format.pair_bytes();
+            out.resize(out.len() + 2 * pairs, 0.0);
+        } else {
+            self.pass(out);
+        }
+        self.window.clear();
+        self.passed_bytes = 0;
+        self.steps.close_window();
+    }
+
+    fn pass(&mut self, out: &mut Vec<f32>) {
+        let samples = self.format.decode(&self.window[self.passed_bytes..]);
+        out.extend(samples.map(|sample| {
+            if sample.is_nan() {
+                0.0
+            } else {
+                sample.clamp(-1.0, 1.0)
+            }
+        }));
+        self.passed_bytes = self.window.len();
+    }
+}
+
+impl Muted {
+    fn vote(&mut self, mut guess: Guess) {
+        self.right_windows = 0;
+        let [narrow, wide] = [SampleFormat::S24In32, SampleFormat::S32].map(Guess::Format);
+        // Once the top byte is known to be in use, windows that leave it unused are just quiet.
+        if self
+            .votes
+            .iter()
+            .any(|(known, votes)| *known == wide && *votes >= VOTES)
+        {
+            self.votes.retain(|(known, _)| *known != narrow);
+            guess = if guess == narrow { wide } else { guess };
+        }
+        match self.votes.iter_mut().find(|(known, _)| *known == guess) {
+            Some((_, votes)) => *votes = votes.saturating_add(1),
+            None => self.votes.push((guess, 1)),
+        }
+    }
+
+    fn leader(&self) -> Option<(Guess, u32)> {
+        self.votes.iter().copied().max_by_key(|(_, votes)| *votes)
+    }
+
+    /// Reports the leading guess once it has enough votes, and twice as many as the guess that was reported before.
+    fn report(&mut self, has_ended: bool) -> Option<Notice> {
+        let (guess, votes) = self.leader()?;
+        let min_votes = match guess {
+            _ if has_ended => 1,
+            Guess::Format(SampleFormat::S24In32) => VOTES_FOR_S24_IN_32,
+            _ => VOTES,
+        };
+        let reported = self
+            .votes
+            .iter()
+            .find(|(known, _)| Some(*known) == self.reported);
+        if votes < min_votes || reported.is_some_and(|(_, reported)| votes / 2 < *reported) {
+            return None;
+        }
+        self.reported = Some(guess);
+        Some(Notice::Muted(guess))
+    }
+}
+
+impl Steps {
+    /// Takes the next pair. An invalid sample counts as a sudden step.
+    fn is_sudden(&mut self, pair: impl Iterator<Item = f32>) -> bool {
+        let limit = SUDDEN_STEP.max(SUDDEN_FACTOR * self.largest_recent);
+        let mut is_sudden = false;
+        for (last, sample) in self.last_pair.iter_mut().zip(pair) {
+            let step = (sample - std::mem::replace(last, sample)).abs();
+            is_sudden |= step.is_nan() || step > limit;
+            self.largest_in_window = self.largest_in_window.max(step);
+        }
+        is_sudden
+    }
+
+    fn close_window(&mut self) {
+        self.largest_recent =
+            std::mem::take(&mut self.largest_in_window).max(STEP_DECAY * self.largest_recent);
+    }
+}
