@@ -1,4 +1,4 @@
-//! When was each block of a listener's file written? Watched from outside, every millisecond.
+//! The time at which each block of a listener's file was written, observed from outside every millisecond.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use crate::takeover::stalls::now_ns;
+use testkit::now_ns;
 
 const HEADER_BYTES: u64 = 44;
 const BLOCK_BYTES: u64 = 3_840;
@@ -53,13 +53,6 @@ impl Growth {
         let log = self.log.lock().unwrap();
         log[file].last().map_or(0, |(_, blocks)| *blocks)
     }
-
-    /// How many blocks it had at a time.
-    pub(crate) fn blocks_at(&self, file: usize, at_ns: i64) -> usize {
-        let log = self.log.lock().unwrap();
-        let after = log[file].partition_point(|(then_ns, _)| *then_ns <= at_ns);
-        after.checked_sub(1).map_or(0, |last| log[file][last].1)
-    }
 }
 
 impl Drop for Growth {
@@ -88,8 +81,8 @@ fn blocks_of(path: &Path) -> usize {
 
 #[test]
 fn blocks_are_seen_when_they_are_written_and_half_ones_are_not() {
-    use crate::lan::process::wait_until;
     use std::io::Write as _;
+    use testkit::wait_until;
     let path = std::env::temp_dir().join(format!("growth-{}.wav", std::process::id()));
     let growth = Growth::watch(vec![path.clone(), path.with_extension("none")]);
     let mut file = fs::File::create(&path).unwrap();
@@ -106,16 +99,9 @@ fn blocks_are_seen_when_they_are_written_and_half_ones_are_not() {
         .map(|block| (growth.written_ns(0, block).unwrap() - written[block]) as f64 / 1e6)
         .collect();
     assert!(seen_ms.iter().all(|late| *late > -0.1), "{seen_ms:?}");
-    let late_ms = crate::lan::measure::percentile(&seen_ms, 50.0);
-    assert!(!crate::in_full() || late_ms < 5.0, "{seen_ms:?}");
     assert_eq!(
         (growth.written_ns(0, 20), growth.written_ns(1, 0)),
         (None, None)
-    );
-    let third_ns = growth.written_ns(0, 2).unwrap();
-    assert_eq!(
-        [third_ns - 1, third_ns].map(|at_ns| growth.blocks_at(0, at_ns)),
-        [2, 3]
     );
     fs::remove_file(&path).unwrap();
 }

@@ -1,30 +1,23 @@
-//! Is it what was sent, where it should be? The judge of a listener's file.
+//! Checks on the file of a listener that may have concealed frames.
 
-use std::ops::Range;
+use testkit::wav::Block;
+use testkit::{Process, reference};
 
-use crate::lan::process::Node;
-use crate::lan::reference;
-use crate::lan::wav::Block;
-use crate::repair::station::{Station, name};
-use crate::takeover::stalls;
+use crate::takeover::scene::{Scene, listener_name};
 use crate::takeover::wire::Wire;
 
-/// Blocks that may sound wrong after one that was concealed.
-const SHADOW: usize = 3;
-/// From when a listener got its last chance of a frame to when it sounded: the default buffer.
-const BUFFER_NS: i64 = 500_000_000;
-/// Shorter stalls of the machine excuse nothing at that buffer in `make proof`, where the machine is as fast as it should be.
-const LONG_STALL_MS: f64 = 100.0;
+/// The decoder needs this many blocks after a concealed one to be exact again.
+pub(crate) const SHADOW: usize = 3;
 
 /// The fewest blocks that were concealed if these sound wrong: a hole is heard in its own block, and at most in the three after
 /// it.
-pub(crate) fn least_holes(different: &[usize]) -> usize {
+fn least_holes(different: &[usize]) -> usize {
     let mut holes = 0;
-    let mut excused = 0..0;
+    let mut shadow = 0..0;
     for &block in different {
-        if !excused.contains(&block) {
+        if !shadow.contains(&block) {
             holes += 1;
-            excused = block..block + SHADOW + 1;
+            shadow = block..block + SHADOW + 1;
         }
     }
     holes
@@ -51,59 +44,27 @@ pub(crate) fn complaint(heard: &[Block], expected: &[Block], concealed: usize) -
     })
 }
 
-/// The listener on `host` wrote what was sent, from the first frame to the last, but for what it says it concealed; answers how
-/// many frames those are, without those for which a stall of the machine is to blame.
-pub(crate) fn assert_heard(station: &Station, host: usize, wire: &Wire) -> usize {
-    if !wire.is_whole() {
-        println!("not judged: what was heard of a song that was not sent whole");
-        return 0;
-    }
-    let concealed = station.nodes[host].last_stat("concealed") as usize;
-    let received = station.nodes[host].last_stat("received") as usize;
-    let (heard, sent) = (station.heard(host), wire.blocks());
-    assert_eq!(received + concealed, sent.len(), "{}", name(host));
-    if let Some(complaint) = complaint(&heard, &sent, concealed) {
-        panic!("{}: {complaint}", name(host));
-    }
-    let different = reference::different(&heard, &sent);
-    if concealed > 0 {
-        println!("{}: {concealed} concealed, {different:?}", name(host));
-    }
-    let stalled: Vec<_> = different
-        .iter()
-        .filter(|at| is_excused(wire.sent_ns(**at)))
-        .collect();
-    // If all that sounds wrong is excused, so is all that was concealed.
-    if stalled.len() == different.len() {
-        0
-    } else {
-        concealed
-    }
-}
-
-/// A long stall while a frame that was sent at this time could be repaired.
-fn is_excused(sent_ns: i64) -> bool {
-    let mut long = stalls::log();
-    long.retain(|stall| !crate::in_full() || stall.ms() >= LONG_STALL_MS);
-    stalls::touching(&long, sent_ns, sent_ns + BUFFER_NS, 0).is_some()
+/// The listener on `host` wrote every frame as it was sent, except those that it reports as concealed. Returns their number.
+pub(crate) fn assert_heard_or_concealed(scene: &Scene, host: usize, wire: &Wire) -> usize {
+    let name = listener_name(host);
+    let [concealed, received] =
+        ["concealed", "received"].map(|field| count(&scene.nodes[host], field));
+    let (heard, sent) = (scene.heard(host), wire.blocks());
+    assert_eq!(received + concealed, sent.len(), "{name}");
+    assert_eq!(complaint(&heard, &sent, concealed), None, "{name}");
+    concealed
 }
 
 /// A counter from the last statistics of a node.
-pub(crate) fn count(node: &Node, field: &str) -> usize {
+pub(crate) fn count(node: &Process, field: &str) -> usize {
     node.last_stat(field) as usize
 }
 
 /// How much of one kind a node refused, by its last statistics.
-pub(crate) fn rejected_by(node: &Node, reason: &str) -> u64 {
+pub(crate) fn rejected_by(node: &Process, reason: &str) -> u64 {
     let stats = node.events_named("stats");
     let last = stats.last().expect("stats");
     last["rejected_by"][reason].as_u64().unwrap_or_default()
-}
-
-/// The blocks of a range that are not as expected.
-pub(crate) fn wrong_in(heard: &[Block], expected: &[Block], range: Range<usize>) -> Vec<usize> {
-    let wrong = reference::different(&heard[range.clone()], &expected[range.clone()]);
-    wrong.into_iter().map(|at| at + range.start).collect()
 }
 
 #[test]
@@ -123,7 +84,6 @@ fn a_hole_is_heard_in_its_block_and_three_more_and_no_further() {
 }
 
 /// Each block sounds different.
-#[cfg(test)]
 fn sent(count: usize) -> Vec<Block> {
     (0..count).map(|index| [index as i16 + 1; 1920]).collect()
 }

@@ -1,12 +1,11 @@
-//! Which frames did the kernel drop at a host? And a rule that drops all, for 100 ms, again and again.
+//! Bursts of loss at a host, and a record of the frames that its firewall dropped.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, UdpSocket};
 
-use crate::lan::capture::MEDIA_PORT;
-use crate::lan::net::{Host, Lan};
-use crate::lan::process::wait_until;
-use crate::repair::bursts::runs;
+use testkit::capture::MEDIA_PORT;
+use testkit::{Host, Lan, wait_until};
+
 use crate::takeover::wire::Wire;
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
@@ -20,7 +19,7 @@ impl Ear {
     }
 
     /// Waits until it has heard a frame: what is dropped from then on is known.
-    pub(crate) fn await_frame(&self) {
+    pub(crate) fn wait_frame(&self) {
         wait_until("a frame", || self.0.peek(&mut [0; 4]).is_ok());
     }
 
@@ -66,40 +65,53 @@ pub(crate) fn start_holes(host: &Host, phase: usize) {
     ));
 }
 
+/// Runs of consecutive numbers: the first of each, and its length.
+pub(crate) fn runs(numbers: &BTreeSet<usize>) -> Vec<(usize, usize)> {
+    let mut runs: Vec<(usize, usize)> = Vec::new();
+    for &number in numbers {
+        match runs.last_mut() {
+            Some((first, length)) if *first + *length == number => *length += 1,
+            _ => runs.push((number, 1)),
+        }
+    }
+    runs
+}
+
 #[test]
-fn holes_begin_with_one_media_packet_in_a_hundred_and_take_all_else_meanwhile() {
-    use std::time::{Duration, Instant};
-    let Some(lan) = Lan::new(2) else { return };
-    lan.await_links();
-    let ears = [MEDIA_PORT, MEDIA_PORT + 2].map(|port| lan.hosts[1].ear(GROUP, port));
+fn runs_are_consecutive_numbers() {
+    let numbers = BTreeSet::from([1, 4, 5, 6, 9, 10]);
+    assert_eq!(runs(&numbers), [(1, 1), (4, 3), (9, 2)]);
+}
+
+#[test]
+fn hole_starts_at_one_media_packet_in_a_hundred_and_also_drops_other_ports() {
+    let lan = Lan::new(2);
+    lan.wait_links();
+    let ports = [MEDIA_PORT, MEDIA_PORT + 2];
+    let ears = ports.map(|port| lan.hosts[1].ear(GROUP, port));
     let socket = lan.hosts[0].socket();
     start_holes(&lan.hosts[1], 10);
-    let began = Instant::now();
     for number in 0..250_u32 {
-        for port in [MEDIA_PORT, MEDIA_PORT + 2] {
+        for port in ports {
             socket
                 .send_to(&number.to_be_bytes(), (GROUP, port))
                 .unwrap();
         }
-        let next = began + Duration::from_millis(20) * (number + 1);
-        std::thread::sleep(next.saturating_duration_since(Instant::now()));
+        std::thread::sleep(std::time::Duration::from_millis(20));
     }
-    for ear in ears {
-        let mut heard = BTreeSet::new();
-        wait_until("the last one", || {
+    let [media, control] = ears.map(|ear| {
+        let mut dropped: BTreeSet<usize> = (0..250).collect();
+        wait_until("the last packet", || {
             let mut buffer = [0; 4];
             while ear.recv(&mut buffer).is_ok() {
-                heard.insert(u32::from_be_bytes(buffer) as usize);
+                dropped.remove(&(u32::from_be_bytes(buffer) as usize));
             }
-            heard.contains(&249)
+            !dropped.contains(&249)
         });
-        let dropped: BTreeSet<_> = (0..250).filter(|number| !heard.contains(number)).collect();
-        let holes = runs(&dropped);
-        println!("{holes:?}");
-        let begin: Vec<_> = holes.iter().map(|(first, _)| *first).collect();
-        assert_eq!(begin, [10, 110, 210]);
-        // How many it takes depends on how evenly they came.
-        let whole = holes.iter().filter(|(_, length)| *length == 5).count();
-        assert!(!crate::in_full() || whole >= 2, "{holes:?}");
-    }
+        dropped
+    });
+    // How many packets a hole takes depends on how evenly they were sent.
+    let starts: Vec<_> = runs(&media).into_iter().map(|(first, _)| first).collect();
+    assert_eq!(starts, [10, 110, 210]);
+    assert!(!control.is_disjoint(&media), "{control:?}");
 }

@@ -1,12 +1,11 @@
-//! What was said beside the music, and how much of it?
+//! A ledger of the datagrams that hosts sent, by kind.
 
 use std::net::IpAddr;
 
 use lanradio::wire::control::Message;
 use lanradio::wire::seal::overhear;
-
-use crate::lan::capture::{Capture, Frame, MEDIA_PORT, Packet};
-use crate::lan::net::Host;
+use testkit::Host;
+use testkit::capture::{Capture, Frame, MEDIA_PORT, Packet};
 
 /// Datagrams of one kind; bytes of UDP payload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -158,43 +157,6 @@ impl Taps {
     pub(crate) fn sent_by(&self, host: usize) -> Traffic {
         let (ip, tap) = &self.taps[host];
         Traffic::of(&tap.so_far(), &[*ip])
-    }
-
-    /// The talk of a time, for a look when something went wrong: when, who to whom, what.
-    pub(crate) fn tell(&self, from_ns: i64, to_ns: i64) {
-        for (ip, tap) in &self.taps {
-            for packet in tap.so_far() {
-                let within = (from_ns..to_ns).contains(&packet.at_ns);
-                if !within || packet.from.ip() != *ip {
-                    continue;
-                }
-                let what = match Message::parse(&packet.payload) {
-                    Ok(Message::Nack(nack)) => {
-                        format!(
-                            "asks {:?}",
-                            nack.frames().map(|index| index.0).collect::<Vec<_>>()
-                        )
-                    }
-                    Ok(Message::Repair(repair)) => {
-                        let seq = u16::from_be_bytes([repair.packet[2], repair.packet[3]]);
-                        format!("repair seq {seq}")
-                    }
-                    Ok(Message::Heartbeat(beat)) => {
-                        format!("beat {} {:?} next {}", beat.number, beat.state, beat.next.0)
-                    }
-                    Ok(other) => format!("{other:?}").chars().take(60).collect(),
-                    Err(_) if packet.to.port() == MEDIA_PORT => {
-                        format!(
-                            "media seq {}",
-                            u16::from_be_bytes([packet.payload[2], packet.payload[3]])
-                        )
-                    }
-                    Err(_) => "?".into(),
-                };
-                let at_ms = (packet.at_ns - from_ns) as f64 / 1e6;
-                println!("{at_ms:8.2} {} -> {}: {what}", packet.from, packet.to);
-            }
-        }
     }
 
     /// Everything that was on the cable of host number `host`.

@@ -1,4 +1,4 @@
-//! Can the ledger of the traffic be trusted? It must find known datagrams, once each, wherever they went.
+//! Test of the ledger in `traffic`: it must count known datagrams once each, wherever they went.
 
 use std::net::Ipv4Addr;
 
@@ -6,9 +6,8 @@ use lanradio::wire::FrameIndex;
 use lanradio::wire::control::Message;
 use lanradio::wire::ids::{NodeId, StationId};
 use lanradio::wire::repair::{Nack, Repair};
+use testkit::{Lan, wait_until};
 
-use crate::lan::net::Lan;
-use crate::lan::process::wait_until;
 use crate::repair::traffic::{Share, Taps};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
@@ -26,8 +25,8 @@ pub(crate) fn media(seq: u16, sound: &[u8]) -> Vec<u8> {
 
 #[test]
 fn ledger_has_each_datagram_once_by_kind_and_by_sender() {
-    let Some(lan) = Lan::new(3) else { return };
-    lan.await_links();
+    let lan = Lan::new(3);
+    lan.wait_links();
     let taps = Taps::at(&lan.hosts[..2]);
     let sockets = [0, 1, 2].map(|host| lan.hosts[host].socket());
     let other = (lan.hosts[1].ip, 40_000);
@@ -51,7 +50,10 @@ fn ledger_has_each_datagram_once_by_kind_and_by_sender() {
         .unwrap();
     wait_until("the last datagrams", || {
         let sent = [0, 1].map(|host| taps.sent_by(host));
-        sent[0].unknown.packets == 1 && sent[1].nacks.packets == 1
+        let from_third = taps.at_host(1).into_iter();
+        let from_third = from_third.filter(|packet| packet.from.ip() == lan.hosts[2].ip);
+        // A tap also sees what reaches its host from hosts that are not tapped.
+        sent[0].unknown.packets == 1 && sent[1].nacks.packets == 1 && from_third.count() == 2
     });
 
     let share = |packets: usize, bytes: usize| Share {
@@ -82,8 +84,4 @@ fn ledger_has_each_datagram_once_by_kind_and_by_sender() {
     let mut seqs: Vec<_> = all.frames.iter().map(|frame| frame.seq).collect();
     seqs.sort_unstable();
     assert_eq!(seqs, [3, 3, 4, 4]);
-    // What went to the second host was on its cable, whoever sent it.
-    let from_third = taps.at_host(1).into_iter();
-    let from_third = from_third.filter(|packet| packet.from.ip() == lan.hosts[2].ip);
-    assert_eq!(from_third.count(), 2);
 }

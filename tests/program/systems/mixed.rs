@@ -1,21 +1,16 @@
-//! One station of all systems: whoever is killed, has everybody heard the same?
+//! One station with nodes of all systems, which take over from each other and play the same samples.
 
 use nix::sys::signal::Signal;
+use testkit::capture::{self, Capture};
+use testkit::{Lan, Process, music, reference, wait_until, wav};
 
-use super::{await_sound, start};
-use crate::lan::capture::{self, Capture};
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, wait_until};
-use crate::lan::{music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
+use super::{start, wait_sound};
 
 const SECONDS: usize = 45;
 
 /// The first of `systems` sends, the others stand by, and all but the last are killed in turn. One more listener has no copy.
 fn kill_in_turn(systems: &[&str]) {
-    let Some(lan) = Lan::alone(systems.len() + 1) else {
-        return;
-    };
+    let lan = Lan::new(systems.len() + 1);
     music::piece(48_000, 2, SECONDS as f64).save(&lan.dir.join("song.wav"), &[]);
     let capture = Capture::start(&lan);
     let run = |host: usize, line: &str| {
@@ -34,17 +29,17 @@ fn kill_in_turn(systems: &[&str]) {
         )
     };
     let mut nodes: Vec<_> = (1..systems.len()).map(listen).collect();
-    nodes.iter_mut().for_each(Node::await_joined);
-    let mut plain = lan.listen(systems.len(), "plain", &["--once", "--no-standby"]);
-    nodes.insert(0, run(0, "send song.wav"));
-    wait_until("whole copies", || nodes[1..].iter().all(Node::has_copy));
+    nodes.iter().for_each(Process::wait_joined);
+    let plain = lan.listen(systems.len(), "plain", &["--once", "--no-standby"]);
+    nodes.insert(0, run(0, "send --buffer 2s song.wav"));
+    wait_until("whole copies", || nodes[1..].iter().all(Process::has_copy));
     for heir in 1..nodes.len() {
-        await_sound(&lan.wav("plain"), 5);
+        wait_sound(&lan.wav("plain"), 5);
         nodes[heir - 1].signal(Signal::SIGKILL);
-        nodes[heir].await_event("took_over", 1);
+        nodes[heir].wait_event("took_over");
     }
     plain.wait_for_code(0);
-    nodes.last_mut().unwrap().wait_for_code(0);
+    nodes.last().unwrap().wait_for_code(0);
 
     let sent = reference::decode(&capture::first_copies(capture::media(&capture.stop())));
     assert_eq!(sent.len(), reference::frames_of(SECONDS * 48_000));
@@ -69,13 +64,13 @@ fn kill_in_turn(systems: &[&str]) {
 }
 
 #[test]
-#[ignore = "needs make packages"]
-fn linux_and_raspberry_pis_go_on_for_a_windows_laptop_and_for_each_other() {
-    again_after_a_stall(|| kill_in_turn(&["windows", "amd64", "arm64", "armhf", "amd64"]));
+#[ignore = "run by make release-check"]
+fn linux_and_raspberry_pis_take_over_from_windows_and_from_each_other() {
+    kill_in_turn(&["windows", "amd64", "arm64", "armhf", "amd64"]);
 }
 
 #[test]
-#[ignore = "needs make packages"]
-fn windows_goes_on_for_linux() {
-    again_after_a_stall(|| kill_in_turn(&["amd64", "windows"]));
+#[ignore = "run by make release-check"]
+fn windows_takes_over_from_linux() {
+    kill_in_turn(&["amd64", "windows"]);
 }

@@ -1,6 +1,6 @@
-//! Do the programs for other systems take part in a station as ours does? They run under wine and qemu-user, on the hosts of the LAN tests.
+//! The builds for Windows and the Raspberry Pi, run under wine and qemu-user on the hosts of a test network.
 //!
-//! `make packages` builds them; then `cargo test --test program -- --ignored systems::` runs these, as `make proof` does.
+//! `make release-check` builds the packages and then runs these tests, one at a time.
 
 mod instructions;
 mod mixed;
@@ -9,9 +9,7 @@ mod windows;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, wait_until};
-use crate::report::{Figure, Goal};
+use testkit::{Lan, Process, wait_until};
 
 const EMULATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/emulate.sh");
 
@@ -30,8 +28,13 @@ fn start(
     (system, host): (&str, usize),
     arguments: &[&str],
     adjust: impl FnOnce(&mut Command),
-) -> Node {
+) -> Process {
     let program = program(system);
+    assert!(
+        program.exists(),
+        "{} is missing: run `make packages`",
+        program.display()
+    );
     let arguments = [&[system, program.to_str().unwrap()], arguments].concat();
     lan.start_program(
         EMULATE,
@@ -46,20 +49,8 @@ fn start(
 }
 
 /// Waits until the sound of a listener has grown by so many seconds.
-fn await_sound(wav: &Path, seconds: u64) {
+fn wait_sound(wav: &Path, seconds: u64) {
     let size = || wav.metadata().map_or(0, |file| file.len());
     let before = size();
     wait_until("sound", || size() >= before + seconds * 192_000);
-}
-
-fn figure(what: &str, (value, unit): (f64, &'static str), most: Option<f64>, note: &str) {
-    let figure = Figure {
-        what: what.into(),
-        unit,
-        values: vec![value],
-        goal: most.map(Goal::AtMost),
-        note: note.into(),
-        made_by: "cargo test --test program -- --ignored --nocapture systems::".into(),
-    };
-    figure.write().unwrap();
 }

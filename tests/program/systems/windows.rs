@@ -1,4 +1,4 @@
-//! Does the program for Windows keep time, repair, hand over, serve its page, and sound in step?
+//! The Windows build under wine: pacing, repair, handover, the web page, and sound in step with Linux.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -6,23 +6,21 @@ use std::net::TcpStream;
 use std::process::Command;
 
 use nix::sys::signal::Signal;
+use testkit::capture::{self, Capture};
+use testkit::figure::{Figure, Goal, Topic};
+use testkit::measure::percentile;
+use testkit::reference::deviations_ms;
+use testkit::{Lan, music, reference, run, wait_until, wav};
 
-use super::{await_sound, figure, program, start};
-use crate::insync::bus::{self, Bus};
+use super::{program, start, wait_sound};
+use crate::insync::bus::Bus;
 use crate::insync::follow::{self, Heard, WINDOW};
 use crate::insync::programme::{self, NOISE};
-use crate::lan::capture::{self, Capture};
-use crate::lan::measure::percentile;
-use crate::lan::net::{Lan, run};
-use crate::lan::process::wait_until;
-use crate::lan::timing::deviations_ms;
-use crate::lan::{music, reference, wav};
-use crate::takeover::stalls::again_after_a_stall;
 
 const WINDOWS: (&str, usize) = ("windows", 0);
 
 #[test]
-#[ignore = "needs make packages"]
+#[ignore = "run by make release-check"]
 fn it_needs_no_library_that_windows_lacks() {
     const OF_WINDOWS: &str = "advapi32 api-ms-win- bcrypt combase crypt32 iphlpapi kernel32 mmdevapi msvcrt ntdll ole32 oleaut32 propsys rpcrt4 user32 userenv ws2_32";
     let headers = run(Command::new("x86_64-w64-mingw32-objdump")
@@ -38,88 +36,95 @@ fn it_needs_no_library_that_windows_lacks() {
 }
 
 #[test]
-#[ignore = "needs make packages"]
+#[ignore = "run by make release-check"]
 fn frames_leave_on_time_and_ctrl_c_hands_over() {
-    again_after_a_stall(|| {
-        let Some(lan) = Lan::alone(2) else { return };
-        fs::create_dir(lan.dir.join("Meine Stücke")).unwrap();
-        music::piece(48_000, 2, 40.0).save(&lan.dir.join("Meine Stücke/Пётр.wav"), &[]);
-        let capture = Capture::start(&lan);
-        let mut listener = lan.listen(1, "linux", &["--once"]);
-        let mut sender = start(&lan, WINDOWS, &["send", r"Meine?Stücke\*.wav"], |_| {});
-        assert_eq!(listener.await_event("track", 1)["title"], "Пётр");
-        await_sound(&lan.wav("linux"), 35);
-        sender.signal(Signal::SIGINT);
-        sender.wait_for_code(0);
-        listener.await_event("took_over", 1);
-        listener.wait_for_code(0);
-        assert_eq!(listener.last_stat("concealed"), 0);
-        assert_eq!(
-            wav::read_blocks(&lan.wav("linux")).len(),
-            reference::frames_of(40 * 48_000)
-        );
-        let frames = capture::media_from(&capture.stop(), lan.hosts[0].ip);
-        let off_ms = deviations_ms(&frames);
-        // No frame leaves before it is due, so the earliest shows when that is.
-        let p99_us = 1e3 * (percentile(&off_ms, 99.0) - percentile(&off_ms, 0.0));
-        figure(
-            "Windows, under wine: how late a frame leaves, 99th percentile",
-            (p99_us, "µs"),
-            Some(5_000.0),
-            "35 s, by the stamps at the switch",
-        );
-        assert!(p99_us <= 5_000.0);
-    });
+    let lan = Lan::new(2);
+    fs::create_dir(lan.dir.join("Meine Stücke")).unwrap();
+    music::piece(48_000, 2, 40.0).save(&lan.dir.join("Meine Stücke/Пётр.wav"), &[]);
+    let capture = Capture::start(&lan);
+    let listener = lan.listen(1, "linux", &["--once"]);
+    let sender = start(
+        &lan,
+        WINDOWS,
+        &["send", "--buffer", "2s", r"Meine?Stücke\*.wav"],
+        |_| {},
+    );
+    assert_eq!(listener.wait_event("track")["title"], "Пётр");
+    wait_sound(&lan.wav("linux"), 35);
+    sender.signal(Signal::SIGINT);
+    sender.wait_for_code(0);
+    listener.wait_event("took_over");
+    listener.wait_for_code(0);
+    assert_eq!(listener.last_stat("concealed"), 0);
+    assert_eq!(
+        wav::read_blocks(&lan.wav("linux")).len(),
+        reference::frames_of(40 * 48_000)
+    );
+    let frames = capture::media_from(&capture.stop(), lan.hosts[0].ip);
+    let off_ms = deviations_ms(&frames);
+    // No frame leaves before it is due, so the earliest shows when that is.
+    let p99_us = 1e3 * (percentile(&off_ms, 99.0) - percentile(&off_ms, 0.0));
+    Figure {
+            topic: Topic::Latency,
+            what: "Delay of outgoing frames on Windows, 99th percentile".into(),
+            unit: "µs",
+            values: vec![p99_us],
+            goal: Some(Goal::AtMost(5_000.0)),
+            method: "The Windows build sends for 35 s under wine. Packet stamps at the switch are compared with a 20 ms grid.".into(),
+        }
+        .record();
 }
 
 #[test]
-#[ignore = "needs make packages"]
+#[ignore = "run by make release-check"]
 fn what_is_lost_is_repaired_beside_another_station_on_the_port() {
-    again_after_a_stall(|| {
-        let Some(lan) = Lan::alone(3) else { return };
-        music::piece(48_000, 2, 15.0).save(&lan.dir.join("song.wav"), &[]);
-        programme::of(5).save(&lan.dir.join("other.wav"), &[]);
-        let _other = lan.start(
-            0,
-            "other",
-            &[
-                "send",
-                "--loop",
-                "-g",
-                "239.255.1.2",
-                &lan.path("other.wav"),
-            ],
-        );
-        let mut windows = start(
-            &lan,
-            WINDOWS,
-            &["listen", "--once", "--no-standby", "-o", r".\windows.wav"],
-            |_| {},
-        );
-        windows.await_joined();
-        let mut linux = lan.listen(1, "linux", &["--once"]);
-        let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
-        windows.await_event("tuned_in", 1);
-        lan.hosts[0].start_loss(100);
-        windows.wait_for_code(0);
-        linux.wait_for_code(0);
-        assert!(windows.last_stat("repaired") > 20);
-        let [heard, expected] = ["windows", "linux"].map(|name| wav::read_blocks(&lan.wav(name)));
-        reference::assert_same(&heard, &expected, "windows");
-    });
+    let lan = Lan::new(3);
+    music::piece(48_000, 2, 15.0).save(&lan.dir.join("song.wav"), &[]);
+    programme::of(5).save(&lan.dir.join("other.wav"), &[]);
+    let _other = lan.start(
+        0,
+        "other",
+        &[
+            "send",
+            "--loop",
+            "-g",
+            "239.255.1.2",
+            &lan.path("other.wav"),
+        ],
+    );
+    let windows = start(
+        &lan,
+        WINDOWS,
+        &["listen", "--once", "--no-standby", "-o", r".\windows.wav"],
+        |_| {},
+    );
+    windows.wait_joined();
+    let linux = lan.listen(1, "linux", &["--once"]);
+    let _sender = lan.start(
+        2,
+        "sender",
+        &["send", "--buffer", "2s", &lan.path("song.wav")],
+    );
+    windows.wait_event("tuned_in");
+    lan.hosts[0].start_loss(100);
+    windows.wait_for_code(0);
+    linux.wait_for_code(0);
+    assert!(windows.last_stat("repaired") > 20);
+    let [heard, expected] = ["windows", "linux"].map(|name| wav::read_blocks(&lan.wav(name)));
+    reference::assert_same(&heard, &expected, "windows");
 }
 
 #[test]
-#[ignore = "needs make packages"]
+#[ignore = "run by make release-check"]
 fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page() {
-    let Some(lan) = Lan::alone(2) else { return };
+    let lan = Lan::new(2);
     lan.hosts[0].pull_out();
     let unnamed = |command: &mut Command| _ = command.env_remove("LANRADIO_INTERFACE");
-    let mut windows = start(&lan, WINDOWS, &["listen", "-o", "null"], unnamed);
-    windows.await_joined();
+    let windows = start(&lan, WINDOWS, &["listen", "-o", "null"], unnamed);
+    windows.wait_joined();
     lan.hosts[0].plug_in();
     wait_until("the network", || windows.stderr().contains("lan0"));
-    let mut linux = lan.listen(1, "linux", &["--once"]);
+    let linux = lan.listen(1, "linux", &["--once"]);
     let page = (lan.hosts[0].ip, 7777);
     let ask = |request: &str, body: &[u8]| {
         let mut stream = lan.hosts[1]
@@ -143,55 +148,51 @@ fn it_finds_a_network_that_comes_late_and_plays_what_a_phone_sends_to_its_page()
     );
     assert!(answer.contains("safe_on"), "{answer}");
     linux.wait_for_code(0);
-    assert_eq!(linux.await_event("track", 1)["title"], "Waltz");
+    assert_eq!(linux.wait_event("track")["title"], "Waltz");
     assert!(wav::read_blocks(&lan.wav("linux")).len() >= 300);
 }
 
 #[test]
-#[ignore = "needs make packages"]
+#[ignore = "run by make release-check"]
 fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
-    const GOAL_US: f64 = 5_000.0;
-    again_after_a_stall(|| {
-        let mut runs = (0..3).map_while(|_| bus::require().and_then(|()| Lan::alone(3)));
-        let apart_us = runs
-            .find_map(|lan| play_beside_linux(&lan))
-            .expect("a run in which wine kept up");
-        let worst_us = percentile(&apart_us, 100.0);
-        let note = "WASAPI and ALSA into one PulseAudio null sink with blocks of 5 ms";
-        figure(
-            "Windows, under wine, and Linux apart: the worst of a minute without a gap",
-            (worst_us, "µs"),
-            Some(GOAL_US),
-            note,
-        );
-        assert!(worst_us <= GOAL_US);
-    });
+    let apart_us = play_beside_linux(&Lan::new(3));
+    Figure {
+        topic: Topic::Sync,
+        what: "Largest offset between a Windows and a Linux listener".into(),
+        unit: "µs",
+        values: vec![percentile(&apart_us, 100.0)],
+        goal: Some(Goal::AtMost(5_000.0)),
+        method: "WASAPI under wine and ALSA play into one PulseAudio null sink with blocks of 5 ms. A minute of its recording, which \
+                 must have no gap, is compared with the song."
+            .into(),
+    }
+    .record();
 }
 
-/// How far the two are apart in each window of a minute; none if wine's own buffer ran dry, after which its position is wrong for good.
-fn play_beside_linux(lan: &Lan) -> Option<Vec<f64>> {
+/// How far the two are apart in each window of a minute.
+fn play_beside_linux(lan: &Lan) -> Vec<f64> {
     let programme = programme::of(78);
     programme.save(&lan.dir.join("song.wav"), &[]);
     let (bus, capture) = (Bus::start(), Capture::start(lan));
     // wine counts its position from the start of a stream, which the sink hears up to a block later.
     let recorder = bus.record_in_blocks(5);
     let listen = ["listen", "--once", "--no-standby"];
-    let mut windows = start(lan, WINDOWS, &listen, |command| {
+    let windows = start(lan, WINDOWS, &listen, |command| {
         bus.play_as(0, command);
         command
             .env("WINEDEBUG", "-all,warn+pulse")
             .env("FROZEN_PREFIX", "1");
     });
-    windows.await_joined();
-    let mut linux = lan.start_with(1, "linux", &listen, |command| bus.play_as(1, command));
-    linux.await_joined();
+    windows.wait_joined();
+    let linux = lan.start_with(1, "linux", &listen, |command| bus.play_as(1, command));
+    linux.wait_joined();
     let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
     windows.wait_for_code(0);
     linux.wait_for_code(0);
-    if windows.stderr().contains("Underflow") {
-        println!("once more: wine ran dry");
-        return None;
-    }
+    assert!(
+        !windows.stderr().contains("Underflow"),
+        "wine's own buffer ran dry, after which the position that it reports is wrong: this test needs a quiet machine"
+    );
 
     let recording = recorder.stop();
     let begins = recording.position(capture::media(&capture.stop())[0].at_ns + 500_000_000);
@@ -209,11 +210,6 @@ fn play_beside_linux(lan: &Lan) -> Option<Vec<f64>> {
         };
         minute.iter().map(delay_us).collect::<Vec<_>>()
     });
-    Some(
-        windows_us
-            .iter()
-            .zip(linux_us)
-            .map(|(a, b)| (a - b).abs())
-            .collect(),
-    )
+    let pairs = windows_us.iter().zip(linux_us);
+    pairs.map(|(a, b)| (a - b).abs()).collect()
 }

@@ -1,128 +1,128 @@
-//! Somebody pauses, seeks and skips while the leader is killed: do all hear the same?
+//! Pause, seek and queue edits while the leader is killed: each is done once, and all listeners hear the same.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use testkit::{reference, seed, wait_until};
 
-use crate::lan::reference;
-use crate::takeover::scene::{LISTENERS, PLAIN, SENDER, SPARE, Scene};
+use crate::takeover::scene::{Roster, SENDER, Scene};
 use crate::takeover::song::Song;
-use crate::takeover::stalls::again_after_a_stall;
+
+/// The two listeners without a copy, from which the commands are given.
+const ROOMS: [usize; 2] = [3, 4];
 
 #[test]
-fn all_hear_the_same_whatever_is_asked_for_while_the_leader_dies() {
-    again_after_a_stall(ask_and_kill);
-}
+fn seek_during_a_takeover_is_done_once_and_all_hear_the_same() {
+    let mut scene = Scene::start(&Song::of(70), Roster::USUAL);
+    scene.wait_copies_and_s(3.0);
+    scene.run(ROOMS[0], &["pause"]);
+    wait_pause(&scene);
+    let status = scene.query(ROOMS[1], "status");
+    assert_eq!(status["paused"], true);
+    assert_eq!(status["queue"], Value::Array(Vec::new()));
+    scene.run(ROOMS[1], &["play"]);
+    wait_more_sound(&scene);
 
-fn ask_and_kill() {
-    let Some(mut scene) = Scene::start(&Song::of(60)) else {
-        return;
-    };
-    scene.sleep_until_s(3.0);
-    let mut asked = 0;
-    let mut ask = |scene: &Scene, host: usize, command: &[&str]| {
-        asked += 1;
-        scene.lan.start(host, &format!("asks-{asked}"), command)
-    };
-    let pause = |ms| std::thread::sleep(Duration::from_millis(ms));
-    ask(&scene, PLAIN[0], &["pause"]).wait_for_code(0);
-    pause(1_500);
-    let mut status = ask(&scene, LISTENERS[0], &["status", "--json"]);
-    status.wait_for_code(0);
-    let status: Value = serde_json::from_slice(&status.stdout()).unwrap();
-    assert_eq!(
-        (&status["paused"], &status["queue"]),
-        (&true.into(), &Value::Array(vec![]))
-    );
-    ask(&scene, LISTENERS[1], &["play"]).wait_for_code(0);
-    pause(1_500);
-    // Whoever leads by then does it, and does it once.
-    let mut seek = ask(&scene, PLAIN[1], &["seek", "+20"]);
-    pause(30);
-    let killed_ns = scene.kill(SENDER);
+    let (before_s, began) = (position_s(&scene), Instant::now());
+    let jump_s = |scene: &Scene| position_s(scene) - before_s - began.elapsed().as_secs_f64();
+    let seek = scene.spawn(ROOMS[1], &["seek", "+20"]);
+    kill_the_sender_meanwhile(&mut scene);
     seek.wait_for_code(0);
-    scene.await_successor(killed_ns);
-    let mut status = ask(&scene, LISTENERS[0], &["status", "--json"]);
-    status.wait_for_code(0);
-    let status: Value = serde_json::from_slice(&status.stdout()).unwrap();
-    let position = status["playing"]["position_ms"].as_u64().unwrap();
-    assert!((23_000..32_000).contains(&position), "{position}");
-    ask(&scene, PLAIN[1], &["seek", "0:10"]).wait_for_code(0);
-    pause(2_000);
-    ask(&scene, PLAIN[0], &["stop"]).wait_for_code(0);
-    scene.end(&[SENDER]);
-    assert_all_heard_the_same(&scene);
-}
+    scene.wait_successor();
+    wait_more_sound(&scene);
+    let jump_s = jump_s(&scene);
+    assert!((10.0..30.0).contains(&jump_s), "jumped by {jump_s} s");
 
-fn assert_all_heard_the_same(scene: &Scene) {
-    let heard = LISTENERS.map(|host| scene.heard(host));
-    assert!(heard[0].len() > 300, "{} blocks", heard[0].len());
-    for (host, blocks) in LISTENERS.iter().zip(&heard).skip(1) {
-        reference::assert_same(blocks, &heard[0], &format!("host {host}"));
-    }
+    scene.run(ROOMS[1], &["seek", "0:10"]);
+    wait_more_sound(&scene);
+    stop_and_assert_all_heard_the_same(&scene);
 }
 
 #[test]
-fn guests_look_and_do_not_command() {
-    let Some(scene) = Scene::with(&Song::of(60), &["--control", "guests"], &LISTENERS, 1) else {
-        return;
-    };
-    scene.sleep_until_s(2.0);
-    let table = [
-        (SPARE, "queue", 0),
-        (SPARE, "next", 1),
-        (SPARE, "stop", 1),
-        (PLAIN[0], "pause", 0),
+fn two_edits_and_a_pause_survive_the_leader() {
+    let mut scene = Scene::start(&Song::of(40), Roster::USUAL.with_spare(1));
+    let spare = scene.spare(0);
+    let [b, c, d] = ["b", "c", "d"].map(|name| Song::of(15).save(&scene.lan, name));
+    scene.run(spare, &["add", &b, &c, &d]);
+    wait_until("copies of all songs", || {
+        scene.standbys().all(|host| scene.nodes[host].copied() == 4)
+    });
+    scene.sleep_until_s(3.0);
+    scene.run(ROOMS[0], &["pause"]);
+    wait_pause(&scene);
+
+    let edits = [
+        scene.spawn(ROOMS[0], &["next"]),
+        scene.spawn(ROOMS[1], &["remove", "3"]),
     ];
-    for (host, command, code) in table {
-        scene
-            .lan
-            .start(host, command, &[command])
-            .wait_for_code(code);
-    }
-}
-
-#[test]
-fn two_edit_at_once_and_a_long_pause_outlasts_the_leader() {
-    again_after_a_stall(edit_and_kill);
-}
-
-fn edit_and_kill() {
-    let song = Song::of(60);
-    let Some(mut scene) = Scene::with(&song, &[], &LISTENERS, 1) else {
-        return;
-    };
-    let mut asked = 0;
-    let mut ask = |host: usize, command: &[&str]| {
-        asked += 1;
-        scene.lan.start(host, &format!("asks-{asked}"), command)
-    };
-    let [b, c, d] = ["b", "c", "d"].map(|name| Song::of(30).save(&scene.lan, name));
-    ask(SPARE, &["add", &b, &c, &d]).wait_for_code(0);
-    ask(PLAIN[0], &["pause"]).wait_for_code(0);
-    std::thread::sleep(Duration::from_secs(2));
-    let edits = [ask(PLAIN[0], &["next"]), ask(PLAIN[1], &["remove", "3"])];
-    std::thread::sleep(Duration::from_millis(30));
-    scene.kill(SENDER);
-    for mut edit in edits {
+    kill_the_sender_meanwhile(&mut scene);
+    for edit in edits {
         edit.wait_for_code(0);
     }
-    std::thread::sleep(Duration::from_secs(crate::times(3, 60) as u64));
-    let mut queue = ask(SPARE, &["queue", "--json"]);
-    queue.wait_for_code(0);
-    let queue: Value = serde_json::from_slice(&queue.stdout()).unwrap();
+    // No frames show who leads during a pause.
+    let took_over = |host: usize| !scene.nodes[host].events_named("took_over").is_empty();
+    wait_until("a successor", || scene.standbys().any(took_over));
+    let queue = scene.query(spare, "queue");
     let songs = queue["songs"].as_array().unwrap();
     let titles: Vec<&Value> = songs.iter().map(|song| &song["title"]).collect();
     assert_eq!(titles, ["song", "b", "d"]);
-    assert!(
-        queue["paused"] == true && songs[1]["state"] == "playing",
-        "{queue}"
-    );
+    assert_eq!(queue["paused"], true, "{queue}");
+    assert_eq!(songs[1]["state"], "playing", "{queue}");
+
     for command in ["play", "next"] {
-        ask(PLAIN[0], &[command]).wait_for_code(0);
-        std::thread::sleep(Duration::from_secs(3));
+        scene.run(ROOMS[0], &[command]);
+        wait_more_sound(&scene);
     }
-    ask(PLAIN[1], &["stop"]).wait_for_code(0);
-    scene.end(&[SENDER]);
-    assert_all_heard_the_same(&scene);
+    stop_and_assert_all_heard_the_same(&scene);
+}
+
+#[test]
+fn guests_can_look_but_not_command() {
+    // Without standbys the node with `--control` is certain to stay the leader.
+    let roster = Roster::of(0, 1).with_spare(1);
+    let scene = Scene::with(&Song::of(30), roster, &["--control", "guests"]);
+    let (member, guest) = (1, scene.spare(0));
+    scene.nodes[member].wait_event("tuned_in");
+    for (host, command, code) in [
+        (guest, "queue", 0),
+        (guest, "next", 1),
+        (guest, "stop", 1),
+        (member, "pause", 0),
+    ] {
+        scene.spawn(host, &[command]).wait_for_code(code);
+    }
+}
+
+/// Kills the sender before, while or after it handles a command that has just been started.
+fn kill_the_sender_meanwhile(scene: &mut Scene) {
+    let delay_s = seed::between(0.0, 0.06);
+    std::thread::sleep(Duration::from_secs_f64(delay_s));
+    scene.kill(SENDER);
+}
+
+fn position_s(scene: &Scene) -> f64 {
+    let status = scene.query(ROOMS[0], "status");
+    status["playing"]["position_ms"].as_f64().unwrap() / 1e3
+}
+
+/// Waits until both standbys have reported a pause.
+fn wait_pause(scene: &Scene) {
+    let has_paused = |host: usize| !scene.nodes[host].events_named("paused").is_empty();
+    wait_until("the pause", || scene.standbys().all(has_paused));
+}
+
+/// Waits for 3.5 s of music: more than the buffer and the notice of a change, so that the last command's effect has been heard.
+fn wait_more_sound(scene: &Scene) {
+    let before = scene.wire().len();
+    wait_until("more music", || scene.wire().len() >= before + 175);
+}
+
+fn stop_and_assert_all_heard_the_same(scene: &Scene) {
+    scene.run(ROOMS[0], &["stop"]);
+    scene.end();
+    let first = scene.heard(ROOMS[0]);
+    assert!(first.len() > 300, "only {} blocks", first.len());
+    for host in scene.listeners() {
+        reference::assert_same(&scene.heard(host), &first, &format!("host {host}"));
+    }
 }

@@ -1,103 +1,105 @@
-//! A player that is not ours, and knows nothing of leaders, plays through a takeover, and through covers that nobody needed.
+//! ffmpeg, which knows nothing of leaders, plays through a takeover and through needless covers.
 
-use crate::interop::tools::{self, Tool};
-use crate::lan::process::on;
-use crate::takeover::scene::{HEIRS, LISTENERS, SENDER, SPARE, Scene};
+use std::fs;
+
+use testkit::alignment::assert_whole;
+use testkit::reference;
+
+use crate::interop::tools;
+use crate::takeover::scene::{Roster, SENDER, Scene};
 use crate::takeover::song::Song;
-use crate::takeover::stalls::{self, now_ns};
-use crate::takeover::wire::{Expected, Trouble, Wire};
-use crate::times;
+use crate::takeover::wire::Wire;
 
-const SECOND: i64 = 1_000_000_000;
-
-/// Asks for the description of the station and records so many seconds of it with ffmpeg.
-fn record(scene: &Scene, seconds: usize) -> Tool {
-    let lan = &scene.lan;
-    let mut ask = on(&lan.hosts[SPARE], crate::lan::process::LANRADIO);
-    let description = crate::lan::net::run(ask.arg("sdp")).stdout;
-    std::fs::write(lan.dir.join("station.sdp"), description).unwrap();
-    let arguments = format!(
-        "-nostdin -v error -protocol_whitelist file,udp,rtp -i {} -t {seconds} -f s16le {}",
-        lan.path("station.sdp"),
-        lan.path("ffmpeg.pcm")
-    );
-    Tool::start(lan, SPARE, "ffmpeg", "ffmpeg", &arguments)
-}
-
-/// ffmpeg recorded `seconds` to one frame, all of it one unbroken piece of the song: unless the leader was late and covered for, and its own
-/// copy came right after the cover.
-fn assert_recorded(scene: &Scene, wire: &Wire, seconds: usize) {
-    let doubled = wire.repeats_of_the_newest();
-    if !doubled.is_empty() {
-        println!("not judged: ffmpeg may play these frames twice: {doubled:?}");
-        let log = stalls::log();
-        let mut reasons = doubled
-            .iter()
-            .map(|repeat| wire.reason_of_repeat(*repeat, &log));
-        return assert!(reasons.all(|reason| reason.is_some()), "for no reason");
-    }
-    let heard = tools::raw_stereo(&scene.lan.dir.join("ffmpeg.pcm"));
-    let off = heard[0].len() as i64 - seconds as i64 * 48_000;
-    println!("ffmpeg recorded {seconds} s and {off} samples");
-    assert!(off.abs() < 960, "{off} samples too many");
-    crate::interop::judge::assert_whole(
-        &scene.song.music.channels,
-        &heard,
-        seconds as f64 - 1.5,
-        "ffmpeg",
-    );
-}
+const RECORDED_S: usize = 8;
 
 #[test]
-fn ffmpeg_plays_through_a_takeover_without_a_missing_packet() {
-    const SECONDS: usize = 9;
-    let Some(mut scene) = Scene::with(&Song::of(18), &[], &LISTENERS, 1) else {
-        return;
-    };
-    scene.sleep_until_s(1.0);
-    let mut ffmpeg = record(&scene, SECONDS);
-    scene.sleep_until_s(6.0);
+fn ffmpeg_plays_through_a_takeover() {
+    let mut scene = Scene::start(&Song::of(18), Roster::USUAL.with_spare(1));
+    scene.wait_copies_and_s(0.0);
+    let ffmpeg = record(&scene);
     let killed_ns = scene.kill(SENDER);
     ffmpeg.wait();
-    scene.end(&[SENDER]);
-    let wire = scene.wire();
-    assert_recorded(&scene, &wire, SECONDS);
-    wire.assert(&Expected {
-        troubles: vec![Trouble::loss(killed_ns)],
-        one_sender_from_ns: Some(killed_ns + SECOND),
-        ..scene.expected()
-    });
-    scene.assert_heard(&LISTENERS, &wire);
+    let wire = scene.assert_plays_to_the_end(killed_ns);
+    let recorded = assert_recorded(&scene, &wire);
+    let sent_ns = |index: Option<&usize>| wire.frame(*index.unwrap()).at_ns;
+    let spans = sent_ns(recorded.first())..sent_ns(recorded.last());
+    assert!(spans.contains(&killed_ns), "the kill was not recorded");
 }
 
 #[test]
-fn ffmpeg_plays_through_the_false_covers_of_heirs_that_lose_packets() {
-    let seconds = times(12, 60);
-    let Some(mut scene) = Scene::with(&Song::of(seconds + 6), &[], &LISTENERS, 1) else {
-        return;
+fn ffmpeg_plays_through_the_covers_of_standbys_that_lose_packets() {
+    let scene = Scene::start(&Song::of(18), Roster::USUAL.with_spare(1));
+    scene.wait_copies_and_s(0.0);
+    // A standby covers when it misses two frames in a row: about twice a second at this rate.
+    for host in scene.standbys() {
+        scene.host(host).start_loss(200);
+    }
+    record(&scene).wait();
+    for host in scene.standbys() {
+        scene.host(host).stop_loss();
+    }
+    let wire = scene.assert_plays_to_the_end(0);
+    let recorded = assert_recorded(&scene, &wire);
+    let repeated = wire.repeated();
+    assert!(
+        recorded.iter().any(|index| repeated.contains(index)),
+        "nobody covered"
+    );
+}
+
+/// Starts ffmpeg on the output of `lanradio sdp`, and returns once it plays. It writes both the sound and the packets that it decoded.
+pub(crate) fn record(scene: &Scene) -> testkit::Process {
+    testkit::require("ffmpeg");
+    let (lan, host) = (&scene.lan, scene.spare(0));
+    fs::write(lan.dir.join("station.sdp"), scene.run(host, &["sdp"])).unwrap();
+    let [sdp, sound, packets] =
+        ["station.sdp", "ffmpeg.pcm", "ffmpeg.packets"].map(|name| lan.path(name));
+    let arguments = format!(
+        "-nostdin -v error -protocol_whitelist file,udp,rtp -max_delay 2000000 -i {sdp} \
+         -t {RECORDED_S} -flush_packets 1 -f s16le {sound} -t {RECORDED_S} -map 0:a -c copy -f data {packets}"
+    );
+    let ffmpeg = tools::start(lan, host, "ffmpeg", "ffmpeg", &arguments);
+    tools::await_sound(sound.as_ref(), 1);
+    ffmpeg
+}
+
+/// ffmpeg decoded consecutive frames of the song, with none missing, and its output is their sound. Returns their indexes.
+///
+/// ffmpeg decodes a frame twice if a late leader's copy arrives right after the cover. So a frame that was sent twice may appear twice.
+pub(crate) fn assert_recorded(scene: &Scene, wire: &Wire) -> Vec<usize> {
+    let payloads = &scene.song.payloads;
+    let packets = fs::read(scene.lan.dir.join("ffmpeg.packets")).unwrap();
+    let (mut rest, repeated) = (&packets[..], wire.repeated());
+    let mut indexes: Vec<usize> = Vec::new();
+    while !rest.is_empty() {
+        let mut candidates = match indexes.last() {
+            None => 0..payloads.len(),
+            Some(last) => last + usize::from(!repeated.contains(last))..last + 2,
+        };
+        let index = candidates.find(|index| rest.starts_with(&payloads[*index]));
+        let index = index.unwrap_or_else(|| panic!("wrong packet after {:?}", indexes.last()));
+        rest = &rest[payloads[index].len()..];
+        indexes.push(index);
+    }
+    assert!(
+        indexes.len() >= RECORDED_S * 50 - 1,
+        "{} packets",
+        indexes.len()
+    );
+
+    let blocks = reference::decode_payloads(indexes.iter().map(|index| &payloads[*index]));
+    let side = |side: usize| {
+        let samples = blocks.as_flattened().iter().skip(side).step_by(2);
+        samples
+            .map(|sample| f32::from(*sample) / 32_768.0)
+            .collect()
     };
-    scene.sleep_until_s(1.0);
-    for heir in HEIRS {
-        scene.lan.hosts[heir].start_loss(50);
-    }
-    let lossy_ns = now_ns();
-    let mut ffmpeg = record(&scene, seconds);
-    ffmpeg.wait();
-    scene.end(&[]);
-    let wire = scene.wire();
-    assert_recorded(&scene, &wire, seconds);
-    println!("{} frames were sent twice", wire.repeats().len());
-    wire.assert(&Expected {
-        troubles: vec![Trouble {
-            from_ns: lossy_ns - SECOND / 10,
-            to_ns: i64::MAX,
-            repeats: usize::MAX,
-        }],
-        ..scene.expected()
-    });
-    // Covers are no claims: the leader stays.
-    for heir in HEIRS {
-        let claims = scene.events_after(heir, "took_over", lossy_ns);
-        Scene::assert_no_claims(&claims);
-    }
+    let heard = tools::raw_stereo(&scene.lan.dir.join("ffmpeg.pcm"));
+    assert_whole(
+        &[side(0), side(1)],
+        &heard,
+        RECORDED_S as f64 - 1.5,
+        "ffmpeg",
+    );
+    indexes
 }

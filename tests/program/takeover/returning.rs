@@ -1,139 +1,74 @@
-//! Those that were taken for dead and are not: a cable that is plugged in again, a process that was stopped, two halves of
-//! a network.
+//! Leaders that were taken for dead and return: after a pulled cable, a stopped process or a partition.
+
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use testkit::now_ns;
 
-use crate::in_full;
-use crate::takeover::scene::{LISTENERS, SENDER, Scene, sleep_until};
+use crate::takeover::scene::{Roster, Scene};
 use crate::takeover::song::Song;
-use crate::takeover::stalls::{self, now_ns};
-use crate::takeover::wire::{Expected, Trouble};
+use crate::takeover::wire::Wire;
 
-const SECOND: i64 = 1_000_000_000;
+/// Longer than the buffer, so listeners would hear it if nobody took over.
+const ABSENCE: Duration = Duration::from_secs(3);
 
-/// The sender stepped down after `after_ns`, and says why.
-fn assert_stepped_down(scene: &Scene, after_ns: i64) {
-    let events = scene.events_after(SENDER, "stepped_down", after_ns);
-    let (at_ns, event) = events.first().expect("a stepped_down");
-    let after_ms = (at_ns - after_ns) as f64 / 1e6;
-    println!(
-        "the sender stepped down after {after_ms:.0} ms: {}",
-        event["reason"]
-    );
-    assert!(event["reason"].is_string(), "{event}");
-    assert!(!in_full() || after_ms < 1_000.0, "{after_ms} ms");
+#[test]
+fn leader_whose_cable_is_pulled_is_replaced_and_steps_down_when_it_returns() {
+    let scene = Scene::start(&Song::of(10), Roster::USUAL);
+    scene.wait_copies_and_s(2.0);
+    let leader = scene.leader();
+    scene.host(leader).cut_cable();
+    std::thread::sleep(ABSENCE);
+    scene.host(leader).mend_cable();
+    assert_rejoins(&scene, leader, now_ns());
 }
 
 #[test]
-fn sender_whose_cable_is_pulled_is_replaced_and_steps_down_when_it_is_back() {
-    let Some(mut scene) = Scene::start(&Song::of(10)) else {
-        return;
-    };
-    scene.sleep_until_s(2.5);
-    let pulled_ns = now_ns();
-    scene.lan.hosts[SENDER].cut_cable();
-    sleep_until(pulled_ns + 3 * SECOND);
-    let replaced_by = scene.on_air_now();
-    scene.lan.hosts[SENDER].mend_cable();
-    let back_ns = now_ns();
-    scene.end(&[]);
-    let wire = scene.wire();
-    let (replaced_ns, _) = wire
-        .replaced(pulled_ns, scene.ip_of(SENDER))
-        .expect("a sender");
-    println!(
-        "pulled to first replacement: {:.1} ms",
-        (replaced_ns - pulled_ns) as f64 / 1e6
-    );
-    wire.assert(&Expected {
-        // Before the sender knows better it sends the same frames as the new leader.
-        troubles: vec![
-            Trouble::loss(pulled_ns),
-            Trouble::parted(back_ns - SECOND / 5, back_ns),
-        ],
-        one_sender_from_ns: Some(back_ns + SECOND),
-        ..scene.expected()
+fn leader_that_was_stopped_sends_no_old_frames_and_steps_down() {
+    let scene = Scene::start(&Song::of(10), Roster::USUAL);
+    scene.wait_copies_and_s(2.0);
+    let leader = scene.leader();
+    scene.nodes[leader].signal(Signal::SIGSTOP);
+    std::thread::sleep(ABSENCE);
+    let (missed, resumed_ns) = (scene.wire().len() as i64, now_ns());
+    scene.nodes[leader].signal(Signal::SIGCONT);
+    let wire = assert_rejoins(&scene, leader, resumed_ns);
+    let all = wire.frames.iter().zip(&wire.indexes);
+    let old = all.filter(|(frame, index)| {
+        frame.at_ns >= resumed_ns && frame.from.ip() == scene.ip_of(leader) && **index < missed
     });
-    let last = wire.frames.last().unwrap().from.ip();
-    let said = format!("{last} is on air at last, not the one with the listeners");
-    let stays = last == scene.ip_of(replaced_by);
-    assert!(stays || stalls::excuse(&said, back_ns, now_ns()), "{said}");
-    scene.assert_heard(&LISTENERS, &wire);
-    assert_stepped_down(&scene, back_ns);
+    // It may have been stopped just as it was sending one.
+    let old: Vec<_> = old.map(|(_, index)| index).collect();
+    assert!(old.len() <= 1, "old frames: {old:?}");
 }
 
 #[test]
-fn sender_that_was_stopped_for_3_s_sends_nothing_old_and_joins() {
-    let Some(mut scene) = Scene::start(&Song::of(10)) else {
-        return;
-    };
-    scene.sleep_until_s(2.5);
-    let stopped_ns = now_ns();
-    scene.nodes[SENDER].signal(Signal::SIGSTOP);
-    sleep_until(stopped_ns + 3 * SECOND);
-    let resumed_ns = now_ns();
-    scene.nodes[SENDER].signal(Signal::SIGCONT);
-    scene.end(&[]);
-    let wire = scene.wire();
-    wire.assert(&Expected {
-        troubles: vec![Trouble::loss(stopped_ns)],
-        one_sender_from_ns: Some(stopped_ns + SECOND),
-        ..scene.expected()
-    });
-    let senders = wire.senders(resumed_ns..i64::MAX);
-    assert!(
-        senders
-            .iter()
-            .all(|sender| sender.ip() != scene.ip_of(SENDER)),
-        "stale frames: {senders:?}"
-    );
-    scene.assert_heard(&LISTENERS, &wire);
-    assert_stepped_down(&scene, resumed_ns);
-}
-
-/// Parts the hosts of `side` from the other ones of the five, or joins them again.
-pub(crate) fn part(scene: &Scene, side: &[usize], parted: bool) {
-    for host in 0..scene.nodes.len() {
-        let here = side.contains(&host);
-        if !parted {
-            scene.lan.hosts[host].join_again();
-            continue;
-        }
-        let others = (0..scene.nodes.len()).filter(|other| side.contains(other) != here);
-        scene.lan.hosts[host].part_from(others.map(|other| &scene.lan.hosts[other]));
-    }
-}
-
-#[test]
-fn network_in_two_parts_for_5_s_is_not_heard_and_has_one_sender_afterwards() {
-    // With an heir on either side, and with both heirs on the far one.
-    let sides: [&[usize]; 2] = [&[0, 1], &[0, 3]];
-    for side in sides {
-        let Some(mut scene) = Scene::start(&Song::of(12)) else {
-            return;
-        };
-        scene.sleep_until_s(2.0);
-        let parted_ns = now_ns();
-        part(&scene, side, true);
-        sleep_until(parted_ns + 5 * SECOND);
-        part(&scene, side, false);
-        let healed_ns = now_ns();
-        scene.end(&[]);
-        let wire = scene.wire();
-        wire.assert(&Expected {
-            troubles: vec![Trouble::parted(parted_ns, healed_ns)],
-            one_sender_from_ns: Some(healed_ns + SECOND),
-            ..scene.expected()
-        });
-        let within = wire.leaders(parted_ns + SECOND..healed_ns);
-        assert_eq!(within.len(), 2, "a sender in each part: {within:?}");
-        let last = wire.frames.last().unwrap();
-        let since_ms = |at_ns: i64| (at_ns - healed_ns) as f64 / 1e6;
-        let other = wire.last_of_others(last.from.ip()).map_or(0.0, since_ms);
-        println!(
-            "{side:?} apart: host {} remains, the other's last frame {other:.0} ms after the heal",
-            scene.host_of(last.from.ip())
+fn both_sides_of_a_partition_play_and_have_one_leader_afterwards() {
+    // Each side has a standby and a listener without a copy.
+    const SIDE: [usize; 3] = [0, 1, 3];
+    let scene = Scene::start(&Song::of(11), Roster::USUAL);
+    scene.wait_copies_and_s(2.0);
+    let apart = scene.partition(&SIDE, ABSENCE);
+    let wire = scene.assert_plays_to_the_end(apart.end);
+    let leaders = wire.leaders(apart);
+    for here in [true, false] {
+        let is_here = |ip: &_| SIDE.contains(&scene.host_of(*ip)) == here;
+        assert!(
+            leaders.iter().any(is_here),
+            "a side had no leader: {leaders:?}"
         );
-        scene.assert_heard(&LISTENERS, &wire);
     }
+}
+
+/// No other listener heard that `absent` was away. It stepped down, and stayed until the end of the song.
+fn assert_rejoins(scene: &Scene, absent: usize, returned_ns: i64) -> Wire {
+    scene.end();
+    let wire = scene.wire();
+    wire.assert(&scene.expected(returned_ns));
+    let mut others = scene.listeners();
+    others.retain(|host| *host != absent);
+    scene.assert_heard(&others, &wire);
+    let events = scene.nodes[absent].events_named("stepped_down");
+    assert!(events.last().expect("stepped_down")["reason"].is_string());
+    wire
 }

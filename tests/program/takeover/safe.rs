@@ -1,58 +1,47 @@
-//! What is sent to a station that is on air is played, whoever dies, as soon as it is said to be safe.
+//! A song that `send` has reported as safe is played, whichever node dies next.
 
 use nix::sys::signal::Signal;
+use testkit::wait_until;
 
-use crate::lan::process::wait_until;
-use crate::takeover::scene::{HEIRS, LISTENERS, SENDER, SPARE, Scene};
+use crate::takeover::scene::{Roster, SENDER, Scene};
 use crate::takeover::song::Song;
-use crate::takeover::stalls::now_ns;
-use crate::takeover::wire::{Expected, Trouble};
-
-const SECOND: i64 = 1_000_000_000;
 
 #[test]
-fn song_that_is_safe_outlives_who_appended_it_and_the_leader() {
-    let Some(mut scene) = Scene::with(&Song::of(9), &[], &LISTENERS, 1) else {
-        return;
-    };
-    scene.sleep_until_s(2.0);
-    let other = Song::other(5);
+fn safe_song_survives_its_sender_and_the_leader() {
+    let other = Song::other(3);
+    let mut scene = Scene::start(&Song::of(10), Roster::USUAL.with_spare(1));
+    scene.wait_copies_and_s(1.0);
     let path = other.save(&scene.lan, "other");
-    let asked_ns = now_ns();
-    let mut another = scene.lan.start(SPARE, "another", &["send", &path]);
-    let safe = another.await_event("safe", 1);
-    another.signal(Signal::SIGKILL);
-    println!(
-        "{:.0} ms after its start: {safe}",
-        (now_ns() - asked_ns) as f64 / 1e6
-    );
-    another.wait();
-    if safe["nodes"] == 1 {
-        // That may be the leader, who is to die, too.
-        let has_both = |heir: &usize| scene.nodes[*heir].copied() == 2;
-        wait_until("an heir has both songs", || HEIRS.iter().any(has_both));
+    let guest = scene.spawn(scene.spare(0), &["send", &path]);
+    let safe = guest.wait_event("safe");
+    for text in [
+        "\"song\"",
+        "your music joins the queue",
+        "other: copied to ",
+    ] {
+        wait_until(text, || guest.stderr().contains(text));
     }
+    guest.signal(Signal::SIGKILL);
+    if safe["nodes"] == 1 {
+        // That one node may be the leader, which is about to die too.
+        let has_both = |host: usize| scene.nodes[host].copied() == 2;
+        wait_until("a standby with both songs", || {
+            scene.standbys().any(has_both)
+        });
+    }
+    wait_until("the sender's own report", || {
+        scene.nodes[SENDER].stderr().contains("song: copied to ")
+    });
     let killed_ns = scene.kill(SENDER);
-    scene.end(&[SENDER]);
+    scene.end();
     let wire = scene.wire();
-    let mut expected = Expected {
-        troubles: vec![Trouble::loss(killed_ns)],
-        one_sender_from_ns: Some(killed_ns + SECOND),
-        ..scene.expected()
-    };
+    let mut expected = scene.expected(killed_ns);
     expected
         .payloads
         .extend(other.payloads.iter().map(Vec::as_slice));
     wire.assert(&expected);
-    scene.assert_heard(&LISTENERS, &wire);
-    for host in LISTENERS {
+    scene.assert_heard(&scene.listeners(), &wire);
+    for host in scene.listeners() {
         assert_eq!(scene.off_air(host), "ended", "host {host}");
     }
-    let said = another.stderr();
-    println!("send says: {said}");
-    for text in [" is on air with \"song\": your music", "other: copied to "] {
-        assert!(said.contains(text), "{text}: {said}");
-    }
-    let said = scene.nodes[SENDER].stderr();
-    assert!(said.contains("song: copied to "), "{said}");
 }

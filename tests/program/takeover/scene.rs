@@ -1,283 +1,312 @@
-//! Five hosts with a programme on the air, and a sixth that only captures.
+//! A station on a test network: a sender, its listeners, and a host that only captures.
 
-use std::hash::{BuildHasher as _, Hasher as _, RandomState};
 use std::net::IpAddr;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::capture::{self, Capture, Frame};
+use testkit::wav::{self, Block};
+use testkit::{Host, Lan, Process, now_ns, reference, sleep_until, wait_until};
 
-use crate::lan::capture::{Capture, Frame, MEDIA_PORT};
-use crate::lan::net::Lan;
-use crate::lan::process::{HUNG, Node, wait_until};
-use crate::lan::wav::{self, Block};
-use crate::lan::{measure, reference};
-use crate::takeover::clock::event_ns;
 use crate::takeover::song::Song;
-use crate::takeover::stalls::{self, now_ns};
 use crate::takeover::wire::{Expected, Wire};
 
-/// The host that sends.
+/// The host that sends the song.
 pub(crate) const SENDER: usize = 0;
-/// The listeners that stand by.
-pub(crate) const HEIRS: [usize; 2] = [1, 2];
-/// The listeners with `--no-standby`.
-pub(crate) const PLAIN: [usize; 2] = [3, 4];
-pub(crate) const LISTENERS: [usize; 4] = [1, 2, 3, 4];
-/// The host that captures, and runs nothing of ours.
-pub(crate) const OBSERVER: usize = 5;
-/// The first of the hosts beyond these.
-pub(crate) const SPARE: usize = 6;
+/// A buffer that outlasts the stalls of a busy machine, and an election after them.
+pub(crate) const GENEROUS_BUFFER: [&str; 2] = ["--buffer", "2s"];
 
-const NAMES: [&str; 5] = ["S", "L1", "L2", "N1", "N2"];
+/// The hosts of a network, besides the sender and the observer.
+#[derive(Clone, Copy)]
+pub(crate) struct Roster {
+    /// Listeners that keep a copy and can take over.
+    pub(crate) standbys: usize,
+    /// Listeners with `--no-standby`.
+    pub(crate) plain: usize,
+    /// Hosts that run nothing yet.
+    pub(crate) spare: usize,
+    /// Whether listeners write what they hear to a file.
+    pub(crate) records: bool,
+}
+
+impl Roster {
+    /// Two standbys on hosts 1 and 2, and two plain listeners on hosts 3 and 4.
+    pub(crate) const USUAL: Roster = Roster::of(2, 2);
+
+    pub(crate) const fn of(standbys: usize, plain: usize) -> Roster {
+        Roster {
+            standbys,
+            plain,
+            spare: 0,
+            records: true,
+        }
+    }
+
+    pub(crate) const fn with_spare(self, spare: usize) -> Roster {
+        Roster { spare, ..self }
+    }
+}
 
 /// A station on the air.
 pub(crate) struct Scene {
-    /// On host number `n` runs `nodes[n]`.
-    pub(crate) nodes: Vec<Node>,
+    /// `nodes[n]` runs on host number `n`.
+    pub(crate) nodes: Vec<Process>,
     pub(crate) song: Arc<Song>,
-    /// Those of them that stand by.
-    heirs: Vec<usize>,
-    /// When the first frame was on the cable.
-    pub(crate) began_ns: i64,
     pub(crate) observer: Capture,
-    /// Last: the nodes show what lies in its folder when they are dropped.
+    /// A host whose packets are not part of the station.
+    pub(crate) stranger: Option<IpAddr>,
+    roster: Roster,
+    /// The nodes that the test has ended.
+    gone: Vec<usize>,
+    /// When the first frame was captured.
+    began_ns: i64,
+    /// Dropped last, because nodes print their files from its folder after a failure.
     pub(crate) lan: Lan,
 }
 
 impl Scene {
-    /// All five, with default flags; returns when the first frame was seen.
-    pub(crate) fn start(song: &Arc<Song>) -> Option<Scene> {
-        Scene::with(song, &[], &LISTENERS, 0)
+    /// Starts a station with [`GENEROUS_BUFFER`], and returns when its first frame has been captured.
+    pub(crate) fn start(song: &Arc<Song>, roster: Roster) -> Scene {
+        Scene::with(song, roster, &[])
     }
 
-    /// With these options of `send`, these listeners (the first so many of [`LISTENERS`]), and so many hosts beyond.
-    pub(crate) fn with(
-        song: &Arc<Song>,
-        options: &[&str],
-        listeners: &[usize],
-        spare: usize,
-    ) -> Option<Scene> {
-        let lan = Lan::new(SPARE + spare)?;
-        Some(Scene::on(lan, song, options, listeners))
+    /// Like [`Scene::start`], with more flags for `send`.
+    pub(crate) fn with(song: &Arc<Song>, roster: Roster, flags: &[&str]) -> Scene {
+        Scene::measured(song, roster, &[&GENEROUS_BUFFER, flags].concat())
     }
 
-    fn on(lan: Lan, song: &Arc<Song>, options: &[&str], listeners: &[usize]) -> Scene {
-        stalls::watch();
+    /// Starts a station with exactly these flags for `send`: figures are about the buffer that users have.
+    pub(crate) fn measured(song: &Arc<Song>, roster: Roster, flags: &[&str]) -> Scene {
+        let observer = 1 + roster.standbys + roster.plain;
+        let lan = Lan::new(observer + 1 + roster.spare);
         let path = song.save(&lan, "song");
-        let observer = Capture::at(&lan.hosts[OBSERVER]);
-        let stands_by = |place: &usize| HEIRS.contains(&listeners[place - 1]);
-        let heirs = (1..=listeners.len()).filter(stands_by).collect();
-        let listeners: Vec<_> = listeners.iter().map(|host| listen(&lan, *host)).collect();
-        let mut arguments = vec!["send"];
-        arguments.extend(options);
-        arguments.push(&path);
-        let mut nodes = vec![lan.start(SENDER, NAMES[SENDER], &arguments)];
+        let listeners: Vec<_> = (1..observer)
+            .map(|host| listen(&lan, host, roster))
+            .collect();
+        listeners.iter().for_each(Process::wait_joined);
+        let observer = Capture::at(&lan.hosts[observer]);
+        let mut nodes = vec![lan.start(SENDER, "sender", &[&["send"], flags, &[&path]].concat())];
         nodes.extend(listeners);
-        let mut scene = Scene {
+        wait_until("the first frame", || observer.media_count() > 0);
+        Scene {
             nodes,
-            heirs,
             song: Arc::clone(song),
-            began_ns: 0,
+            began_ns: capture::media(&observer.so_far())[0].at_ns,
             observer,
+            stranger: None,
+            roster,
+            gone: Vec::new(),
             lan,
-        };
-        wait_until("the first frame", || scene.observer.media_count() > 0);
-        scene.began_ns = scene.frames()[0].at_ns;
-        scene
+        }
     }
 
-    /// The media packets up to now.
+    /// The hosts of the listeners that can take over.
+    pub(crate) fn standbys(&self) -> Range<usize> {
+        1..1 + self.roster.standbys
+    }
+
+    /// The hosts of the listeners that hold no copy.
+    pub(crate) fn plain(&self) -> Range<usize> {
+        self.standbys().end..self.nodes.len()
+    }
+
+    /// The hosts of all listeners that the test has not ended.
+    pub(crate) fn listeners(&self) -> Vec<usize> {
+        let all = 1..self.nodes.len();
+        all.filter(|host| !self.gone.contains(host)).collect()
+    }
+
+    /// The host of spare number `n`.
+    pub(crate) fn spare(&self, n: usize) -> usize {
+        self.nodes.len() + 1 + n
+    }
+
+    pub(crate) fn host(&self, host: usize) -> &Host {
+        &self.lan.hosts[host]
+    }
+
+    pub(crate) fn ip_of(&self, host: usize) -> IpAddr {
+        self.host(host).ip.into()
+    }
+
+    pub(crate) fn host_of(&self, address: IpAddr) -> usize {
+        let found = self.lan.hosts.iter().position(|host| host.ip == address);
+        found.unwrap_or_else(|| panic!("{address} is not a host of this network"))
+    }
+
+    /// The media packets captured so far, without those of [`Scene::stranger`].
     pub(crate) fn frames(&self) -> Vec<Frame> {
-        crate::lan::capture::media(&self.observer.so_far())
+        let mut packets = self.observer.so_far();
+        packets.retain(|packet| self.stranger != Some(packet.from.ip()));
+        capture::media(&packets)
     }
 
     pub(crate) fn wire(&self) -> Wire {
         Wire::of(self.frames())
     }
 
-    /// When the programme was `seconds` old.
-    pub(crate) fn at_s(&self, seconds: f64) -> i64 {
-        self.began_ns + (seconds * 1e9) as i64
-    }
-
-    /// Waits until the programme is so old, and those who may have to go on with it have copied all of it: how long it takes to encode
-    /// depends on the machine.
+    /// Waits until the song has been on the air for so long.
     pub(crate) fn sleep_until_s(&self, seconds: f64) {
-        sleep_until(self.at_s(seconds));
-        wait_until("whole copies", || {
-            self.heirs.iter().all(|heir| self.nodes[*heir].has_copy())
-        });
+        sleep_until(self.began_ns + (seconds * 1e9) as i64);
     }
 
-    /// `kill -9`, now; says when that was.
-    pub(crate) fn kill(&self, host: usize) -> i64 {
+    /// Waits until every standby holds the whole song, and the song has been on the air for at least so long.
+    pub(crate) fn wait_copies_and_s(&self, seconds: f64) {
+        wait_until("complete copies", || {
+            self.standbys().all(|host| self.nodes[host].has_copy())
+        });
+        self.sleep_until_s(seconds);
+    }
+
+    /// The host that sent the newest frame that is not a cover. After a stall that need not be the sender.
+    pub(crate) fn leader(&self) -> usize {
+        let frames = self.frames();
+        let newest = frames.iter().rfind(|frame| !Wire::is_cover(frame));
+        self.host_of(newest.expect("a leader's frame").from.ip())
+    }
+
+    /// Waits until a node that is still running leads, and returns its host.
+    pub(crate) fn wait_successor(&self) -> usize {
+        wait_until("a successor", || !self.gone.contains(&self.leader()));
+        self.leader()
+    }
+
+    /// Sends SIGKILL to the node on `host`, and returns when that was.
+    pub(crate) fn kill(&mut self, host: usize) -> i64 {
         let at_ns = now_ns();
         self.nodes[host].signal(Signal::SIGKILL);
+        self.gone.push(host);
         at_ns
     }
 
-    /// Which of the five hosts has this address.
-    pub(crate) fn host_of(&self, address: IpAddr) -> usize {
-        let found = self.lan.hosts.iter().position(|host| host.ip == address);
-        found.unwrap_or_else(|| panic!("{address} is none of our hosts"))
+    /// Asks the node on `host` to leave, and waits for it to exit successfully.
+    pub(crate) fn dismiss(&mut self, host: usize, signal: Signal) {
+        self.nodes[host].signal(signal);
+        self.nodes[host].wait_for_code(0);
+        self.gone.push(host);
     }
 
-    pub(crate) fn ip_of(&self, host: usize) -> IpAddr {
-        self.lan.hosts[host].ip.into()
+    /// Runs a command on `host`, which must succeed, and returns its standard output.
+    pub(crate) fn run(&self, host: usize, arguments: &[&str]) -> Vec<u8> {
+        let command = self.spawn(host, arguments);
+        command.wait_for_code(0);
+        command.stdout()
     }
 
-    /// The host whose media packet is the newest.
-    pub(crate) fn on_air_now(&self) -> usize {
-        self.host_of(self.frames().last().expect("frames").from.ip())
+    /// Starts a command on `host`.
+    pub(crate) fn spawn(&self, host: usize, arguments: &[&str]) -> Process {
+        let name = format!("{}-{}", arguments[0], now_ns());
+        self.lan.start(host, &name, arguments)
     }
 
-    /// Waits until an heir has taken over after `killed_ns`; which one.
-    pub(crate) fn await_successor(&self, killed_ns: i64) -> usize {
-        let took_over = |heir: &usize| !self.events_after(*heir, "took_over", killed_ns).is_empty();
-        let successor = || self.heirs.iter().copied().find(took_over);
-        wait_until("a successor", || successor().is_some());
-        successor().expect("a successor")
+    /// The output of `lanradio COMMAND --json` on `host`.
+    pub(crate) fn query(&self, host: usize, command: &str) -> Value {
+        serde_json::from_slice(&self.run(host, &[command, "--json"])).unwrap()
     }
 
-    /// Waits until another host than `old` sends; returns its first packet. Looks every millisecond.
-    pub(crate) fn await_other_sender(&self, old: usize, after_ns: i64) -> Frame {
-        let old = self.ip_of(old);
-        let deadline_ns = now_ns() + HUNG.as_nanos() as i64;
-        loop {
-            let packets = self.observer.so_far();
-            let other = packets
-                .iter()
-                .rev()
-                .take_while(|packet| packet.at_ns >= after_ns);
-            let of_media = |packet: &&crate::lan::capture::Packet| {
-                packet.to.port() == MEDIA_PORT && packet.from.ip() != old
-            };
-            if let Some(packet) = other.filter(of_media).last() {
-                return Frame::read(packet);
-            }
-            assert!(now_ns() < deadline_ns, "nobody sends but {old}");
-            std::thread::sleep(Duration::from_millis(1));
-        }
-    }
-
-    /// Waits until the programme is over and all nodes but the `gone` ones have ended well.
-    pub(crate) fn end(&mut self, gone: &[usize]) {
-        for host in (0..self.nodes.len()).filter(|host| !gone.contains(host)) {
+    /// Waits until all nodes that the test has not ended have exited successfully.
+    pub(crate) fn end(&self) {
+        for host in (0..self.nodes.len()).filter(|host| !self.gone.contains(host)) {
             self.nodes[host].wait_for_code(0);
         }
     }
 
-    /// When an event of the node on `host` was written, on the clock of the captured packets.
-    pub(crate) fn event_ns(&self, host: usize, event: &Value) -> i64 {
-        event_ns(&self.lan.hosts[host], event)
+    /// Waits for the end of the song. All of it must have been sent, by one node again some time after `settled_after_ns`, and every
+    /// remaining listener must have played every frame.
+    pub(crate) fn assert_plays_to_the_end(&self, settled_after_ns: i64) -> Wire {
+        self.end();
+        let wire = self.wire();
+        wire.assert(&self.expected(settled_after_ns));
+        self.assert_heard(&self.listeners(), &wire);
+        wire
     }
 
-    /// The events of this name at `host` after `after_ns`, and when they were.
-    pub(crate) fn events_after(&self, host: usize, name: &str, after_ns: i64) -> Vec<(i64, Value)> {
-        let events = self.nodes[host].events_named(name).into_iter();
-        events
-            .map(|event| (self.event_ns(host, &event), event))
-            .filter(|(at_ns, _)| *at_ns >= after_ns)
-            .collect()
-    }
-
-    /// All of the song and nothing else; troubles and the last sender are added by the test.
-    pub(crate) fn expected(&self) -> Expected<'_> {
+    /// The whole song and nothing else.
+    pub(crate) fn expected(&self, settled_after_ns: i64) -> Expected<'_> {
         Expected {
             payloads: self.song.payloads.iter().map(Vec::as_slice).collect(),
-            ..Expected::default()
+            may_end_early: false,
+            settled_after_ns,
         }
     }
 
     /// What the listener on `host` wrote.
     pub(crate) fn heard(&self, host: usize) -> Vec<Block> {
-        wav::read_blocks(&self.lan.wav(NAMES[host]))
+        wav::read_blocks(&self.lan.wav(&listener_name(host)))
     }
 
-    /// Each of the listeners on `hosts` wrote exactly what was sent, from its first frame, and concealed nothing.
+    /// The listeners on `hosts` wrote exactly what was sent, and concealed nothing.
     pub(crate) fn assert_heard(&self, hosts: &[usize], wire: &Wire) {
-        if !wire.is_whole() {
-            println!("not judged: what was heard of a song that was not sent whole");
-            return;
-        }
-        let blocks = wire.blocks();
+        let sent = wire.blocks();
         for &host in hosts {
-            let heard = self.heard(host);
-            let excused = |at: &usize| {
-                // It is played a buffer after it was sent, and what is concealed can be heard for three frames more.
-                let sent_ns = wire.sent_ns(*at);
-                stalls::excuse(&format!("block {at}"), sent_ns, sent_ns + 600_000_000)
-            };
-            let different = reference::different(&heard, &blocks);
-            if heard.len() != blocks.len() || !different.iter().all(excused) {
-                reference::assert_same(&heard, &blocks, NAMES[host]);
-            }
-            for counter in ["concealed", "late", "lost"] {
-                self.assert_none(host, counter);
-            }
-        }
-    }
-
-    /// A counter of `host` did not grow, but in seconds in which the machine stood still.
-    fn assert_none(&self, host: usize, counter: &str) {
-        let (mut before, mut before_ns) = (0, self.began_ns);
-        for (at_ns, stats) in self.events_after(host, "stats", 0) {
-            let count = stats[counter].as_u64().expect(counter);
-            let said = format!("{count} {counter} at {}", NAMES[host]);
-            assert!(
-                count == before || stalls::excuse(&said, before_ns, at_ns),
-                "{said}"
+            let name = listener_name(host);
+            reference::assert_same(&self.heard(host), &sent, &name);
+            let counts = ["concealed", "received"].map(|field| self.nodes[host].last_stat(field));
+            assert_eq!(
+                counts,
+                [0, sent.len() as u64],
+                "{name}: concealed, received"
             );
-            (before, before_ns) = (count, at_ns);
-        }
-        assert!(before_ns > self.began_ns, "no stats of {}", NAMES[host]);
-    }
-
-    /// Nobody took over, unless the machine stood still in the silence before: `took_over` events, and when they were written.
-    pub(crate) fn assert_no_claims(claims: &[(i64, Value)]) {
-        for (at_ns, claim) in claims {
-            let silence_ns = claim["silence_ms"].as_i64().expect("silence_ms") * 1_000_000;
-            let said = claim.to_string();
-            assert!(stalls::excuse(&said, at_ns - silence_ns, *at_ns), "{said}");
         }
     }
 
-    /// The reason of the only `off_air` of `host`.
+    /// The reason in the only `off_air` event of `host`.
     pub(crate) fn off_air(&self, host: usize) -> String {
         let events = self.nodes[host].events_named("off_air");
         let [event] = &events[..] else {
-            panic!("one off_air at {}, not {events:?}", NAMES[host])
+            panic!("expected one off_air event on host {host}: {events:?}")
         };
         event["reason"].as_str().unwrap().to_owned()
     }
+
+    /// Cuts the network between the nodes of `side` and all other nodes, for so long. Returns the time during which the cut was complete.
+    pub(crate) fn partition(&self, side: &[usize], duration: Duration) -> Range<i64> {
+        let hosts = &self.lan.hosts[..self.nodes.len()];
+        let numbers = || 0..hosts.len();
+        // All at once, or the cut would work in one direction only for a while.
+        in_parallel(numbers(), |host| {
+            let others = numbers().filter(|other| side.contains(other) != side.contains(&host));
+            hosts[host].part_from(others.map(|other| &hosts[other]));
+        });
+        let from_ns = now_ns();
+        std::thread::sleep(duration);
+        let until_ns = now_ns();
+        in_parallel(hosts, Host::join_again);
+        from_ns..until_ns
+    }
 }
 
-fn listen(lan: &Lan, host: usize) -> Node {
-    let options: &[&str] = if PLAIN.contains(&host) {
-        &["--once", "--no-standby"]
-    } else {
-        &["--once"]
+/// The name of the listener on `host`, and of its files.
+pub(crate) fn listener_name(host: usize) -> String {
+    format!("listener-{host}")
+}
+
+fn listen(lan: &Lan, host: usize, roster: Roster) -> Process {
+    let name = listener_name(host);
+    let output = match roster.records {
+        true => format!("file:{}", lan.wav(&name).display()),
+        false => "null".to_owned(),
     };
-    lan.listen(host, NAMES[host], options)
+    let mut arguments = vec!["listen", "--once", "--output", &output];
+    if host > roster.standbys {
+        arguments.push("--no-standby");
+    }
+    lan.start(host, &name, &arguments)
 }
 
-pub(crate) fn sleep_until(at_ns: i64) {
-    let left = u64::try_from(at_ns - now_ns()).unwrap_or(0);
-    std::thread::sleep(Duration::from_nanos(left));
-}
-
-/// A number between `from` and `to`, another one each time. Tests print what came of it.
-pub(crate) fn random_between(from: f64, to: f64) -> f64 {
-    let dice = RandomState::new().build_hasher().finish();
-    from + (to - from) * (dice as f64 / u64::MAX as f64)
-}
-
-/// "median 34.1, p90 51.0 (29.9 to 51.0, n = 5)".
-pub(crate) fn summary(values: &[f64]) -> String {
-    let [least, median, p90, most] =
-        [0.0, 50.0, 90.0, 100.0].map(|percent| measure::percentile(values, percent));
-    let count = values.len();
-    format!("median {median:.1}, p90 {p90:.1} ({least:.1} to {most:.1}, n = {count})")
+/// Calls `work` for each item on a thread of its own, and returns the results in order.
+pub(crate) fn in_parallel<I: Send, T: Send>(
+    items: impl IntoIterator<Item = I>,
+    work: impl Fn(I) -> T + Sync,
+) -> Vec<T> {
+    std::thread::scope(|scope| {
+        let work = &work;
+        let spawn = |item| scope.spawn(move || work(item));
+        let threads: Vec<_> = items.into_iter().map(spawn).collect();
+        let results = threads.into_iter().map(|thread| thread.join().unwrap());
+        results.collect()
+    })
 }

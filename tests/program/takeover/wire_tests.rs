@@ -1,10 +1,10 @@
-//! Can the judge of the wire be trusted? It must find each fault in a capture that was made up.
+//! Tests of the checks in `wire`: each fault in a made-up capture must be found.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
-use crate::lan::capture::Frame;
-use crate::takeover::stalls::Stall;
-use crate::takeover::wire::{COVER, Expected, Trouble, Wire};
+use testkit::capture::Frame;
+
+use crate::takeover::wire::{COVER, Expected, Wire};
 
 const MS: i64 = 1_000_000;
 const TOTAL: usize = 200;
@@ -15,7 +15,9 @@ fn sender(host: u8) -> SocketAddr {
     (Ipv4Addr::new(10, 77, 0, host), 40_000).into()
 }
 
+/// Host 1 leads in term 1. Host 2 covers up to frame 101 and then leads in term 2. Host 3 only covers.
 fn frame(index: usize, at_ms: i64, host: u8) -> Frame {
+    let covers = host == 3 || (host == 2 && index < 102);
     Frame {
         at_ns: at_ms * MS,
         from: sender(host),
@@ -24,15 +26,10 @@ fn frame(index: usize, at_ms: i64, host: u8) -> Frame {
         seq: (65_480 + index) as u16,
         ts: 4_294_900_000_u32.wrapping_add(960 * index as u32),
         ssrc: 7,
-        term_counter: 1,
+        term_counter: if covers { 1 } else { host.into() },
         leader: 9,
         plan_digest: [1, 2, 3],
-        // The first two frames of host 2 are before its claim; host 3 never leads.
-        flags: if host == 3 || (host == 2 && index < 102) {
-            COVER
-        } else {
-            0
-        },
+        flags: if covers { COVER } else { 0 },
         n_high: 0,
         opus: payload(index),
     }
@@ -42,7 +39,7 @@ fn payload(index: usize) -> Vec<u8> {
     vec![index as u8; 9]
 }
 
-/// A takeover as it should be: host 1 to frame 99, then host 2, whose first two frames are late.
+/// A clean takeover: host 1 up to frame 99, then host 2, whose first two frames are late.
 fn takeover() -> Vec<Frame> {
     let at_ms = |index: usize| match index {
         100 => 2_026,
@@ -54,44 +51,40 @@ fn takeover() -> Vec<Frame> {
         .collect()
 }
 
-/// Adds a packet where it belongs in time.
-fn with(mut frames: Vec<Frame>, more: Frame) -> Vec<Frame> {
-    let at = frames.partition_point(|frame| frame.at_ns <= more.at_ns);
-    frames.insert(at, more);
+/// A clean takeover with more packets, in order of time.
+fn takeover_with(more: impl IntoIterator<Item = Frame>) -> Vec<Frame> {
+    let mut frames = takeover();
+    frames.extend(more);
+    frames.sort_by_key(|frame| frame.at_ns);
     frames
 }
 
-fn complaints_with(frames: Vec<Frame>, stalls: &[Stall]) -> Vec<String> {
+fn complaints(frames: Vec<Frame>) -> Vec<String> {
     let payloads: Vec<_> = (0..TOTAL).map(payload).collect();
-    let expected = Expected {
+    Wire::of(frames).complaints(&Expected {
         payloads: payloads.iter().map(Vec::as_slice).collect(),
-        troubles: vec![Trouble::loss(KILLED_NS)],
-        one_sender_from_ns: Some(KILLED_NS + 1_000 * MS),
-        ..Expected::default()
-    };
-    Wire::of(frames).complaints(&expected, stalls)
+        may_end_early: false,
+        settled_after_ns: KILLED_NS,
+    })
 }
 
-/// The one complaint about `frames` has these words in it.
 fn assert_one_complaint(frames: Vec<Frame>, words: &str) {
-    let complaints = complaints_with(frames, &[]);
+    let complaints = complaints(frames);
     assert!(
         complaints.len() == 1 && complaints[0].contains(words),
-        "{words:?} is expected: {complaints:?}"
+        "expected {words:?}: {complaints:?}"
     );
 }
 
 #[test]
-fn judge_accepts_a_clean_takeover_and_three_repeats_around_it() {
-    assert_eq!(complaints_with(takeover(), &[]), Vec::<String>::new());
-    let repeated = [97, 98, 99].into_iter().fold(takeover(), |frames, index| {
-        with(frames, frame(index, 2_030, 3))
-    });
-    assert_eq!(complaints_with(repeated, &[]), Vec::<String>::new());
+fn clean_takeover_and_occasional_covers_are_accepted() {
+    assert_eq!(complaints(takeover()), [""; 0]);
+    let covers = [40, 41, 99, 150].map(|index| frame(index, 20 * index as i64 + 30, 3));
+    assert_eq!(complaints(takeover_with(covers)), [""; 0]);
 }
 
 #[test]
-fn judge_finds_a_hole_and_a_missing_end() {
+fn hole_and_missing_end_are_found() {
     let mut holed = takeover();
     holed.remove(103);
     assert_one_complaint(holed, "never sent: [103]");
@@ -102,97 +95,45 @@ fn judge_finds_a_hole_and_a_missing_end() {
 }
 
 #[test]
-fn judge_excuses_what_nobody_could_send_while_the_machine_stood_still() {
-    let mut holed = takeover();
-    holed.remove(103);
-    assert!(!Wire::of(holed.clone()).is_whole());
-    let stall = |from_ms: i64| Stall {
-        from_ns: from_ms * MS,
-        to_ns: (from_ms + 110) * MS,
-    };
-    assert_eq!(
-        complaints_with(holed.clone(), &[stall(2_300)]),
-        Vec::<String>::new()
-    );
-    assert_eq!(complaints_with(holed, &[stall(2_600)]).len(), 1);
-}
-
-#[test]
-fn judge_finds_a_fourth_repeat_around_the_kill_and_one_elsewhere() {
-    let four = (97..101).fold(takeover(), |frames, index| {
-        with(frames, frame(index, 2_030, 3))
-    });
-    assert_one_complaint(four, "4 repeats");
-    let elsewhere = with(takeover(), frame(40, 805, 3));
-    assert_one_complaint(elsewhere, "frame 40 again from 10.77.0.3");
-}
-
-#[test]
-fn judge_excuses_a_repeat_in_a_stall_and_no_other() {
-    let repeated = with(takeover(), frame(40, 850, 3));
-    let stall = |from_ms: i64| Stall {
-        from_ns: from_ms * MS,
-        to_ns: (from_ms + 45) * MS,
-    };
-    assert_eq!(
-        complaints_with(repeated.clone(), &[stall(800)]),
-        Vec::<String>::new()
-    );
-    assert_eq!(complaints_with(repeated, &[stall(300)]).len(), 1);
-}
-
-#[test]
-fn judge_excuses_a_repeat_where_a_frame_was_overdue() {
-    let mut late = takeover();
-    late[40].at_ns += 25 * MS;
-    assert_eq!(
-        complaints_with(with(late.clone(), frame(42, 846, 3)), &[]),
-        Vec::<String>::new()
-    );
-    assert_eq!(complaints_with(with(late, frame(47, 946, 3)), &[]).len(), 1);
-}
-
-#[test]
-fn judge_takes_nobody_who_covers_for_a_second_sender() {
-    let covered = with(takeover(), frame(180, 3_607, 3));
-    assert_one_complaint(covered, "frame 180 again");
-}
-
-#[test]
-fn judge_finds_a_second_address_after_the_claim() {
-    let mut frames = takeover();
-    frames[180].from = sender(3);
-    assert_one_complaint(frames, "one sender at last");
-    // Another port of the same host is another socket: that is two senders, too.
+fn unmarked_repeat_and_second_sender_of_a_term_are_found() {
+    assert_one_complaint(takeover_with([frame(40, 805, 1)]), "twice in one term");
+    // Another port of the same host is another node.
     let mut frames = takeover();
     frames[180].from.set_port(40_001);
-    assert_one_complaint(frames, "one sender at last");
+    assert_one_complaint(frames, "a second sender in one term");
 }
 
 #[test]
-fn judge_finds_other_sound_timestamps_markers_and_sources() {
+fn station_that_never_settles_is_found() {
+    let all_along = |host| (100..TOTAL).map(move |index| frame(index, 20 * index as i64 + 9, host));
+    // Two leaders, a standby that never stops covering, and covers without an election.
+    assert_one_complaint(takeover_with(all_along(1)), "never settled");
+    assert_one_complaint(takeover_with(all_along(3)), "never settled");
+    let only_covers = takeover().into_iter().take(100).chain(all_along(3));
+    assert_one_complaint(only_covers.collect(), "never settled");
+}
+
+#[test]
+fn wrong_payload_timestamp_marker_and_source_are_found() {
     let spoilt = |spoil: fn(&mut Frame)| {
         let mut frames = takeover();
         spoil(&mut frames[120]);
         frames
     };
-    assert_one_complaint(spoilt(|frame| frame.opus[3] ^= 1), "other sound");
+    assert_one_complaint(spoilt(|frame| frame.opus[3] ^= 1), "wrong payload");
     assert_one_complaint(spoilt(|frame| frame.ts += 960), "timestamp");
     assert_one_complaint(spoilt(|frame| frame.marker = true), "marker true");
     assert_one_complaint(spoilt(|frame| frame.ssrc = 8), "source 8");
-    // The second copy is no better than the first.
+    // A second copy is checked like the first.
     let mut conflict = frame(99, 2_030, 3);
     conflict.opus = payload(98);
-    assert_one_complaint(with(takeover(), conflict), "frame 99 from 10.77.0.3");
+    assert_one_complaint(takeover_with([conflict]), "frame 99 from 10.77.0.3");
 }
 
 #[test]
-fn judge_measures_replacement_and_lateness_on_the_grid_before_the_kill() {
+fn replacement_and_due_time_are_measured() {
     let wire = Wire::of(takeover());
-    let old = sender(1).ip();
-    assert_eq!(wire.replaced(KILLED_NS, old), Some((2_026 * MS, 100)));
-    assert_eq!(wire.due_ns(100, KILLED_NS), 2_000 * MS);
-    assert_eq!(wire.worst_lateness_ms(KILLED_NS), 26.0);
-    assert_eq!(wire.lateness_ms(KILLED_NS)[..5], [0.0, 26.0, 7.0, 6.0, 6.0]);
-    assert_eq!(wire.senders(KILLED_NS..i64::MAX).len(), 1);
+    let replacement = wire.replacement(KILLED_NS, sender(1).ip()).unwrap();
+    assert_eq!(replacement.at_ns, 2_026 * MS);
+    assert_eq!(wire.due_ns(100), 2_000 * MS);
 }
