@@ -19,6 +19,7 @@ use symphonia::core::formats::Track;
 use symphonia::core::packet::Packet;
 
 use super::SAMPLE_RATE;
+use super::downmix::MAX_CHANNELS;
 use super::format_hints::codec_name;
 use super::source_error::SourceError;
 use mpeg::MpegTrack;
@@ -44,7 +45,7 @@ impl PacketDecoder {
     /// A decoder for a track.
     ///
     /// # Errors
-    /// [`SourceError::Codec`], with the codec's name.
+    /// [`SourceError::Codec`], with the codec's name, or [`SourceError::Channels`].
     pub(super) fn new(
         track: &Track,
         params: &AudioCodecParameters,
@@ -68,6 +69,11 @@ impl PacketDecoder {
                 return Err(SourceError::Codec(kind));
             }
             super::aac::simplify(&mut params);
+        }
+        // symphonia allocates a buffer for each declared channel, and a header can declare 65,535.
+        let channels = params.channels.as_ref().map_or(0, Channels::count);
+        if channels > MAX_CHANNELS {
+            return Err(SourceError::Channels(channels));
         }
         let options = AudioDecoderOptions::default().gapless(true);
         symphonia::default::get_codecs()

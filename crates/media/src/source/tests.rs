@@ -119,6 +119,15 @@ fn absurd_rates_are_refused_with_the_number() {
     }
 }
 
+/// A decoder allocates its buffers for the declared channels: up to 600 MB for a file of a few bytes.
+#[test]
+fn too_many_channels_are_refused_before_anything_is_decoded() {
+    let mut header = wav_header(48_000, 2, 32, 0);
+    header[22..24].copy_from_slice(&u16::MAX.to_le_bytes());
+    let error = refused(header);
+    assert!(matches!(error, SourceError::Channels(65_535)), "{error:?}");
+}
+
 #[test]
 fn what_is_not_audio_is_refused() {
     let text = b"Dear diary, nothing here can be heard at all. ".repeat(500);
