@@ -27,10 +27,11 @@ export RUSTFLAGS="--cfg fuzzing -Cpasses=sancov-module -Cllvm-args=-sanitizer-co
 [ $# -gt 0 ] || set -- $(sed -n '/^\[\[example\]\]/,/^$/s/^name *= *"\(.*\)"/\1/p' fuzz/Cargo.toml)
 [ $# -gt 0 ] || { echo "fuzz/Cargo.toml names no targets" >&2; exit 1; }
 fuzz() { # fuzz TARGET: its log lies beside the targets
-    local name=$1 learned=$target_dir/corpus/$1 seeds=fuzz/corpus/$1
+    local name=$1 learned=$target_dir/corpus/$1 seeds=fuzz/corpus/$1 max_len=2048
+    [ "$name" != upload ] || max_len=16384 # whole files, longer than the 8 KiB that are inspected first
     mkdir -p "$learned" fuzz/artifacts
     [ -d "$seeds" ] || seeds=
-    "$target_dir/$host/release/examples/$name" -max_total_time="$seconds" -runs="${FUZZ_RUNS:--1}" -max_len=2048 -rss_limit_mb=1024 -timeout=30 \
+    "$target_dir/$host/release/examples/$name" -max_total_time="$seconds" -runs="${FUZZ_RUNS:--1}" -max_len="$max_len" -rss_limit_mb=1024 -timeout=30 \
         -artifact_prefix="fuzz/artifacts/$name-" -print_final_stats=1 "$learned" $seeds </dev/null >"$target_dir/$name.log" 2>&1
 }
 

@@ -1,9 +1,11 @@
 //! Checks that the committed fuzz corpus reaches every rejection reason and every kind of accepted input.
 //!
-//! Regenerate the corpus with `cargo test --test fuzz_corpus -- --ignored`.
+//! Regenerate the corpus with `cargo test --test fuzz_corpus -- --ignored`, and the seeds of `upload` with `fuzz/upload-seeds.sh`.
 
 #[path = "../fuzz/fuzz_targets/station.rs"]
 mod station;
+#[path = "../fuzz/fuzz_targets/uploaded_file.rs"]
+mod uploaded_file;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -734,4 +736,24 @@ fn mpd_corpus_reaches_every_command_and_those_who_are_hung_up_on() {
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
     assert_eq!(rude.len(), 3, "{rude:?}");
+}
+
+#[test]
+fn upload_corpus_plays_with_its_tags_in_every_format() {
+    let mut formats = BTreeSet::new();
+    for file in fs::read_dir(corpus("upload")).expect("the corpus is committed") {
+        let path = file.expect("an entry").path();
+        let name = path.file_name().expect("a name").to_string_lossy();
+        let played = uploaded_file::play(&fs::read(&path).expect("a file"));
+        let (tags, values) = played.unwrap_or_else(|error| panic!("{name}: {error}"));
+        assert!(values > 0, "{name}");
+        let title = (!name.starts_with("untagged")).then_some("Söng");
+        assert_eq!(tags.names.title.as_deref(), title, "{name}");
+        assert_eq!(tags.cover.is_some(), name.starts_with("artwork"), "{name}");
+        formats.extend(name.rsplit('.').next().map(str::to_owned));
+    }
+    let all = [
+        "aac", "aiff", "caf", "flac", "m4a", "mov", "mp2", "mp3", "wav",
+    ];
+    assert_eq!(Vec::from_iter(formats), all);
 }

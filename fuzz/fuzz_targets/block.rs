@@ -3,7 +3,7 @@
 //! A block is parsed or rejected, and never yields more packets than its bytes can hold.
 #![no_main]
 
-use lanradio::wire::block::Block;
+use lanradio_wire::block::Block;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {

@@ -3,7 +3,7 @@
 //! A datagram is parsed or rejected, and a parsed message survives a round trip.
 #![no_main]
 
-use lanradio::wire::control::Message;
+use lanradio_wire::control::Message;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {

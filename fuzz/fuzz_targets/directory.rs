@@ -3,9 +3,9 @@
 //! A notice is parsed or rejected, and can map a station name only to one of that name's own groups.
 #![no_main]
 
-use lanradio::station::directory::Directory;
-use lanradio::time::Instant;
-use lanradio::wire::directory::{Notice, groups_of};
+use lanradio_core::station::directory::Directory;
+use lanradio_wire::directory::{Notice, groups_of};
+use lanradio_wire::time::Instant;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {

@@ -7,12 +7,12 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use lanradio::playout::adaptive::BufferChoice;
-use lanradio::playout::external_rtp::{ExternalRtp, Output};
-use lanradio::time::Instant;
-use lanradio::wire::StationId;
-use lanradio::wire::foreign::ForeignPacket;
-use lanradio::wire::ids::{RtpTimestamp, Seq};
+use lanradio_core::playout::adaptive::BufferChoice;
+use lanradio_core::playout::external_rtp::{ExternalRtp, Output};
+use lanradio_wire::StationId;
+use lanradio_wire::foreign::ForeignPacket;
+use lanradio_wire::ids::{RtpTimestamp, Seq};
+use lanradio_wire::time::Instant;
 use libfuzzer_sys::fuzz_target;
 
 /// What happens next: its kind, a jump, a pause before it in ms, and a twist.

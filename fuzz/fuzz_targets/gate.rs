@@ -6,11 +6,11 @@
 use std::cell::RefCell;
 use std::net::SocketAddr;
 
-use lanradio::engine::Datagram;
-use lanradio::engine::gate::Gate;
-use lanradio::time::Instant;
-use lanradio::wire::keys::Key;
-use lanradio::wire::{Channel, seal};
+use lanradio_core::engine::Datagram;
+use lanradio_core::engine::gate::Gate;
+use lanradio_wire::keys::Key;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Channel, seal};
 use libfuzzer_sys::fuzz_target;
 
 const CHANNELS: [Channel; 4] = [

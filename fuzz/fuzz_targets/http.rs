@@ -5,9 +5,9 @@
 
 mod station;
 
-use lanradio::media::library::Library;
-use lanradio::station::playlist::MAX_TRACKS;
-use lanradio::wire::block::Block;
+use lanradio_core::station::playlist::MAX_TRACKS;
+use lanradio_media::library::Library;
+use lanradio_wire::block::Block;
 use libfuzzer_sys::fuzz_target;
 use station::{Bytes, Part, World};
 

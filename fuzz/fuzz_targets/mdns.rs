@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use lanradio::wire::mdns::{Offer, Reaction, Records, Service};
+use lanradio_wire::mdns::{Offer, Reaction, Records, Service};
 use libfuzzer_sys::fuzz_target;
 
 static RECORDS: LazyLock<Records> = LazyLock::new(|| {

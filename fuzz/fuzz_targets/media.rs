@@ -3,9 +3,9 @@
 //! A datagram is parsed or rejected, and a lanradio packet survives a round trip. Other datagrams are also tried as another program's RTP.
 #![no_main]
 
-use lanradio::wire::foreign::ForeignPacket;
-use lanradio::wire::media::{MediaError, MediaPacket};
-use lanradio::wire::opus;
+use lanradio_wire::foreign::ForeignPacket;
+use lanradio_wire::media::{MediaError, MediaPacket};
+use lanradio_wire::opus;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| match MediaPacket::parse(bytes) {

@@ -3,8 +3,15 @@
 //! Lines are found however the input is split, each command is parsed or rejected with a one-line error, and song filters can be evaluated.
 #![no_main]
 
-use lanradio::wire::mpd::{Command, Conversation, Tags, Turn};
+// The parser belongs to the program's crate, which would take minutes to build with coverage.
+#[path = "../../src/control/mpd"]
+#[allow(dead_code, unused_imports, reason = "the rest is used by the server")]
+mod mpd {
+    pub mod protocol;
+}
+
 use libfuzzer_sys::fuzz_target;
+use mpd::protocol::{Command, Conversation, Tags, Turn};
 
 fuzz_target!(|input: &[u8]| {
     let Some((size, bytes)) = input.split_first() else {

@@ -3,9 +3,9 @@
 //! A plan is parsed or rejected, and a parsed plan answers every query.
 #![no_main]
 
-use lanradio::station::Frames;
-use lanradio::station::programme::{PlanError, Programme};
-use lanradio::wire::{FrameIndex, PlanDigest, TrackId};
+use lanradio_core::station::Frames;
+use lanradio_core::station::programme::{PlanError, Programme};
+use lanradio_wire::{FrameIndex, PlanDigest, TrackId};
 use libfuzzer_sys::fuzz_target;
 
 /// Whatever a plan names is here.

@@ -6,14 +6,14 @@
 
 use std::time::Duration;
 
-use lanradio::playout::player::{BufferChoice, Config, Output};
-use lanradio::playout::station_selector::StationSelector;
-use lanradio::playout::store::Via;
-use lanradio::time::Instant;
-use lanradio::wire::control::{EndReason, Heartbeat, RunInfo, State};
-use lanradio::wire::ids::{FRAME_MICROS, Numbering};
-use lanradio::wire::media::{Flags, MediaPacket};
-use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term};
+use lanradio_core::playout::player::{BufferChoice, Config, Output};
+use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_core::playout::store::Via;
+use lanradio_wire::control::{EndReason, Heartbeat, RunInfo, State};
+use lanradio_wire::ids::{FRAME_MICROS, Numbering};
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term};
 use libfuzzer_sys::fuzz_target;
 
 /// What happens next: its kind, how far from where the station is, the pause before it in ms, and a twist.

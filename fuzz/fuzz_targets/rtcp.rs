@@ -3,7 +3,7 @@
 //! A datagram is parsed or rejected, and never yields more goodbyes than its bytes can hold.
 #![no_main]
 
-use lanradio::wire::rtcp;
+use lanradio_wire::rtcp;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {

@@ -6,9 +6,9 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::LazyLock;
 
-use lanradio::time::Instant;
-use lanradio::wire::keys::{Key, Keyring};
-use lanradio::wire::signature::{Verifier, sign};
+use lanradio_wire::keys::{Key, Keyring};
+use lanradio_wire::signature::{Verifier, sign};
+use lanradio_wire::time::Instant;
 use libfuzzer_sys::fuzz_target;
 
 const NOW: Instant = Instant::from_micros(0);

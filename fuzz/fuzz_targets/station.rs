@@ -7,26 +7,26 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use lanradio::engine::{self, Datagram, Engine};
-use lanradio::playout::player;
-use lanradio::station::node::{Config, Fetch, Frames, Output};
-use lanradio::station::programme::Programme;
-use lanradio::station::roster::MAX_NODES;
-use lanradio::time::Instant;
-use lanradio::wire::command::{Change, Command, Hush, Repeat};
-use lanradio::wire::control::{EndReason, Heartbeat, Hello, Message, State};
-use lanradio::wire::election::{
+use lanradio_core::engine::{self, Datagram, Engine};
+use lanradio_core::playout::player;
+use lanradio_core::station::node::{Config, Fetch, Frames, Output};
+use lanradio_core::station::programme::Programme;
+use lanradio_core::station::roster::MAX_NODES;
+use lanradio_wire::command::{Change, Command, Hush, Repeat};
+use lanradio_wire::control::{EndReason, Heartbeat, Hello, Message, State};
+use lanradio_wire::election::{
     Confirm, Offer, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
 };
-use lanradio::wire::frames::Replica;
-use lanradio::wire::ids::{FRAME_MICROS, Numbering};
-use lanradio::wire::media::{Flags, MediaPacket};
-use lanradio::wire::probe::{Probe, Time};
-use lanradio::wire::repair::Nack;
-use lanradio::wire::report::{
+use lanradio_wire::frames::Replica;
+use lanradio_wire::ids::{FRAME_MICROS, Numbering};
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::probe::{Probe, Time};
+use lanradio_wire::repair::Nack;
+use lanradio_wire::report::{
     BURST_CLASSES, Bursts, Lately, NodeReport, RepairTimes, Report, Timing, Totals,
 };
-use lanradio::wire::{Channel, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Channel, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 
 const STATION: StationId = StationId(0x1234_5678);
 const TRACK: TrackId = TrackId([1; 16]);
@@ -620,7 +620,7 @@ fn channel(to: Option<SocketAddr>) -> Channel {
 
 /// The name under which a plan would be accepted, if it is one at all.
 pub(crate) fn true_name(plan: &[u8]) -> Option<PlanDigest> {
-    use lanradio::station::programme::PlanError;
+    use lanradio_core::station::programme::PlanError;
     match Programme::from_bytes(plan, PlanDigest(u32::MAX)) {
         Err(PlanError::Digest { got, .. }) => Some(PlanDigest(got)),
         _ => None,
@@ -641,7 +641,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
             age_s: u32::MAX,
             http_port: 80,
         },
-        held_to: (standing % 16 >= 8).then_some(lanradio::wire::TrackId([standing; 16])),
+        held_to: (standing % 16 >= 8).then_some(lanradio_wire::TrackId([standing; 16])),
     })
 }
 
