@@ -1,5 +1,8 @@
-//! Time limits for streams from other programs, at the default buffer.
+//! Interoperation checks that need a quiet machine.
 
+use testkit::Lan;
+
+use super::ours::play_to_others;
 use super::theirs::{ffmpeg, gstreamer, restarts};
 use crate::lan::common::DEFAULT_BUFFER_MS;
 
@@ -15,4 +18,10 @@ fn restarted_sender_is_heard_again_within_a_second() {
         println!("gap and wait: {times_s:.3?} s");
         assert!(times_s.iter().all(|time_s| *time_s < 1.0), "{times_s:?}");
     }
+}
+
+#[test]
+#[ignore = "measured by make figures"]
+fn other_players_hear_no_frame_twice_during_a_takeover() {
+    play_to_others(&Lan::new(8), true, 20);
 }

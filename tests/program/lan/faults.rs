@@ -234,10 +234,11 @@ pub(super) fn stall_the_sender(buffer_ms: usize) -> CatchUp {
     }
     for (host, listener) in (1..).zip(&on_air.listeners) {
         missed_between(&on_air, host, &expected, &skipped, &at_risk);
-        assert_eq!(
-            listener.last_stat("concealed"),
-            skipped.len() as u64 + listener.last_stat("late"),
-            "listener {host} concealed what was skipped or late"
+        // `late` may be higher, because it also counts repairs of the skipped frames.
+        let [concealed, late] = ["concealed", "late"].map(|field| listener.last_stat(field));
+        assert!(
+            concealed <= skipped.len() as u64 + late,
+            "listener {host} concealed {concealed} frames, but {skipped:?} were skipped and {late} late"
         );
     }
 

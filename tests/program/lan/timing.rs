@@ -5,7 +5,7 @@
 use testkit::capture::{self, Capture, Frame};
 use testkit::{Lan, TIMEOUT, now_ns, on, reference, run, wav};
 
-use super::common::{BUFFER, BUFFER_MS, PLAIN, listen, song, wait_frames};
+use super::common::{BUFFER, PLAIN, listen, song, wait_frames};
 use super::formats::play;
 
 #[allow(unused_imports, reason = "temporary")]
@@ -109,12 +109,13 @@ fn both_counters_wrap_in_the_middle_of_the_music_and_nobody_hears_it() {
 
 #[test]
 fn listener_that_joins_in_the_middle_is_exact_from_its_first_block() {
-    let lan = Lan::new(4);
+    let lan = Lan::new(3);
     let song = song(&lan, 30.0);
     let capture = Capture::start(&lan);
-    let sender = lan.start(0, "sender", &["send", BUFFER, &song]);
-    wait_frames(&capture, BUFFER_MS / 20 + 50);
-    let listeners = [1, 2, 3].map(|host| {
+    // Each joiner fetches a whole buffer as repairs. Two buffers of a second fit into the 150 repairs that a sender saves up.
+    let sender = lan.start(0, "sender", &["send", "--buffer=1s", &song]);
+    wait_frames(&capture, 100);
+    let listeners = [1, 2].map(|host| {
         let listener = lan.listen(host, &format!("late-{host}"), PLAIN);
         listener.wait_event("tuned_in");
         wait_frames(&capture, 16);
