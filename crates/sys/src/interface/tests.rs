@@ -260,7 +260,7 @@ fn interface_follows_the_rule() {
             "",
             V4,
             "wlan0",
-            "`wlan0`; there are: lo (127.0.0.1, ::1), eth2",
+            "`wlan0`; available interfaces: lo (127.0.0.1, ::1), eth2",
         ),
         (
             "unknown address",
@@ -268,7 +268,7 @@ fn interface_follows_the_rule() {
             "",
             V4,
             "192.0.2.99",
-            "`192.0.2.99`; there are: lo",
+            "`192.0.2.99`; available interfaces: lo",
         ),
         (
             "IPv6 by route",
@@ -326,7 +326,14 @@ fn interface_follows_the_rule() {
             "docker0",
             "docker0 has no IPv6 address",
         ),
-        ("nothing at all", vec![], "", V4, "", "there are: none"),
+        (
+            "nothing at all",
+            vec![],
+            "",
+            V4,
+            "",
+            "available interfaces: none",
+        ),
     ];
     for (fact, interfaces, route, group, wanted, expected) in cases {
         let route = (!route.is_empty()).then(|| {
