@@ -1,18 +1,16 @@
-//! Two networks without a route between them, and two bridges, which would make a loop.
+//! `bridge` between two networks that have no route to each other, with a second bridge that would make a loop.
 
 use std::net::Ipv4Addr;
 
 use nix::sys::signal::Signal;
+use testkit::capture::{Capture, media_from};
+use testkit::wav::read_blocks;
+use testkit::{Lan, Process, ip_inside, wait_until};
 
-use crate::lan::capture::{Capture, media_from};
-use crate::lan::net::{Lan, ip_inside};
-use crate::lan::process::{Node, wait_until};
-use crate::lan::wav::read_blocks;
 use crate::sources::signal::{assert_unbroken, rising};
-use crate::takeover::stalls::again_after_a_stall;
 
 /// Gives a host of `near` a second cable, to `far`, and starts a bridge there.
-fn bridge(near: &Lan, host: usize, far: &Lan) -> Node {
+fn bridge(near: &Lan, host: usize, far: &Lan) -> Process {
     let ip = |space, line: &str| ip_inside(space, &line.split(' ').collect::<Vec<_>>());
     let space = &near.hosts[host].namespace;
     ip(
@@ -32,34 +30,36 @@ fn bridge(near: &Lan, host: usize, far: &Lan) -> Node {
 }
 
 fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
-    let Some((near, mut far)) = Lan::new(4).zip(Lan::new(1)) else {
-        return;
-    };
+    let (near, mut far) = (Lan::new(4), Lan::new(1));
     if is_locked {
         near.lock();
         far.lock();
     }
     far.hosts[0].move_to(Ipv4Addr::new(10, 78, 0, 9));
-    rising(&near.dir.join("music.wav"), 40);
+    rising(&near.dir.join("music.wav"), 60);
     let (capture, standby) = (Capture::start(&near), near.listen(1, "standby", &[]));
     let bridges = [2, 3].map(|host| bridge(&near, host, &far));
-    let sender = near.start(0, "sender", &["send", &near.path("music.wav")]);
+    let sender = near.start(
+        0,
+        "sender",
+        &["send", &near.path("music.wav"), "--buffer", "2s"],
+    );
     wait_until("one bridge gives way", || {
         standby.has_copy() && bridges[1].stderr().contains("standing by")
     });
-    let mut room = far.listen(0, "room", &[]);
-    room.await_event("tuned_in", 1);
+    let room = far.listen(0, "room", &[]);
+    room.wait_event("tuned_in");
     far.hosts[0].start_loss(100);
-    let mut hear = |seconds| room.await_event("stats", room.events_named("stats").len() + seconds);
+    let hear = |seconds| room.wait_nth_event("stats", room.events_named("stats").len() + seconds);
     hear(2);
     sender.signal(Signal::SIGKILL);
     hear(3);
     bridges[0].signal(Signal::SIGKILL);
-    let last = hear(3);
+    let last = hear(5);
     room.signal(Signal::SIGINT);
     room.wait_for_code(0);
 
-    assert_unbroken(read_blocks(&far.wav("room")).as_flattened(), 6.5);
+    assert_unbroken(read_blocks(&far.wav("room")).as_flattened(), 8.5);
     assert!(
         room.last_stat("repaired") > 10
             && room.last_stat("duplicate") < 60
@@ -69,9 +69,13 @@ fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
     );
     assert!(room.events_named("took_over").is_empty());
     rising(&far.dir.join("voice.wav"), 1);
-    let mut voice = far.start(0, "voice", &["announce", &far.path("voice.wav")]);
+    let voice = far.start(0, "voice", &["announce", &far.path("voice.wav")]);
     voice.wait_for_code(1);
-    assert!(voice.stderr().contains("by a bridge, to be heard"));
+    assert!(
+        voice
+            .stderr()
+            .contains("through a bridge, for listening only")
+    );
     let packets = capture.stop();
     assert!(
         near.hosts[2..]
@@ -83,10 +87,10 @@ fn carries_repairs_and_outlives_sender_and_bridge(is_locked: bool) {
 
 #[test]
 fn an_open_station_crosses() {
-    again_after_a_stall(|| carries_repairs_and_outlives_sender_and_bridge(false));
+    carries_repairs_and_outlives_sender_and_bridge(false);
 }
 
 #[test]
 fn a_station_with_a_passphrase_crosses() {
-    again_after_a_stall(|| carries_repairs_and_outlives_sender_and_bridge(true));
+    carries_repairs_and_outlives_sender_and_bridge(true);
 }

@@ -1,17 +1,14 @@
-//! The relay, with Icecast on a host of its own and ffmpeg behind it.
+//! `relay`, with Icecast on a host of its own and ffmpeg as its listener.
 
 use std::path::Path;
 use std::process::Stdio;
 
 use nix::sys::signal::Signal;
+use testkit::capture::Capture;
+use testkit::sound::raw_samples;
+use testkit::{Lan, Process, on, wait_until};
 
-use crate::cli::sound::raw_samples;
-use crate::cli::support::Process;
-use crate::lan::capture::Capture;
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, on, wait_until};
 use crate::sources::signal::{SECOND, assert_unbroken, rising};
-use crate::takeover::stalls::again_after_a_stall;
 
 const CONFIG: &str = "<icecast>
   <authentication><source-password>sesame</source-password></authentication>
@@ -50,7 +47,7 @@ fn prepare(lan: &Lan) -> Process {
     server
 }
 
-fn connections(node: &Node) -> usize {
+fn connections(node: &Process) -> usize {
     let events = node.events_named("relay");
     events
         .iter()
@@ -59,7 +56,7 @@ fn connections(node: &Node) -> usize {
 }
 
 /// A far listener of 4 s, that has begun to hear.
-fn listener(lan: &Lan, relay: &Node) -> Process {
+fn listener(lan: &Lan, relay: &Process) -> Process {
     wait_until("it relays", || connections(relay) > 0);
     let listener = far(
         lan,
@@ -72,99 +69,99 @@ fn listener(lan: &Lan, relay: &Node) -> Process {
 
 #[test]
 fn the_relay_goes_on_through_a_takeover_and_a_standby_goes_on_with_the_relay() {
-    again_after_a_stall(|| {
-        let Some(lan) = Lan::new(4) else { return };
-        let _server = prepare(&lan);
-        let (capture, standby) = (Capture::start(&lan), lan.listen(1, "standby", &[]));
-        let mut sender = lan.start(0, "sender", &["send", &lan.path("music.wav")]);
-        let mut wrong = lan.start(
-            2,
-            "wrong",
-            &[
-                "relay",
-                "icecast://source:barley@10.77.0.4:8000/school.opus",
-            ],
-        );
-        wrong.wait_for_code(1);
-        assert!(wrong.stderr().contains("source-password") && !wrong.stderr().contains("barley"));
-        sender.await_event("safe", 1);
-        let relay = lan.start_with(
-            2,
+    let lan = Lan::new(4);
+    let _server = prepare(&lan);
+    let (capture, standby) = (Capture::start(&lan), lan.listen(1, "standby", &[]));
+    let sender = lan.start(
+        0,
+        "sender",
+        &["send", &lan.path("music.wav"), "--buffer", "1s"],
+    );
+    let wrong = lan.start(
+        2,
+        "wrong",
+        &[
             "relay",
-            &["relay", "icecast://source@10.77.0.4:8000/school.opus"],
-            |command| _ = command.env("LANRADIO_ICECAST_PASSWORD", "sesame"),
-        );
+            "icecast://source:barley@10.77.0.4:8000/school.opus",
+        ],
+    );
+    wrong.wait_for_code(1);
+    assert!(wrong.stderr().contains("source-password") && !wrong.stderr().contains("barley"));
+    sender.wait_event("safe");
+    let relay = lan.start_with(
+        2,
+        "relay",
+        &["relay", "icecast://source@10.77.0.4:8000/school.opus"],
+        |command| _ = command.env("LANRADIO_ICECAST_PASSWORD", "sesame"),
+    );
 
-        let first = listener(&lan, &relay);
-        sender.signal(Signal::SIGKILL);
-        assert_unbroken(&raw_samples(&first.finish().exits(0).stdout), 3.0);
-        relay.signal(Signal::SIGKILL);
-        assert_unbroken(
-            &raw_samples(
-                &listener(&lan, &standby)
-                    .finish()
-                    .exits(0)
-                    .says(&["music"])
-                    .stdout,
-            ),
-            3.7,
-        );
-        assert!(
-            !capture
-                .stop()
-                .iter()
-                .any(|packet| packet.payload.windows(6).any(|word| word == b"sesame"))
-        );
-    });
+    let first = listener(&lan, &relay);
+    sender.signal(Signal::SIGKILL);
+    assert_unbroken(&raw_samples(&first.finish().exits(0).stdout), 3.0);
+    relay.signal(Signal::SIGKILL);
+    assert_unbroken(
+        &raw_samples(
+            &listener(&lan, &standby)
+                .finish()
+                .exits(0)
+                .says(&["music"])
+                .stdout,
+        ),
+        3.7,
+    );
+    assert!(
+        !capture
+            .stop()
+            .iter()
+            .any(|packet| packet.payload.windows(6).any(|word| word == b"sesame"))
+    );
 }
 
 #[test]
 fn a_relay_outlasts_a_new_passphrase_and_a_shutdown_but_not_ctrl_c() {
-    again_after_a_stall(|| {
-        let Some(lan) = Lan::new(4) else { return };
-        let _server = prepare(&lan);
-        let mut standby = lan.listen(1, "standby", &[]);
-        let sender = lan.start(0, "sender", &["send", "--loop", &lan.path("music.wav")]);
-        let begin = |name| {
-            let relay = lan.start(
-                2,
-                name,
-                &["relay", "icecast://source:sesame@10.77.0.4:8000/a.opus"],
-            );
-            wait_until("it relays", || {
-                connections(&relay) > 0 && standby.has_copy()
-            });
-            relay
-        };
-        let mut relay = begin("relay");
-        let file = lan.dir.join("lanradio.key");
-        let (old, new) = (
-            std::fs::read_to_string(&file).unwrap(),
-            "other words from now on\n",
+    let lan = Lan::new(4);
+    let _server = prepare(&lan);
+    let standby = lan.listen(1, "standby", &[]);
+    let sender = lan.start(0, "sender", &["send", "--loop", &lan.path("music.wav")]);
+    let begin = |name| {
+        let relay = lan.start(
+            2,
+            name,
+            &["relay", "icecast://source:sesame@10.77.0.4:8000/a.opus"],
         );
-        for (step, keys) in [format!("{old}{new}"), format!("{new}{old}"), new.into()]
-            .iter()
-            .enumerate()
-        {
-            std::fs::write(file.with_extension("new"), keys).unwrap();
-            std::fs::rename(file.with_extension("new"), &file).unwrap();
-            wait_until("all have read it", || {
-                [&sender, &standby, &relay]
-                    .iter()
-                    .all(|node| node.stderr().matches("key file has changed").count() > step)
-            });
-        }
-        relay.signal(Signal::SIGTERM);
-        relay.wait_for_code(0);
-        wait_until("another one relays", || {
-            connections(&standby) + connections(&sender) > 0
+        wait_until("it relays", || {
+            connections(&relay) > 0 && standby.has_copy()
         });
-
-        let mut relay = begin("again");
-        let before = connections(&standby) + connections(&sender);
-        relay.signal(Signal::SIGINT);
-        relay.wait_for_code(0);
-        standby.await_event("stats", standby.events_named("stats").len() + 4);
-        assert_eq!(connections(&standby) + connections(&sender), before);
+        relay
+    };
+    let relay = begin("relay");
+    let file = lan.dir.join("lanradio.key");
+    let (old, new) = (
+        std::fs::read_to_string(&file).unwrap(),
+        "other words from now on\n",
+    );
+    for (step, keys) in [format!("{old}{new}"), format!("{new}{old}"), new.into()]
+        .iter()
+        .enumerate()
+    {
+        std::fs::write(file.with_extension("new"), keys).unwrap();
+        std::fs::rename(file.with_extension("new"), &file).unwrap();
+        wait_until("all have read it", || {
+            [&sender, &standby, &relay]
+                .iter()
+                .all(|node| node.stderr().matches("key file has changed").count() > step)
+        });
+    }
+    relay.signal(Signal::SIGTERM);
+    relay.wait_for_code(0);
+    wait_until("another one relays", || {
+        connections(&standby) + connections(&sender) > 0
     });
+
+    let relay = begin("again");
+    let before = connections(&standby) + connections(&sender);
+    relay.signal(Signal::SIGINT);
+    relay.wait_for_code(0);
+    standby.wait_nth_event("stats", standby.events_named("stats").len() + 4);
+    assert_eq!(connections(&standby) + connections(&sender), before);
 }

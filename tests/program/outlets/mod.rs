@@ -1,4 +1,4 @@
-//! Does the station reach those who do not hear its group? By HTTP, through Icecast, and over a bridge.
+//! Tests of the outlets that reach listeners without multicast: the HTTP stream, Icecast and the bridge.
 
 mod bridge;
 mod icecast;

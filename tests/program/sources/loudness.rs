@@ -1,8 +1,11 @@
-//! Are songs equally loud? A tone of 1 kHz on both sides has as many LUFS as its peak has dBFS (EBU Tech 3341).
+//! Loudness normalisation.
+//!
+//! A 1 kHz tone on both channels has as many LUFS as its peak has dBFS (EBU Tech 3341).
+
+use testkit::measure::percentile;
+use testkit::{Process, Studio};
 
 use super::signal::{SECOND, ffmpeg, levels};
-use crate::cli::support::{Process, Studio};
-use crate::lan::measure::percentile;
 
 #[test]
 fn songs_are_measured_or_believed_and_never_clipped_unless_that_is_switched_off() {
@@ -29,7 +32,7 @@ fn songs_are_measured_or_believed_and_never_clipped_unless_that_is_switched_off(
     ];
     let runs = [None, Some("--no-loudness")].map(|flag| {
         let studio = Studio::new();
-        let mut send = studio.command(["send"]);
+        let mut send = studio.command(["send", "--buffer", "1s"]);
         for (how, db, _) in songs {
             ffmpeg(&studio, &format!("-f lavfi -i aevalsrc=sin(2000*PI*t):c=stereo:s=48000:d=1 -af volume={db}dB {how}"));
             send.args(how.rsplit(' ').next());

@@ -1,8 +1,10 @@
-//! Does all that sounds get on air, in its order, and go on where it was interrupted? Judged by what listeners write down.
+//! Tests of the sources: live sound, radio, announcements, fallback and loudness.
+//!
+//! They check what listeners write to a pipe or a file: everything goes on air in its order, and resumes where it was interrupted.
 
 mod announcing;
-mod drifting;
 mod live;
 mod loudness;
 mod radio;
 pub(crate) mod signal;
+mod soak;

@@ -1,4 +1,4 @@
-//! Addresses, against a server that redirects, stalls and breaks off.
+//! Internet radio and files by URL, from a server that redirects, stalls and drops connections.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -8,11 +8,9 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use testkit::{Process, Studio, named, run, wait_until};
+
 use super::signal::{Room, assert_unbroken, client, ffmpeg, rising};
-use crate::cli::support::{Process, Studio, named};
-use crate::lan::net::run;
-use crate::lan::process::wait_until;
-use crate::takeover::stalls::again_after_a_stall;
 
 const DIRECT: (&str, &str) = ("NO_PROXY", "*");
 /// Bytes of sound between two titles.
@@ -113,38 +111,38 @@ impl Radio {
 }
 
 fn plays_through_a_break_and_two_stalls(format: &str, titles: &[&str]) {
-    again_after_a_stall(|| {
-        let studio = Studio::new();
-        rising(&studio.path("music.wav"), 30);
-        let radio = Radio::of(&ffmpeg(&studio, &format!("-i music.wav {format} -")));
-        let server = serve(move |path, mut client| match path {
-            "/listen" => write!(
-                client,
-                "HTTP/1.0 302 Found\r\nLocation: /lists/a.pls\r\nContent-Length: 0\r\n\r\n"
-            ),
-            "/lists/a.pls" => write!(
-                client,
-                "HTTP/1.0 200 OK\r\n\r\n[playlist]\r\nFile1=b.m3u\r\n"
-            ),
-            "/lists/b.m3u" => write!(
-                client,
-                "HTTP/1.0 200 OK\r\n\r\nfile:///music.wav\n/gone\n/radio\n"
-            ),
-            "/radio" => radio.play(client),
-            _ => write!(client, "HTTP/1.0 404 Not Found\r\n\r\n"),
-        });
-        let room = Room::new(&studio);
-        let sender = studio.start_with(&[DIRECT], &format!("send {server}/listen --events -"));
-        sender.wait_event("track");
-        room.hear(14.0);
-        assert_unbroken(&room.heard(), 13.6);
-        let told: Vec<_> = named(&sender.events(), "track")
-            .iter()
-            .filter(|track| track["artist"] == "Zoë")
-            .map(|track| track["title"].clone())
-            .collect();
-        assert_eq!(told, titles);
+    let studio = Studio::new();
+    rising(&studio.path("music.wav"), 30);
+    let radio = Radio::of(&ffmpeg(&studio, &format!("-i music.wav {format} -")));
+    let server = serve(move |path, mut client| match path {
+        "/listen" => write!(
+            client,
+            "HTTP/1.0 302 Found\r\nLocation: /lists/a.pls\r\nContent-Length: 0\r\n\r\n"
+        ),
+        "/lists/a.pls" => write!(
+            client,
+            "HTTP/1.0 200 OK\r\n\r\n[playlist]\r\nFile1=b.m3u\r\n"
+        ),
+        "/lists/b.m3u" => write!(
+            client,
+            "HTTP/1.0 200 OK\r\n\r\nfile:///music.wav\n/gone\n/radio\n"
+        ),
+        "/radio" => radio.play(client),
+        _ => write!(client, "HTTP/1.0 404 Not Found\r\n\r\n"),
     });
+    let room = Room::without_standby(&studio);
+    let line = format!("send {server}/listen --buffer 1s --events -");
+    let sender = studio.start_with(&[DIRECT], &line);
+    sender.wait_event("track");
+    room.hear(14.0);
+    assert_unbroken(&room.heard(), 13.6);
+    let told: Vec<_> = sender
+        .events_named("track")
+        .iter()
+        .filter(|track| track["artist"] == "Zoë")
+        .map(|track| track["title"].clone())
+        .collect();
+    assert_eq!(told, titles);
 }
 
 #[test]
@@ -307,7 +305,7 @@ fn the_fallback_plays_before_a_radio_is_reached_and_after_its_sender_has_died() 
     let room = Room::new(&studio);
     let sender = studio.start_with(
         &[DIRECT],
-        &format!("send {server}/radio --fallback spare.wav"),
+        &format!("send {server}/radio --fallback spare.wav --buffer 1s"),
     );
     room.await_tone(400.0, true);
     radio.get_or_init(|| Radio::of(&ffmpeg(&studio, "-i music.wav -f mp3 -")));

@@ -1,4 +1,6 @@
-//! How does a recording tell what was played? The music is a tone that rises steadily: its pitch is its position.
+//! Test signals, and a listener whose output a test can follow.
+//!
+//! The music is a steadily rising tone, so its pitch gives its position.
 
 use std::f64::consts::TAU;
 use std::io::Write;
@@ -6,13 +8,15 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::cli::sound::{raw_samples, strength, wav};
-use crate::cli::support::{Process, Studio};
-use crate::lan::net::run;
+use testkit::measure::percentile;
+use testkit::sound::{raw_samples, strength, wav};
+use testkit::{Process, Studio, run};
 
 /// Values in a second, and in a frame.
 pub(crate) const SECOND: usize = 96_000;
 pub(crate) const FRAME: usize = 1_920;
+/// A room is looked at every 100 ms of sound, for 30 s.
+const LOOKS: usize = 300;
 const LOWEST_HZ: f64 = 1_000.0;
 const HZ_A_SECOND: f64 = 100.0;
 
@@ -98,6 +102,11 @@ impl Room {
         Room(studio.listener("listen --output -"))
     }
 
+    /// A room that never takes over, so that a stall of the sender only delays frames.
+    pub(crate) fn without_standby(studio: &Studio) -> Room {
+        Room(studio.listener("listen --output - --no-standby"))
+    }
+
     pub(crate) fn heard(&self) -> Vec<i16> {
         raw_samples(&self.0.stdout())
     }
@@ -108,16 +117,42 @@ impl Room {
             .wait_stdout_bytes(self.0.stdout().len() + (seconds * 2.0 * SECOND as f64) as usize);
     }
 
-    /// Waits until it plays this tone, or does not.
+    /// Waits until, from now on, this tone is present (or absent) for 100 ms.
     #[track_caller]
     pub(crate) fn await_tone(&self, hz: f64, sounds: bool) {
-        let comes = (0..600).any(|_| {
+        let mut from = self.0.stdout().len() / 4 * 4;
+        let mut in_a_row = 0;
+        let comes = (0..LOOKS).any(|_| {
             self.hear(0.1);
-            let bytes = self.0.stdout();
-            (strength(&raw_samples(&bytes[bytes.len() / 4 * 4 - 2 * FRAME..]), hz) > 2_000.0)
-                == sounds
+            let levels = levels(&raw_samples(&self.0.stdout()[from..]), hz);
+            from += levels.len() * 2 * FRAME;
+            levels.iter().any(|level| {
+                in_a_row = if (*level > 2_000.0) == sounds {
+                    in_a_row + 1
+                } else {
+                    0
+                };
+                in_a_row == 5
+            })
         });
         assert!(comes, "{hz} Hz, {sounds}: {}", self.0.stderr());
+    }
+
+    /// The median level of a tone over the last second, which a short gap does not change.
+    pub(crate) fn level(&self, hz: f64) -> f64 {
+        let bytes = self.0.stdout();
+        let from = (bytes.len() / 4 * 4).saturating_sub(2 * SECOND);
+        percentile(&levels(&raw_samples(&bytes[from..]), hz), 50.0)
+    }
+
+    /// Waits until `are_right` accepts the [levels](Room::level) of the tones that it asks for.
+    #[track_caller]
+    pub(crate) fn await_levels(&self, what: &str, are_right: impl Fn(&dyn Fn(f64) -> f64) -> bool) {
+        let comes = (0..LOOKS).any(|_| {
+            self.hear(0.1);
+            are_right(&|hz| self.level(hz))
+        });
+        assert!(comes, "never heard that {what}: {}", self.0.stderr());
     }
 }
 

@@ -1,18 +1,19 @@
-//! An hour of live sound from a source whose clock is off: a steady tone on the left, a click every second on the right.
+//! An hour of live sound from a source whose clock is off.
+//!
+//! The left channel is a steady tone, which shows gaps. The right one clicks once a second, which shows the delay.
 
 use std::io::Read;
 
+use testkit::figure::{Figure, Goal, Topic};
+use testkit::measure::percentile;
+use testkit::sound::{raw_samples, tone};
+use testkit::{Process, Studio};
+
 use super::signal::{FRAME, card, is_silent};
-use crate::cli::sound::{raw_samples, tone};
-use crate::cli::support::{Process, Studio};
-use crate::lan::measure::percentile;
-use crate::report::{Figure, Goal};
-use crate::takeover::stalls;
 
 const SECONDS: usize = 3_600;
 
 fn an_hour(ppm: f64) {
-    stalls::watch();
     let studio = Studio::new();
     let mut second = tone(1_000, 400.0);
     second
@@ -32,15 +33,15 @@ fn an_hour(ppm: f64) {
         words.nth(1).unwrap().parse::<i64>().unwrap()
     };
     let (mut clicks, mut gaps, mut early_kib, mut bytes) =
-        (Vec::<f64>::new(), Vec::<i64>::new(), 0, [0; 2 * FRAME]);
+        (Vec::<f64>::new(), Vec::<usize>::new(), 0, [0; 2 * FRAME]);
     for frame in 0..SECONDS * 50 {
         heard.read_exact(&mut bytes).unwrap();
-        let (sound, now_ns) = (raw_samples(&bytes), stalls::now_ns());
+        let sound = raw_samples(&bytes);
         if frame > 100
             && sound.chunks(FRAME / 10).any(is_silent)
-            && gaps.last().is_none_or(|last| now_ns - last > 1_000_000_000)
+            && gaps.last().is_none_or(|last| frame - last > 50)
         {
-            gaps.push(now_ns);
+            gaps.push(frame);
         }
         let click = sound
             .chunks(2)
@@ -66,35 +67,31 @@ fn an_hour(ppm: f64) {
         .collect();
     let growth_us = percentile(&delays_us[delays_us.len() - 60..], 50.0)
         - percentile(&delays_us[60..120], 50.0);
-    let ours = gaps
-        .iter()
-        .filter(|at| !stalls::excuse("a gap", *at - 1_000_000_000, **at))
-        .count();
     let grown_kib = own_kib() - early_kib;
     Figure {
-        what: format!("an hour of live sound from a pipe at {ppm:+} ppm: change of the delay"),
+        topic: Topic::Latency,
+        what: format!("Change of the delay in an hour of live sound at {ppm:+} ppm"),
         unit: "µs",
         values: vec![growth_us.abs()],
         goal: Some(Goal::AtMost(2_000.0)),
-        note: format!(
-            "gaps: {ours}, and {} where the machine stood still; memory {grown_kib:+} KiB",
-            gaps.len() - ours
-        ),
-        made_by: "cargo test --test program drifting -- --ignored".into(),
+        method: "A pipe whose clock is off delivers a click every second. The median delay of the last minute is compared with that of \
+                 the second minute."
+            .into(),
     }
-    .write()
-    .unwrap();
-    assert!(ours == 0 && growth_us.abs() < 2_000.0 && grown_kib < 2_048);
+    .record();
+    assert!(gaps.is_empty(), "{ppm:+} ppm: gaps in frames {gaps:?}");
+    assert!(
+        grown_kib < 2_048,
+        "{ppm:+} ppm: memory grew by {grown_kib} KiB"
+    );
 }
 
 #[test]
-#[ignore = "an hour: make proof"]
-fn a_fast_card_leaves_no_gap_and_nothing_grows() {
-    an_hour(300.0);
-}
-
-#[test]
-#[ignore = "an hour: make proof"]
-fn a_slow_card_leaves_no_gap_and_nothing_grows() {
-    an_hour(-300.0);
+#[ignore = "run by make soak"]
+fn a_fast_and_a_slow_card_leave_no_gap_and_nothing_grows() {
+    std::thread::scope(|scope| {
+        for ppm in [300.0, -300.0] {
+            scope.spawn(move || an_hour(ppm));
+        }
+    });
 }
