@@ -1,21 +1,19 @@
-//! One sound server on which several nodes play at the same time, recorded as one: how far they are apart is in the recording.
+//! One sound server on which several nodes play, recorded as a whole to measure their offsets.
 //!
-//! The bus is one null sink of eight channels; each node has a sink of its own that is two of these. All of them leave at the same
-//! instants, so the recording is exact to the sample. When that was on the machine's clock is known without asking the
-//! server, whose answers are estimates: a sample can be read here a moment after the sink passed it on, never before
-//! ([`Curve`]).
+//! The bus is a null sink of eight channels, and each node has its own sink made of two of them. All channels leave at the same instants,
+//! so the recording is exact to the sample. The server's timestamps are estimates and are not used. Instead, a sample can be read here
+//! shortly after the sink passed it on, and never before ([`Curve`]).
 
-use std::io::{Read as _, Write as _};
+use std::io::Read as _;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 
 use nix::fcntl::{FcntlArg, fcntl};
+use testkit::{now_ns, wait_until};
 
 use crate::insync::lines::Curve;
-use crate::lan::process::wait_until;
 use crate::sound::server::{RATE, Server, null_sink};
-use crate::takeover::stalls::now_ns;
 
 /// So many nodes can play.
 pub(crate) const PLAYERS: usize = 4;
@@ -32,20 +30,6 @@ const PAUSE_NS: i64 = 5_000_000;
 
 /// Frames in which the server's pace is one, and some arrival was not late: 4 s.
 const STRETCH: f64 = 4.0 * RATE as f64;
-
-/// Whether there is a sound server to start; says so if not, and fails where everything must run.
-pub(crate) fn require() -> Option<()> {
-    let has = |program: &str| Command::new(program).arg("--version").output().is_ok();
-    if has("pulseaudio") && has("parec") {
-        return Some(());
-    }
-    const WHY: &str = "tests of what is heard in step need pulseaudio and pulseaudio-utils";
-    let in_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
-    assert!(!in_ci, "{WHY}, and CI=true forbids skipping them");
-    // Not `eprintln!`, which a test that passes swallows.
-    let _ = writeln!(std::io::stderr(), "SKIPPED: {WHY}");
-    None
-}
 
 /// A server with a bus and a sink `n0`, `n1`, … for each player.
 pub(crate) struct Bus {
@@ -211,10 +195,5 @@ impl Recording {
     /// Which sample was heard at this instant.
     pub(crate) fn position(&self, at_ns: i64) -> f64 {
         self.curve.step(at_ns + ON_THE_WAY_NS)
-    }
-
-    /// How far the device's pace is off, in parts per million.
-    pub(crate) fn pace_ppm(&self) -> f64 {
-        (1e9 / self.curve.per_step_ns() / RATE as f64 - 1.0) * 1e6
     }
 }

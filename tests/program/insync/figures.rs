@@ -1,124 +1,114 @@
-//! What a run in full measured, as rows of the table of figures.
+//! Figures of the offset between rooms: undisturbed, and through takeovers.
 
-use std::ops::Range;
+use nix::time::{ClockId, clock_gettime};
+use testkit::figure::{Figure, Goal, Topic, record_all};
+use testkit::measure::percentile;
+use testkit::now_ns;
+use testkit::recording::follow::Heard;
 
-use crate::insync::judge::{APART_US, DRIFT_US, FIDELITY_DB, LATE_US, MEDIAN_US, Pair};
-use crate::insync::run::Run;
-use crate::lan::measure::percentile;
-use crate::report::{Figure, Goal};
+use crate::insync::judge::FIDELITY_DB;
+use crate::insync::run::{Phase, Run};
+use crate::insync::scene::{Scene, play_for};
 
-/// Writes them all.
-pub(crate) fn write(run: &Run) {
-    let acts = &run.acts;
-    for (when, span) in [
+/// No two rooms are ever further apart.
+const APART_US: f64 = 1_000.0;
+/// No pair of rooms is further apart half the time.
+const MEDIAN_US: f64 = 200.0;
+/// Nothing is heard further from its due time plus the buffer.
+const LATE_US: f64 = 1_000.0;
+/// No leader's timeline is further from the first one's.
+const DRIFT_US: f64 = 500.0;
+
+#[test]
+#[ignore = "measured by make figures"]
+fn offset_between_rooms() {
+    let clock_before_ns = clock_setting_ns();
+    let mut scene = Scene::start(135, 500);
+    // The manual promises the millisecond from 20 s after the start.
+    play_for(20);
+    let calm = scene.phase("undisturbed", |_| play_for(30));
+    let takeovers = scene.phase("through ten takeovers", |scene| {
+        for _ in 0..10 {
+            scene.kill_leader();
+            play_for(5);
+        }
+    });
+    let moved_ns = clock_setting_ns() - clock_before_ns;
+    assert!(
+        moved_ns.abs() < 100_000,
+        "the machine's clock was stepped by {moved_ns} ns during the run"
+    );
+    let run = Run::of(&scene.end());
+
+    let (mut figures, mut faults) = (Vec::new(), Vec::new());
+    for (phase, what_happens) in [
+        (&calm, "for 30 s, from 20 s after their start"),
         (
-            "nobody disturbed, from 20 s after their first start",
-            acts.calm(),
-        ),
-        (
-            "through ten kills of the leader and a restart",
-            acts.kills(),
-        ),
-        (
-            "from 5 s after one of them was stopped for 2 s",
-            acts.stop(),
+            &takeovers,
+            "while the leader is killed ten times, 5 s apart",
         ),
     ] {
-        apart(run, when, &span);
+        let pairs = run.pairs(phase);
+        let worst = |percent| {
+            let of_pairs = pairs
+                .iter()
+                .map(|(_, apart_us)| percentile(apart_us, percent));
+            of_pairs.fold(0.0, f64::max)
+        };
+        let (median_us, most_us) = (worst(50.0), worst(100.0));
+        figures.push(Figure {
+            topic: Topic::Sync,
+            what: format!("Largest offset between two rooms, {}", phase.name),
+            unit: "µs",
+            values: vec![most_us],
+            goal: Some(Goal::AtMost(APART_US)),
+            method: format!(
+                "Four listeners with their own networks and clocks play on one PulseAudio null sink, and every pair is compared four \
+                 times a second {what_happens}. The median of the worst pair was {median_us:.0} µs (at most {MEDIAN_US} are allowed)."
+            ),
+        });
+        if median_us > MEDIAN_US {
+            faults.push(format!("{}: a median of {median_us:.0} µs", phase.name));
+        }
+        faults.extend(flaws(&run, phase));
     }
-    let late: Vec<f64> = (0..run.windows.len())
-        .flat_map(|player| run.judged(player, acts.all()))
-        .filter_map(|window| window.late_us)
-        .map(|[by_leader, _]| by_leader.abs())
-        .collect();
-    let most = |values: &[f64]| percentile(values, 100.0);
-    let note = format!(
-        "against the packets on the wire; median {:.0} µs",
-        percentile(&late, 50.0)
-    );
-    row(
-        "frame heard at another time than due + buffer, most at any time",
-        "µs",
-        most(&late),
-        Goal::AtMost(LATE_US),
-        &note,
-    );
-    let crept: Vec<f64> = run.drifts_us.iter().map(|us| us.abs()).collect();
-    row(
-        "the tenth new leader’s timeline beside the first one’s",
-        "µs",
-        crept.last().copied().unwrap_or_default(),
-        Goal::AtMost(DRIFT_US),
-        "nobody’s bias adds up",
-    );
-    // Of a build that was not optimised it would say nothing.
-    if std::env::var_os("LANRADIO_BINARY").is_some() {
-        let cpu = run
-            .cpu_percent
-            .iter()
-            .flatten()
-            .copied()
-            .fold(0.0, f64::max);
-        row(
-            "`listen --no-standby` on a sound device through all that, CPU, most of three",
-            "%",
-            cpu,
-            Goal::AtMost(2.0),
-            "of a core, of the optimised build that `LANRADIO_BINARY` names",
-        );
-    }
-    let fidelity = (0..run.windows.len())
-        .flat_map(|player| run.judged(player, acts.all()))
-        .flat_map(|window| window.fidelity_db.iter().copied())
-        .fold(f64::INFINITY, f64::min);
-    row(
-        "what is heard beside what was decoded, least at any time",
-        "dB",
-        fidelity,
-        Goal::AtLeast(FIDELITY_DB),
-        "a sine, of each of four devices; nothing missing, nothing that clicks",
-    );
+    let drifted = run.drifts_us.iter().filter(|us| us.abs() > DRIFT_US);
+    faults.extend(drifted.map(|us| format!("a leader is {us:.0} µs behind the first one")));
+    faults.truncate(20);
+    faults.iter().for_each(|fault| println!("{fault}"));
+    record_all(figures);
+    assert!(faults.is_empty(), "see the faults above");
 }
 
-fn apart(run: &Run, when: &str, span: &Range<i64>) {
-    let pairs = run.pairs(span);
-    let sizes = pairs.iter().map(|Pair { behind_us, .. }| -> Vec<f64> {
-        behind_us.iter().map(|(_, us)| us.abs()).collect()
-    });
-    let sizes: Vec<Vec<f64>> = sizes.filter(|sizes| !sizes.is_empty()).collect();
-    let worst = |percent: f64| {
-        let of_pairs = sizes.iter().map(|sizes| percentile(sizes, percent));
-        of_pairs.fold(0.0, f64::max)
-    };
-    let all = sizes.concat();
-    let note = format!(
-        "pairs of four real streams on one bus, recorded to the sample; median of all {:.0} µs",
-        percentile(&all, 50.0)
-    );
-    row(
-        &format!("two listeners apart, {when}: median of the worst pair"),
-        "µs",
-        worst(50.0),
-        Goal::AtMost(MEDIAN_US),
-        &note,
-    );
-    row(
-        &format!("two listeners apart, {when}: most at any time"),
-        "µs",
-        worst(100.0),
-        Goal::AtMost(APART_US),
-        "–",
-    );
+/// Windows that are silent, click, or are heard at the wrong time. An offset is only measured where both rooms play, so it needs these too.
+fn flaws(run: &Run, phase: &Phase) -> Vec<String> {
+    let mut flaws = Vec::new();
+    for player in phase.players() {
+        for window in run.during(phase, player) {
+            let is_right = matches!(window.heard, Heard::At(_))
+                && window.fidelity_db.iter().all(|db| *db >= FIDELITY_DB)
+                && window
+                    .late_us
+                    .iter()
+                    .flatten()
+                    .all(|us| us.abs() <= LATE_US);
+            if !is_right {
+                let after_s = (window.at_ns - phase.span_ns.start) as f64 / 1e9;
+                flaws.push(format!(
+                    "{}, n{player} after {after_s:.2} s: {window:.0?}",
+                    phase.name
+                ));
+            }
+        }
+    }
+    flaws
 }
 
-fn row(what: &str, unit: &'static str, value: f64, goal: Goal, note: &str) {
-    let figure = Figure {
-        what: what.to_owned(),
-        unit,
-        values: vec![value],
-        goal: Some(goal),
-        note: note.to_owned(),
-        made_by: "LANRADIO_PROOF=1 cargo test --test program -- --nocapture insync::".to_owned(),
+/// The real-time clock minus the monotonic one. This thread can be held up between the two readings, so the smallest of many counts.
+fn clock_setting_ns() -> i64 {
+    let once = |_| {
+        let monotonic = clock_gettime(ClockId::CLOCK_MONOTONIC).unwrap();
+        now_ns() - monotonic.tv_sec() * 1_000_000_000 - monotonic.tv_nsec()
     };
-    figure.write().expect("a file");
+    (0..100).map(once).min().unwrap()
 }

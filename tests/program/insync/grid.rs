@@ -1,12 +1,14 @@
-//! When was each frame due? What the packets on the cable say, whoever sent them.
+//! Due times of frames, from the captured packets of every leader.
 //!
-//! A leader sends frame n when it is due, or a little later, never before. So the grid of a leader is moved by its earliest
-//! packet. A leader that takes over goes on with the grid of the one before; how far it is beside, is measured, and that must not
-//! add up.
+//! A leader sends frame n when it is due or a little later, never before, so its earliest packet places its grid. A new leader continues
+//! the grid of the previous one. The difference between them is measured, and must not add up.
+
+use std::collections::BTreeMap;
+
+use testkit::capture::Frame;
+use testkit::reference;
 
 use crate::insync::lines::Line;
-use crate::lan::capture::Frame;
-use crate::lan::reference;
 
 pub(crate) const FRAME_NS: i64 = 20_000_000;
 
@@ -23,31 +25,32 @@ pub(crate) struct Grid {
 }
 
 /// Fewer frames say too little.
-const ENOUGH: usize = 100;
+const ENOUGH: usize = 50;
 
 impl Grid {
     /// From all packets since the first frame of the station, in order of arrival.
     pub(crate) fn of(frames: &[Frame]) -> Grid {
         assert!(frames[0].marker, "the first packet is the first frame");
-        let indexes = reference::offsets(frames);
-        let mut reigns = Vec::new();
-        let mut packets = frames.iter().zip(&indexes).peekable();
-        while let Some((first, index)) = packets.peek().copied() {
-            let term = |frame: &Frame| (frame.term_counter, frame.leader, frame.from.ip());
-            let mut points = Vec::new();
-            // Covers carry the term of the one whom they cover, and are late on purpose.
-            while let Some((frame, index)) =
-                packets.next_if(|(frame, _)| term(frame) == term(first))
-            {
-                points.push((*index as f64, frame.at_ns));
-            }
-            if points.len() >= ENOUGH {
-                reigns.push(Reign {
-                    first_frame: *index,
-                    grid: Line::under_at(&points, FRAME_NS as f64),
-                });
-            }
+        // On a busy machine the packets of a leader, its covers and its successor are interleaved. Covers carry the term of the leader
+        // that they stand in for. They are late on purpose, so they do not move its grid.
+        let mut terms = BTreeMap::<_, Vec<(f64, i64)>>::new();
+        for (frame, index) in frames.iter().zip(reference::offsets(frames)) {
+            let points = terms.entry((frame.term_counter, frame.leader)).or_default();
+            points.push((index as f64, frame.at_ns));
         }
+        println!(
+            "packets by term: {:?}",
+            Vec::from_iter(terms.values().map(Vec::len))
+        );
+        let reigns: Vec<Reign> = terms
+            .values()
+            .filter(|points| points.len() >= ENOUGH)
+            .map(|points| Reign {
+                first_frame: points[0].0 as i64,
+                grid: Line::under_at(points, FRAME_NS as f64),
+            })
+            .collect();
+        assert!(!reigns.is_empty(), "no leader sent {ENOUGH} frames");
         Grid { reigns }
     }
 

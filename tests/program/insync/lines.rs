@@ -1,10 +1,10 @@
-//! When did it happen, if all that is known is when it was noticed? The lower edge of many delays.
+//! Lower envelope of arrival times: when something happened, from when it was noticed.
 //!
-//! A packet arrives, and a recorded sample can be read, some time after the instant that is asked for: mostly a little, sometimes a
-//! lot, never before. So the instants lie on a line under all points, as close to them as can be. Nothing is averaged: a
-//! stall of the machine moves no point down.
+//! A packet arrives, and a recorded sample can be read, some time after the instant of interest: usually a little, sometimes a lot, never
+//! before. So the instants lie on a line under all points, as close to them as possible. Nothing is averaged, because a stall of the
+//! machine moves no point down.
 
-use crate::lan::measure::percentile;
+use testkit::measure::percentile;
 
 /// `at = start + per_step · step`, in nanoseconds.
 #[derive(Clone, Copy, Debug)]
@@ -62,11 +62,6 @@ impl Line {
     pub(crate) fn step(&self, at_ns: i64) -> f64 {
         ((at_ns - self.epoch_ns) as f64 - self.start) / self.per_step
     }
-
-    /// Nanoseconds from one step to the next.
-    pub(crate) fn per_step_ns(&self) -> f64 {
-        self.per_step
-    }
 }
 
 /// A line that may bend slowly: a sound server's pace changes by some parts in a hundred thousand with the streams that it mixes.
@@ -99,11 +94,6 @@ impl Curve {
     pub(crate) fn step(&self, at_ns: i64) -> f64 {
         let near = self.overall.step(at_ns);
         self.overall.step(at_ns - self.above_ns(near))
-    }
-
-    /// Nanoseconds from one step to the next, all in all.
-    pub(crate) fn per_step_ns(&self) -> f64 {
-        self.overall.per_step_ns()
     }
 
     /// How far the curve is above the line, which is nearly flat: straight between the knots.
@@ -188,7 +178,7 @@ mod tests {
     #[test]
     fn line_lies_where_nothing_was_late_whatever_was_late_besides() {
         let line = Line::under(&arrivals());
-        let rate = 1e9 / line.per_step_ns();
+        let rate = 1e9 / line.per_step;
         assert!((rate - 48_002.4).abs() < 0.1, "{rate}");
         for step in [0.0, 1_000_000.0, 2_100_000.0] {
             let truth = 1_800_000_000_000_000_000 + (step / 48_002.4 * 1e9) as i64;

@@ -1,43 +1,38 @@
-//! Who is on the network, and what is done to them.
+//! The nodes of a run, and what is done to them.
 //!
-//! Four nodes play on one bus, with `--no-standby`: what they play came over the network. A fifth writes what it decodes to a file,
-//! so that the content of each frame index is known. One node sends, two more hold copies and can take over. Every node has a network
-//! and clocks of its own; the switch is captured.
+//! Four nodes play on one bus with `--no-standby`, so everything they play came over the network. A fifth writes what it decodes to a file,
+//! which gives the content of each frame. One node sends, and two more hold copies and can take over. Every node has its own network and
+//! clocks, and the switch is captured.
 
 use std::process::Command;
 
 use nix::sys::signal::Signal;
+use testkit::capture::{self, Capture, Frame};
+use testkit::recording::programme;
+use testkit::wav;
+use testkit::{Lan, Process, now_ns, wait_until};
 
 use crate::insync::bus::{Bus, PLAYERS, Recorder, Recording};
-use crate::insync::programme;
-use crate::lan::capture::{self, Capture, Frame};
-use crate::lan::net::Lan;
-use crate::lan::process::{Node, wait_until};
-use crate::lan::wav;
-use crate::takeover::stalls::now_ns;
+use crate::insync::run::Phase;
 
 /// The host whose listener writes a file.
 const WRITER: usize = PLAYERS;
 /// The host that sends at first.
 const SENDER: usize = PLAYERS + 1;
 /// The hosts that can be on the air.
-pub(crate) const SENDERS: std::ops::Range<usize> = SENDER..SENDER + 3;
-/// How long after it is due a frame is played, everywhere.
-const BUFFER: &str = "500ms";
-pub(crate) const BUFFER_NS: i64 = 500_000_000;
+const SENDERS: std::ops::Range<usize> = SENDER..SENDER + 3;
 
 /// A station on the air, with four who play it.
 pub(crate) struct Scene {
-    players: Vec<Node>,
-    writer: Node,
+    players: Vec<Process>,
+    writer: Process,
     /// By host, from [`SENDER`] on.
-    senders: Vec<Node>,
+    senders: Vec<Process>,
     /// How often a node was started.
     starts: usize,
     recorder: Option<Recorder>,
     observer: Capture,
-    /// When the first frame was on the cable.
-    pub(crate) began_ns: i64,
+    buffer_ms: u32,
     bus: Bus,
     /// Last: the nodes show what lies in its folder when they are dropped.
     lan: Lan,
@@ -51,72 +46,69 @@ pub(crate) struct Evidence {
     /// What was decoded: both sides, from frame `first_frame` on.
     pub(crate) decoded: [Vec<f32>; 2],
     pub(crate) first_frame: i64,
-    /// Frames that the writer had to invent.
-    pub(crate) concealed: u64,
+    /// How long after its due time a frame is played.
+    pub(crate) buffer_ns: i64,
 }
 
 impl Scene {
-    /// A programme of so many seconds; returns when the first frame was seen.
-    pub(crate) fn start(seconds: usize) -> Option<Scene> {
-        crate::insync::bus::require()?;
-        let lan = Lan::alone(SENDERS.end)?;
+    /// Sends a programme of so many seconds, and returns when every player has tuned in.
+    pub(crate) fn start(seconds: usize, buffer_ms: u32) -> Scene {
+        let lan = Lan::new(SENDERS.end);
         programme::of(seconds).save(&lan.dir.join("programme.wav"), &[]);
         let bus = Bus::start();
         let recorder = bus.record();
         let observer = Capture::start(&lan);
-        let mut players: Vec<Node> = (0..PLAYERS)
+        let players: Vec<Process> = (0..PLAYERS)
             .map(|player| play(&lan, &bus, player, 0))
             .collect();
-        players.iter_mut().for_each(Node::await_joined);
-        let writer = lan.listen(WRITER, "W", &["--no-standby", "--buffer", BUFFER]);
-        let path = lan.path("programme.wav");
-        let mut senders = vec![lan.start(SENDER, "S5", &["send", &path, "--buffer", BUFFER])];
+        players.iter().for_each(Process::wait_joined);
+        let writer = lan.listen(WRITER, "W", &["--no-standby"]);
+        let (path, buffer) = (lan.path("programme.wav"), format!("{buffer_ms}ms"));
+        let mut senders = vec![lan.start(SENDER, "S5", &["send", &path, "--buffer", &buffer])];
         for host in SENDERS.skip(1) {
             senders.push(stand_by(&lan, host, 0));
         }
-        let mut scene = Scene {
+        let scene = Scene {
             players,
             writer,
             senders,
             starts: 0,
             recorder: Some(recorder),
             observer,
-            began_ns: 0,
+            buffer_ms,
             bus,
             lan,
         };
-        wait_until("the first frame", || scene.observer.media_count() > 0);
-        scene.began_ns = capture::media(&scene.observer.so_far())[0].at_ns;
-        for player in &mut scene.players {
-            player.await_event("tuned_in", 1);
+        for player in &scene.players {
+            player.wait_event("tuned_in");
         }
-        Some(scene)
+        scene
     }
 
-    /// Waits until so many seconds after the first frame; says when that is.
-    pub(crate) fn sleep_until_s(&self, seconds: f64) -> i64 {
-        let at_ns = self.began_ns + (seconds * 1e9) as i64;
-        let left_ns = u64::try_from(at_ns - now_ns()).unwrap_or(0);
-        std::thread::sleep(std::time::Duration::from_nanos(left_ns));
-        at_ns
+    /// Runs `act`, and returns the time that it took as a phase in which everyone has to play.
+    pub(crate) fn phase(&mut self, name: &'static str, act: impl FnOnce(&mut Scene)) -> Phase {
+        let from_ns = now_ns();
+        act(self);
+        Phase {
+            name,
+            // The last window reaches 125 ms beyond its middle, into whatever is done next.
+            span_ns: from_ns..now_ns() - 250_000_000,
+            absent: None,
+        }
     }
 
-    /// `kill -9` of the node that is on the air, once another one has a whole copy; it is started again as a standby. Says when that
-    /// was, and who was killed.
-    pub(crate) fn kill_leader(&mut self) -> (i64, usize) {
+    /// Kills the node that is on air once another one has a whole copy, and restarts it as a standby.
+    pub(crate) fn kill_leader(&mut self) {
         let leader = self.on_air();
         let senders = &self.senders;
         wait_until("an heir with a whole copy", || {
             let heirs = (0..senders.len()).filter(|heir| *heir != leader);
-            heirs.map(|heir| &senders[heir]).any(Node::has_copy)
+            heirs.map(|heir| &senders[heir]).any(Process::has_copy)
         });
-        let at_ns = now_ns();
-        self.senders[leader].signal(Signal::SIGKILL);
-        self.senders[leader].wait();
+        self.senders[leader].kill();
         wait_until("another node sends", || self.on_air() != leader);
         self.starts += 1;
         self.senders[leader] = stand_by(&self.lan, SENDER + leader, self.starts);
-        (at_ns, leader)
     }
 
     /// The sender whose media packet is the newest, by its place in `senders`.
@@ -132,36 +124,25 @@ impl Scene {
             .expect("a sender of ours")
     }
 
-    /// Ends a player as a user would and starts it again; says when it plays again.
-    pub(crate) fn restart(&mut self, player: usize) -> (i64, i64) {
-        let from_ns = now_ns();
+    /// Ends a player with Ctrl-C, starts it again, and waits until it has tuned in.
+    pub(crate) fn restart(&mut self, player: usize) {
         self.players[player].signal(Signal::SIGINT);
         self.players[player].wait_for_code(0);
         self.starts += 1;
         self.players[player] = play(&self.lan, &self.bus, player, self.starts);
-        self.players[player].await_event("tuned_in", 1);
-        (from_ns, now_ns())
+        self.players[player].wait_event("tuned_in");
     }
 
-    /// SIGSTOP or SIGCONT; says when that was.
-    pub(crate) fn signal(&self, player: usize, signal: Signal) -> i64 {
+    pub(crate) fn signal(&self, player: usize, signal: Signal) {
         self.players[player].signal(signal);
-        now_ns()
-    }
-
-    /// CPU time of a player so far, with all its threads, in seconds.
-    pub(crate) fn cpu_s(&self, player: usize) -> f64 {
-        let pid = self.players[player].pid();
-        let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
-        let fields: Vec<&str> = stat[stat.rfind(')').unwrap() + 2..].split(' ').collect();
-        let ticks = |field: usize| fields[field].parse::<f64>().unwrap();
-        (ticks(11) + ticks(12)) / 100.0
     }
 
     /// Ends it all.
     pub(crate) fn end(mut self) -> Evidence {
+        // The decoded stream has to reach beyond the last window that is judged.
+        play_for(1);
         let recording = self.recorder.take().expect("it records").stop();
-        // Who holds the file closes it, and then it is whole.
+        // The file is complete once its writer has closed it.
         self.writer.signal(Signal::SIGINT);
         self.writer.wait_for_code(0);
         let blocks = wav::read_blocks(&self.lan.wav("W"));
@@ -171,24 +152,34 @@ impl Scene {
             frames: capture::media(&self.observer.so_far()),
             decoded: [0, 1].map(|side| wav::channel(&blocks, side)),
             first_frame: tuned_in[0]["frame"].as_i64().expect("a frame"),
-            concealed: self.writer.last_stat("concealed"),
+            buffer_ns: i64::from(self.buffer_ms) * 1_000_000,
         }
     }
 }
 
-fn play(lan: &Lan, bus: &Bus, player: usize, start: usize) -> Node {
-    let arguments = ["listen", "--no-standby", "--buffer", BUFFER];
-    let name = format!("N{player}-{start}");
-    lan.start_with(player, &name, &arguments, |command: &mut Command| {
-        bus.play_as(player, command);
-    })
+/// Lets the scene play undisturbed.
+pub(crate) fn play_for(seconds: u64) {
+    std::thread::sleep(std::time::Duration::from_secs(seconds));
 }
 
-fn stand_by(lan: &Lan, host: usize, start: usize) -> Node {
-    let name = format!("S{host}-{start}");
-    lan.start(
-        host,
+fn play(lan: &Lan, bus: &Bus, player: usize, start: usize) -> Process {
+    let arguments = ["listen", "--no-standby"];
+    let name = format!("N{player}-{start}");
+    // A player has priority over other tests, as in the sound suite: its device buffer is only 80 ms long.
+    let program = testkit::binary();
+    let arguments = [&["-n", "-10", program], &arguments[..]].concat();
+    lan.start_program(
+        "nice",
+        player,
         &name,
-        &["listen", "--output", "null", "--buffer", BUFFER],
+        &arguments,
+        |command: &mut Command| {
+            bus.play_as(player, command);
+        },
     )
+}
+
+fn stand_by(lan: &Lan, host: usize, start: usize) -> Process {
+    let name = format!("S{host}-{start}");
+    lan.start(host, &name, &["listen", "--output", "null"])
 }

@@ -1,10 +1,11 @@
-//! How are several devices compared to the sample? Each is one channel of one sink, which is recorded.
+//! Three sound devices that are channels of one recorded sink, so that they can be compared to the sample.
 
 use std::process::{Command, Stdio};
 
+use testkit::measure::find;
+use testkit::{Process, Studio};
+
 use super::server::{RATE, Server, null_sink};
-use crate::cli::support::{Process, Studio};
-use crate::lan::measure::find;
 
 const MAP: &str = "aux0,aux1,aux2";
 
@@ -41,12 +42,19 @@ impl Desk {
         Process::spawn(command)
     }
 
-    /// The next seconds of each.
+    /// Records the next seconds of each sink.
     pub(super) fn record(&self, seconds: usize) -> [Vec<f32>; 3] {
+        self.record_after(seconds, || {})
+    }
+
+    /// Records each sink during `act`, and for some seconds after it.
+    pub(super) fn record_after(&self, seconds: usize, act: impl FnOnce()) -> [Vec<f32>; 3] {
         let mut parec = self.0.client("parec");
         parec.args(format!("-d all.monitor --raw --format=float32le --rate={RATE} --channels=3 --channel-map={MAP} --latency-msec=50").split(' ')).stdout(Stdio::piped());
         let parec = Process::spawn(parec);
-        parec.wait_stdout_bytes(12 * (seconds * RATE + RATE / 4));
+        parec.wait_stdout_bytes(1);
+        act();
+        parec.wait_stdout_bytes(parec.stdout().len() + 12 * (seconds * RATE + RATE / 4));
         let bytes = parec.stdout();
         [0, 4, 8].map(|at| {
             bytes
@@ -57,12 +65,12 @@ impl Desk {
     }
 }
 
-/// For each second, by how many ms `later` is behind `first`, which is known to 100 ms; infinite where they are not alike.
+/// Twice a second, the distance in ms between `first` and `later`, searched within 100 ms of `about_ms`. Infinite where they do not match.
 pub(super) fn behind_ms(first: &[f32], later: &[f32], about_ms: usize) -> Vec<f64> {
     // Short windows: while a servo settles, the two slide along each other.
     let (about, reach) = (about_ms * RATE / 1_000, RATE / 10);
     (reach..later.len() - about - 2 * reach)
-        .step_by(RATE)
+        .step_by(RATE / 2)
         .map(|at| {
             let window = &first[at..at + RATE / 20];
             let dot =
@@ -85,10 +93,13 @@ pub(super) fn behind_ms(first: &[f32], later: &[f32], about_ms: usize) -> Vec<f6
         .collect()
 }
 
-/// Writes a hiss that is never the same twice.
+/// Writes noise, in which no two windows are alike.
 pub(super) fn noise(studio: &Studio, name: &str, seconds: usize) {
+    let seed = testkit::seed::rng().below(1 << 31);
     crate::sources::signal::ffmpeg(
         studio,
-        &format!("-f lavfi -i anoisesrc=d={seconds}:a=0.5 -af lowpass=1500,lowpass=1500 {name}"),
+        &format!(
+            "-f lavfi -i anoisesrc=d={seconds}:a=0.5:seed={seed} -af lowpass=1500,lowpass=1500 {name}"
+        ),
     );
 }

@@ -1,16 +1,15 @@
-//! Which device is meant, and what is said if that is not clear.
+//! Choosing a sound device by name, and the messages for a name that is ambiguous or unknown.
 
 use std::fs;
 
-use crate::cli::support::{Studio, named};
-use crate::sound::server::{Server, wait_until};
-use crate::sound::{has_sound_server, start};
+use testkit::recording::song;
+use testkit::{Studio, named};
+
+use crate::sound::server::Server;
+use crate::sound::{SEND_SONG, await_song, start};
 
 #[test]
 fn list_marks_the_default_device_and_the_interface_that_is_used() {
-    if !has_sound_server() {
-        return;
-    }
     let (studio, server) = (Studio::new(), Server::start());
     let finished = start(&studio, &server, 1, "devices").finish().exits(0);
     let text = String::from_utf8(finished.stdout).unwrap();
@@ -28,9 +27,6 @@ fn list_marks_the_default_device_and_the_interface_that_is_used() {
 
 #[test]
 fn name_of_several_devices_is_refused_with_the_list_and_of_none_is_waited_for() {
-    if !has_sound_server() {
-        return;
-    }
     let (studio, server) = (Studio::new(), Server::start());
     // Two more devices on the same server, whose names begin alike.
     let pcm = |name: &str| {
@@ -76,29 +72,19 @@ fn name_of_several_devices_is_refused_with_the_list_and_of_none_is_waited_for() 
         .finish()
         .exits(0)
         .says(&["attic", "kitchen_left", "no sound: "])
-        .says(&["(another one: --output, lanradio devices)"]);
+        .says(&["another device with --output", "lanradio devices"]);
     let told = named(&missing.events(), "device");
     assert!(told.len() == 1 && told[0]["state"] == "waiting", "{told:?}");
 }
 
 #[test]
 fn another_default_device_is_followed() {
-    if !has_sound_server() {
-        return;
-    }
     let (studio, server) = (Studio::new(), Server::start());
     server.control("load-module module-null-sink sink_name=other norewinds=1 rate=48000 channels=2 format=float32le");
-    studio.tone("tone.wav", 8_000, 440.0);
-    let listener = start(&studio, &server, 1, "listen --once --events -");
-    listener.wait_stderr("lo");
-    let sender = start(&studio, &server, 1, "send tone.wav");
-    listener.wait_event("device");
+    song::write(&studio, 60);
+    let _listener = start(&studio, &server, 1, "listen");
+    let _sender = start(&studio, &server, 1, SEND_SONG);
+    await_song(&server.record("lr"), 0.5);
     server.control("set-default-sink other");
-    let recorder = server.record("other");
-    wait_until("two seconds are recorded", || recorder.frames() > 96_000);
-    let [left, _] = recorder.stop();
-    let peak = left.iter().fold(0.0f32, |peak, x| peak.max(x.abs()));
-    assert!(peak > 0.4, "the other device is silent: {peak}");
-    sender.finish().exits(0);
-    listener.finish().exits(0);
+    await_song(&server.record("other"), 2.0);
 }

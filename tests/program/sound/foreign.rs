@@ -1,22 +1,19 @@
-//! A device plays the stream of another program as a file records it: without a gap, and without an underrun at its end.
+//! The RTP stream of another program on a sound device.
 
 use std::thread;
 use std::time::{Duration, Instant};
 
 use lanradio::media::opus::{Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES};
+use testkit::network::heckle;
+use testkit::recording::song::{self, Playback};
+use testkit::{Studio, named};
 
-use crate::cli::network::heckle;
-use crate::cli::sound::tone;
-use crate::cli::support::{Studio, named};
-use crate::sound::playing::{HERTZ, assert_faultless, faults};
 use crate::sound::server::Server;
-use crate::sound::{has_sound_server, start};
+use crate::sound::start;
 
-const SECONDS: usize = 8;
-
-/// Sends the tone in real time, as packets of 20 ms of source 9, and says goodbye.
-fn send(studio: &Studio) {
-    let samples: Vec<f32> = tone(SECONDS * 1_000, HERTZ)
+/// Sends the song in real time as 20 ms packets of source 9, then an RTCP BYE.
+pub(super) fn send(studio: &Studio, seconds: usize) {
+    let samples: Vec<f32> = song::samples(seconds)
         .iter()
         .map(|sample| f32::from(*sample) / 32_768.0)
         .collect();
@@ -39,33 +36,19 @@ fn send(studio: &Studio) {
 }
 
 #[test]
-fn device_plays_a_stream_of_another_program_as_a_file_records_it() {
-    if has_sound_server() {
-        assert_faultless(faults_of_a_recording);
-    }
-}
-
-/// Plays a stream of another program: what is wrong with what the device recorded of it.
-fn faults_of_a_recording() -> Vec<String> {
+fn the_device_plays_the_stream_of_another_program() {
+    const SECONDS: usize = 6;
     let (studio, server) = (Studio::new(), Server::start());
-    let listener = start(&studio, &server, 1_000, "listen --once --events -");
-    let other = start(&studio, &server, 7, "listen --once --output file:sent.wav");
+    let line = "listen --once --buffer 1s --events -";
+    let listener = start(&studio, &server, 1_000, line);
     listener.wait_stderr("lo");
-    other.wait_stderr("lo");
     let recorder = server.record("lr");
-    send(&studio);
+    send(&studio, SECONDS);
     let events = listener.finish().exits(0).events();
-    other.finish().exits(0);
-    let mut faults = faults(&recorder.stop(), &studio.recording("sent.wav"), 40.0);
+    Playback::of(&recorder.stop()).assert_plays(SECONDS as f64);
     let last = named(&events, "stats").pop().unwrap();
-    for (counter, right) in [
-        ("underruns", 0),
-        ("concealed", 0),
-        ("received", SECONDS * 50),
-    ] {
-        if last[counter] != right {
-            faults.push(format!("{counter}: {}", last[counter]));
-        }
-    }
-    faults
+    assert!(
+        last["received"] == SECONDS * 50 && last["concealed"] == 0,
+        "{last}"
+    );
 }

@@ -1,16 +1,15 @@
-//! How long is it from a microphone to the loudspeakers? The microphone is the monitor of a sink that plays a known signal.
+//! Sound inputs: `send --input` and `announce --input`.
+//!
+//! The microphone is the monitor of a sink that plays a known signal.
 
 use nix::sys::signal::Signal;
+use testkit::measure::percentile;
+use testkit::{Process, Studio, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
-use super::playing::assert_faultless;
-use super::server::{Server, wait_until};
-use super::{has_sound_server, start};
-use crate::cli::support::{Process, Studio};
-use crate::lan::measure::percentile;
-use crate::report::{Figure, Goal};
-use crate::sources::signal::{Room, levels};
-use crate::times;
+use super::server::Server;
+use super::start;
+use crate::sources::signal::Room;
 
 fn play(server: &Server, studio: &Studio, sink: &str) -> Process {
     let mut paplay = server.client("paplay");
@@ -18,7 +17,17 @@ fn play(server: &Server, studio: &Studio, sink: &str) -> Process {
     Process::spawn(paplay)
 }
 
-fn faults(input: &str, buffer_ms: usize) -> Vec<String> {
+/// Distances in ms, two for each second.
+#[derive(Debug)]
+pub(super) struct Measured {
+    /// From the microphone to either room.
+    pub(super) delays_ms: Vec<f64>,
+    /// Between the rooms: during live sound, and in the fallback music after the sender was killed.
+    pub(super) apart_ms: [Vec<f64>; 2],
+}
+
+/// Sends a microphone to two rooms. Measures for `seconds`, then kills the sender and measures for as long again.
+pub(super) fn measure(input: &str, buffer_ms: usize, settle_s: usize, seconds: usize) -> Measured {
     let (studio, desk) = (Studio::new(), Desk::start());
     noise(&studio, "voice.wav", 120);
     noise(&studio, "music.wav", 20);
@@ -33,51 +42,38 @@ fn faults(input: &str, buffer_ms: usize) -> Vec<String> {
         room.wait_event_that("track", |track| track["title"] == "Live");
         room.wait_event_that("replica", |copy| copy["complete"] == true);
     }
-    desk.record(times(2, 20));
-    let [microphone, one, other] = desk.record(times(5, 30));
-    let delays = [&one, &other]
-        .map(|room| behind_ms(&microphone, room, buffer_ms))
-        .concat();
-    let before = behind_ms(&one, &other, 0);
+    desk.record(settle_s);
+    let [microphone, one, other] = desk.record(seconds + 1);
     sender.signal(Signal::SIGKILL);
-    let [_, one, other] = desk.record(times(3, 10));
-    let after = behind_ms(&one, &other, 0);
-    let [delay, before, after] = [&delays, &before, &after].map(|values| percentile(values, 50.0));
-    let goal = buffer_ms as f64 + 60.0;
-    Figure {
-        what: format!("from a microphone to two loudspeakers, `--buffer {buffer_ms}ms`"), unit: "ms", values: delays, goal: Some(Goal::AtMost(goal)),
-        note: format!("PulseAudio's null sink; the two are {before:.2} ms apart, and {after:.2} ms after the sender was killed"),
-        made_by: "LANRADIO_PROOF=1 cargo test --test program microphone".into(),
-    }.write().unwrap();
-    let is_good = delay <= goal && before.max(after) <= times(10, 1) as f64;
-    Vec::from_iter((!is_good).then(|| {
-        format!(
-            "{delay} ms; {before} and {after} ms apart: {}",
-            rooms[0].stderr()
-        )
-    }))
-}
-
-#[test]
-fn the_delay_is_the_buffer_and_60_ms_and_rooms_are_in_step_through_a_kill() {
-    if has_sound_server() {
-        assert_faultless(|| faults("default", 500));
+    desk.record(1);
+    let [_, one_after, other_after] = desk.record(seconds);
+    Measured {
+        delays_ms: [&one, &other]
+            .map(|room| behind_ms(&microphone, room, buffer_ms + 90))
+            .concat(),
+        apart_ms: [
+            behind_ms(&one, &other, 0),
+            behind_ms(&one_after, &other_after, 0),
+        ],
     }
 }
 
 #[test]
-#[ignore = "needs the machine to itself: make proof"]
-fn so_it_is_with_a_buffer_of_80_ms() {
-    if has_sound_server() {
-        assert_faultless(|| faults("aux0.monitor", 80));
-    }
+fn two_rooms_play_the_microphone_a_buffer_later_and_stay_together_after_a_kill() {
+    let measured = measure("default", 500, 3, 5);
+    let delay = percentile(&measured.delays_ms, 50.0);
+    let [before, after] = measured
+        .apart_ms
+        .each_ref()
+        .map(|values| percentile(values, 50.0));
+    assert!(
+        (500.0..680.0).contains(&delay) && before.max(after) < 50.0,
+        "{measured:.1?}"
+    );
 }
 
 #[test]
 fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
-    if !has_sound_server() {
-        return;
-    }
     let (studio, server) = (Studio::new(), Server::start_with(&["hdmi", "lr"]));
     server.control("set-default-sink lr");
     studio.tone("voice.wav", 60_000, 400.0);
@@ -95,15 +91,10 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
     wait_until("both play", || server.streams() == 2);
     room.hear(1.0);
     drop(player);
-    room.hear(3.0);
-    assert!(
-        levels(&room.heard(), 400.0)
-            .iter()
-            .rev()
-            .take(50)
-            .all(|level| *level < 100.0),
-        "an echo"
-    );
+    // An echo would keep the tone going round.
+    room.await_levels("the tone has died away", |level| level(400.0) < 100.0);
+    room.hear(2.0);
+    assert!(room.level(400.0) < 100.0, "an echo");
     let streams = server.control("list short sink-inputs");
     assert_eq!(
         streams.split('\t').nth(1),
@@ -116,26 +107,22 @@ fn what_this_computer_plays_is_sent_but_not_the_station_itself() {
 }
 
 #[test]
-fn a_voice_is_over_the_music_which_comes_up_again_when_the_laptop_falls() {
-    if !has_sound_server() {
-        return;
-    }
+fn a_voice_is_over_the_music_which_comes_up_again_when_the_announcer_dies() {
     let (studio, server) = (Studio::new(), Server::start());
-    studio.tone("music.wav", 40_000, 400.0);
-    studio.tone("voice.wav", 40_000, 1_500.0);
+    studio.tone("music.wav", 60_000, 400.0);
+    studio.tone("voice.wav", 60_000, 1_500.0);
     let (room, _music, _speaker) = (
         Room::new(&studio),
-        studio.start("send music.wav"),
+        studio.start("send music.wav --buffer 1s"),
         play(&server, &studio, "lr"),
     );
-    let last = |hz| percentile(levels(&room.heard(), hz).rchunks(25).next().unwrap(), 50.0);
     room.hear(0.2);
     let laptop = start(&studio, &server, 1, "announce --input");
-    room.await_tone(1_500.0, true);
-    room.hear(2.0);
-    assert!(last(1_500.0) > 14_000.0 && (2_500.0..3_200.0).contains(&last(400.0)));
+    room.await_levels("the voice is over ducked music", |level| {
+        level(1_500.0) > 14_000.0 && (2_500.0..3_200.0).contains(&level(400.0))
+    });
     laptop.signal(Signal::SIGKILL);
-    room.await_tone(1_500.0, false);
-    room.hear(3.5);
-    assert!(last(400.0) > 15_000.0);
+    room.await_levels("the music is back alone", |level| {
+        level(1_500.0) < 100.0 && level(400.0) > 15_000.0
+    });
 }

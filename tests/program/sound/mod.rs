@@ -1,15 +1,15 @@
-//! Does a real sound device play the music: cpal into a PulseAudio null sink, recorded and compared?
+//! Tests on a real sound device: cpal plays into a PulseAudio null sink, which is recorded.
 //!
-//! Each test has a sound server of its own ([`server`]); each program runs with clocks of its own, so that what is in
-//! step is so because it was made so. What is recorded is judged in windows of 50 ms ([`judge`]).
-//! `LANRADIO_PROOF=1` plays longer and takes the return of the device more often.
+//! Each test has its own sound server ([`server`]), and each program has its own clocks, so nothing is in sync by accident. A device on a
+//! busy machine underruns, so the tests require most of a recording to be right (`testkit::recording::song`). Clicks and milliseconds are asserted in virtual
+//! time and measured in [`figures`].
 
 mod adapting;
 mod desk;
 mod devices;
+mod figures;
 mod foreign;
 mod in_a_browser;
-mod judge;
 mod microphone;
 mod monitor;
 mod pausing;
@@ -19,46 +19,50 @@ pub(crate) mod server;
 
 use std::process::Command;
 
-use crate::cli::support::{Process, Studio, cannot};
-use server::Server;
+use serde_json::Value;
+use testkit::recording::song::Playback;
+use testkit::{Process, Studio, binary, named, require_root, wait_until};
 
-/// Whether there is what these tests need; says so if not, and fails where everything must run.
-pub(crate) fn has_sound_server() -> bool {
-    let has = |program: &str| Command::new(program).arg("--version").output().is_ok();
-    let all = has("pulseaudio") && has("pactl") && has("parec");
-    if !all {
-        cannot("a sound test", "pulseaudio and pulseaudio-utils");
-    }
-    all
+use server::{RATE, Recorder, Server};
+
+/// Sends what `song::write` wrote, with a buffer that outlasts the stalls of a busy machine.
+const SEND_SONG: &str = "send song.wav --buffer 1s";
+
+/// Waits until the recording holds this many seconds of the song.
+#[track_caller]
+fn await_song(recorder: &Recorder, seconds: f64) {
+    let (mut analysed, mut heard_s) = (0, 0.0);
+    wait_until("the song is heard", || {
+        if recorder.frames() >= analysed + RATE / 2 {
+            heard_s += Playback::of(&recorder.part(analysed..analysed + RATE / 2)).seconds();
+            analysed += RATE / 2;
+        }
+        heard_s >= seconds
+    });
 }
 
-/// `lanradio LINE` on the sound server, with clocks of its own (`offset_s` seconds ahead).
+/// The states of the sound device, in the order in which a node reported them.
+fn device_states(events: &[Value]) -> Vec<String> {
+    let state = |event: &Value| event["state"].as_str().unwrap().to_owned();
+    named(events, "device").iter().map(state).collect()
+}
+
+/// Starts `lanradio LINE` on the sound server, with its own clocks, `offset_s` seconds ahead.
 pub(crate) fn start(studio: &Studio, server: &Server, offset_s: u32, line: &str) -> Process {
     Process::spawn(command(studio, server, offset_s, line))
 }
 
-/// The same, to be started.
+/// The command that [`start`] runs.
 pub(crate) fn command(studio: &Studio, server: &Server, offset_s: u32, line: &str) -> Command {
-    let plain = studio.command(line.split_whitespace());
-    let mut command = Command::new("unshare");
+    require_root("time namespaces and priorities");
+    let mut command = studio.program("unshare");
     let (monotonic, boot) = (offset_s.to_string(), (offset_s + 5_000).to_string());
     command.args(["-T", "--monotonic", &monotonic, "--boottime", &boot, "--"]);
-    // What plays goes before the encoders, browsers and judges of other tests: it sets its clock by the server's first answers.
-    if line.contains("listen") {
+    // A program with a sound device has priority over the encoders, browsers and analyses of other tests: a device cannot wait.
+    if line.contains("listen") || line.contains("--input") {
         command.args(["nice", "-n", "-10"]);
     }
-    command.arg(plain.get_program()).args(plain.get_args());
-    for (key, value) in plain.get_envs() {
-        match value {
-            Some(value) => command.env(key, value),
-            None => command.env_remove(key),
-        };
-    }
+    command.arg(binary()).args(line.split_whitespace());
     server.environment(&mut command);
-    command
-        .current_dir(&studio.dir)
-        .stdin(std::process::Stdio::null())
-        .stdout(std::process::Stdio::piped())
-        .stderr(std::process::Stdio::piped());
     command
 }

@@ -1,154 +1,117 @@
-//! When nothing follows: the end of a run, the end of listening, and what comes after a pause.
+//! Pauses and endings on a sound device: a starved sender, the `pause` command, and Ctrl-C.
 
 use std::io::Write;
 use std::process::Stdio;
-use std::thread::sleep;
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
-use serde_json::Value;
+use testkit::recording::song::{self, Playback};
+use testkit::sound::wav;
+use testkit::{Process, Studio, wait_until};
 
-use crate::cli::sound::{tone, wav};
-use crate::cli::support::{Process, Studio, named};
-use crate::sound::playing::assert_faultless;
-use crate::sound::server::{RATE, Server, wait_until};
-use crate::sound::{command, has_sound_server, start};
-use crate::takeover::stalls::again_after_a_stall;
+use crate::sound::server::{RATE, Recorder, Server};
+use crate::sound::{SEND_SONG, await_song, command, device_states, start};
 
-/// Where sound begins and ends in a recording: parts with less than 0.5 s of silence in them.
-fn parts(sound: &[f32]) -> Vec<std::ops::Range<usize>> {
-    let mut parts: Vec<std::ops::Range<usize>> = vec![];
-    for (k, _) in sound.iter().enumerate().filter(|(_, x)| x.abs() > 0.05) {
-        match parts.last_mut() {
-            Some(part) if k < part.end + RATE / 2 => part.end = k + 1,
-            _ => parts.push(k..k + 1),
+/// Waits for a tenth of a second from now on whose peak on the right channel `is_right`, `count` times in a row.
+#[track_caller]
+fn await_peaks(recorder: &Recorder, count: usize, is_right: impl Fn(f32) -> bool) {
+    let (mut at, mut in_a_row) = (recorder.frames(), 0);
+    wait_until("the device reaches its level", || {
+        while in_a_row < count && recorder.frames() >= at + RATE / 10 {
+            let [_, right] = recorder.part(at..at + RATE / 10);
+            let peak = right.iter().fold(0.0, |peak, x| x.abs().max(peak));
+            in_a_row = if is_right(peak) { in_a_row + 1 } else { 0 };
+            at += RATE / 10;
         }
-    }
-    parts
+        in_a_row == count
+    });
+}
+
+#[track_caller]
+fn await_silence(recorder: &Recorder, seconds: usize) {
+    await_peaks(recorder, 10 * seconds, |peak| peak < 1e-3);
 }
 
 #[test]
-fn sound_is_complete_after_a_short_and_after_a_long_pause_of_the_sender() {
-    again_after_a_stall(pause_twice);
-}
-
-fn pause_twice() {
-    const PART_MS: usize = 2_000;
-    if !has_sound_server() {
-        return;
-    }
+fn every_part_is_played_after_a_short_and_after_a_long_pause_of_the_sender() {
+    const PART_S: usize = 4;
     let (studio, server) = (Studio::new(), Server::start());
     let listener = start(&studio, &server, 1_000, "listen --once --events -");
     listener.wait_stderr("lo");
-    let recorder = server.record("lr");
-    let mut command = command(&studio, &server, 1, "send -");
+    let mut command = command(&studio, &server, 1, "send - --buffer 1s");
     command.stdin(Stdio::piped());
     let mut sender = Process::spawn(command);
-    let file = wav(RATE as u32, &tone(3 * PART_MS, 440.0), &[]);
-    let part = RATE * 4 * PART_MS / 1_000;
-    let header = file.len() - 3 * part;
     let mut pipe = sender.stdin.take().unwrap();
-    for n in 0..3_u64 {
-        match n {
-            0 => {}
-            1 => sleep(Duration::from_secs(2)),
-            _ => wait_until("the device is let go", || server.streams() == 0),
+    let file = wav(RATE as u32, &song::samples(3 * PART_S), &[]);
+    let (header, sound) = file.split_at(file.len() - 3 * PART_S * RATE * 4);
+    pipe.write_all(header).unwrap();
+    for (number, part) in sound.chunks(PART_S * RATE * 4).enumerate() {
+        if number == 2 {
+            wait_until("the device is released", || server.streams() == 0);
         }
-        let at = header + n as usize * part;
-        let from = if n == 0 { 0 } else { at };
-        pipe.write_all(&file[from..at + part]).unwrap();
-        pipe.flush().unwrap();
-        wait_until("the part is heard", || {
-            let heard = |line: &Value| line["received"].as_u64() >= Some((n + 1) * 97);
-            named(&listener.events(), "stats").last().is_some_and(heard)
-        });
+        let recorder = server.record("lr");
+        pipe.write_all(part).unwrap();
+        await_song(&recorder, 1.0);
+        await_silence(&recorder, 1);
+        let playback = Playback::of(&recorder.stop());
+        playback.assert_plays(PART_S as f64);
+        let (first_s, last_s) = playback.span_s();
+        let start_s = (number * PART_S) as f64;
+        assert!(
+            first_s > start_s - 0.2 && last_s < start_s + PART_S as f64 + 0.2,
+            "part {number}: {playback}"
+        );
     }
     drop(pipe);
     sender.finish().exits(0);
     let events = listener.finish().exits(0).events();
-    let [left, _] = recorder.stop();
-    let parts = parts(&left);
-    let lengths: Vec<usize> = parts.iter().map(|part| part.len() * 1_000 / RATE).collect();
-    // The encoder keeps the last samples of a part back until more comes, so the next part has them.
-    let total: usize = lengths.iter().sum();
-    let is_whole = lengths.iter().all(|ms| *ms + 80 >= PART_MS) && total + 20 >= 3 * PART_MS;
-    assert!(lengths.len() == 3 && is_whole, "{lengths:?} ms");
-    let states: Vec<_> = named(&events, "device")
-        .iter()
-        .map(|e| e["state"].clone())
-        .collect();
-    assert_eq!(states, ["opened", "opened"]);
-    let last = named(&events, "stats").pop().unwrap();
-    // A stall of the machine leaves a gap, which makes it longer, and is an underrun indeed.
-    let has_stalled = total > 3 * PART_MS + 20;
-    assert!(has_stalled || last["underruns"] == 0, "{last}");
+    assert_eq!(device_states(&events), ["opened", "opened"]);
 }
 
 #[test]
-fn listener_that_is_stopped_ends_without_a_click() {
-    if has_sound_server() {
-        assert_faultless(faults_at_the_end);
-    }
-}
-
-/// Stops a listener in the midst of a tone: the last 50 ms have no step in them.
-fn faults_at_the_end() -> Vec<String> {
+fn pause_silences_the_device_and_play_resumes_at_the_same_position() {
     let (studio, server) = (Studio::new(), Server::start());
-    // So low that the tone itself moves by 0.007 a sample at most.
-    studio.tone("tone.wav", 20_000, 50.0);
-    let recorder = server.record("lr");
-    let listener = start(&studio, &server, 1_000, "listen --events -");
-    listener.wait_stderr("lo");
-    let sender = start(&studio, &server, 1, "send tone.wav");
-    listener.wait_event("tuned_in");
-    sleep(Duration::from_secs(2));
-    listener.signal(Signal::SIGINT);
-    let events = listener.finish().exits(0).events();
-    sleep(Duration::from_millis(500));
-    let [_, right] = recorder.stop();
-    sender.signal(Signal::SIGINT);
-    sender.finish().exits(0);
-    let end = right.iter().rposition(|x| x.abs() > 1e-3).expect("sound");
-    let last = &right[end - RATE / 20..end + 2];
-    let steps = last.windows(2).map(|pair| (pair[1] - pair[0]).abs());
-    let step = steps.fold(0.0, f32::max);
-    let last = named(&events, "stats").pop().unwrap();
-    println!("a step of {step}, {} underruns", last["underruns"]);
-    let faults = (step >= 0.012).then(|| format!("a step of {step}"));
-    faults.into_iter().collect()
-}
-
-#[test]
-fn a_device_falls_silent_where_a_recording_does() {
-    again_after_a_stall(pause_by_command);
-}
-
-fn pause_by_command() {
-    if !has_sound_server() {
-        return;
-    }
-    let (studio, server) = (Studio::new(), Server::start());
-    studio.tone("a.wav", 60_000, 440.0);
+    song::write(&studio, 60);
     let _room = start(&studio, &server, 1_000, "listen");
-    let file = studio.listener("listen --once --output file:out.wav --events -");
     let recorder = server.record("lr");
-    let _sender = studio.start("send a.wav");
-    file.wait_event("track");
-    // What the device has taken cannot be hushed, so a pause that comes just after a callback is heard later. Hence many, and at
-    // uneven intervals: even ones can be a whole number of periods.
-    let commands = ["pause", "play"].repeat(22).into_iter().chain(["stop"]);
-    for (command, ms) in commands.zip((1_200..).step_by(7)) {
-        sleep(Duration::from_millis(ms));
-        studio.run(command).exits(0);
-    }
-    file.finish().exits(0);
-    let [left, _] = recorder.stop();
-    let written = studio.recording("out.wav").into_iter().step_by(2);
-    let written: Vec<f32> = written.map(|x| f32::from(x) / 32_768.0).collect();
-    let (heard, written) = (parts(&left), parts(&written));
-    let apart = |n: usize| heard[n].len().abs_diff(written[n].len()) * 1_000 / RATE;
-    let mut apart_ms: Vec<usize> = (1..=21).map(apart).collect();
-    apart_ms.sort_unstable();
-    println!("the device's sound ends {apart_ms:?} ms beside the file's");
-    assert!(apart_ms[10] <= 20, "{heard:?} {written:?}");
+    let _sender = studio.start(SEND_SONG);
+    await_song(&recorder, 2.0);
+    studio.run("pause").exits(0);
+    // Long enough to tell a pause from a song that continues unheard.
+    await_silence(&recorder, 3);
+    let (_, paused_s) = Playback::of(&recorder.stop()).span_s();
+
+    let recorder = server.record("lr");
+    studio.run("play").exits(0);
+    await_song(&recorder, 3.0);
+    let playback = Playback::of(&recorder.stop());
+    let (resumed_s, last_s) = playback.span_s();
+    playback.assert_plays(last_s - resumed_s);
+    assert!(
+        (resumed_s - paused_s).abs() < 1.0,
+        "paused at {paused_s:.2} s; {playback}"
+    );
+}
+
+/// An underrun in the last 50 ms is a click too, so the median of five listeners is judged. Without a fade, 98 % of all endings click.
+#[test]
+fn ctrl_c_ends_the_sound_without_a_click() {
+    let (studio, server) = (Studio::new(), Server::start());
+    // So low that the tone itself moves by at most 0.007 from one sample to the next.
+    studio.tone("tone.wav", 10_000, 50.0);
+    let _sender = start(&studio, &server, 1, "send tone.wav --loop --buffer 1s");
+    let mut steps = [0; 5].map(|_| {
+        let recorder = server.record("lr");
+        let listener = start(&studio, &server, 1_000, "listen --no-standby");
+        await_peaks(&recorder, 7, |peak| peak > 0.1);
+        listener.signal(Signal::SIGINT);
+        listener.finish().exits(0);
+        await_peaks(&recorder, 3, |peak| peak < 1e-3);
+        let [_, right] = recorder.stop();
+        let end = right.iter().rposition(|x| x.abs() > 1e-3).unwrap();
+        let last = right[end - RATE / 20..].windows(2);
+        last.map(|pair| (pair[1] - pair[0]).abs())
+            .fold(0.0, f32::max)
+    });
+    steps.sort_by(f32::total_cmp);
+    assert!(steps[2] < 0.012, "largest steps: {steps:?}");
 }

@@ -1,23 +1,23 @@
-//! A private PulseAudio server with a null sink: a sound device on a machine without one, whose recording can be judged.
+//! Private PulseAudio server with a null sink: a sound device that can be recorded.
 //!
-//! Each server lives in a short folder of its own (a socket path over 107 bytes makes it run without a socket and without an
-//! error) and is ended by its process id. The sink's pace is its own, some hundred parts per million off: real drift.
-//! The figures (`benches/figures`) use it, too.
+//! Each server lives in a folder with a short path, because with a socket path over 107 bytes PulseAudio runs without a socket and reports
+//! no error. The sink's pace is off by some hundred parts per million, which gives the tests real drift. `benches/figures` includes this file.
 
+use std::ffi::OsString;
 use std::fs::{self, File};
-use std::os::unix::fs::PermissionsExt;
+use std::ops::Range;
+use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::os::unix::net::UnixStream;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use testkit::{TIMEOUT, require, run, wait_until};
 
 /// Frames of a recording a second, and values of a frame.
 pub(crate) const RATE: usize = 48_000;
-/// What takes longer has hung.
-const PATIENCE: Duration = Duration::from_secs(300);
 
 /// A sound server that can be killed, stopped and started again.
 pub(crate) struct Server {
@@ -44,7 +44,7 @@ impl Server {
 
     /// The same with modules of one's own, in the order in which they are to be loaded.
     pub(crate) fn prepare_loading(modules: Vec<String>) -> Server {
-        let number = std::process::id() as u64 ^ unique();
+        let number = std::process::id() ^ testkit::seed::fresh() as u32;
         let dir = std::env::temp_dir().join(format!("lr-{number:08x}"));
         fs::create_dir(&dir).unwrap();
         fs::set_permissions(&dir, fs::Permissions::from_mode(0o700)).unwrap();
@@ -82,6 +82,9 @@ impl Server {
 
     /// Starts the server (again) and waits until it answers.
     pub(crate) fn run(&mut self) {
+        ["pulseaudio", "pactl", "parec"]
+            .into_iter()
+            .for_each(require);
         self.try_run().unwrap();
     }
 
@@ -89,9 +92,7 @@ impl Server {
     pub(crate) fn try_run(&mut self) -> Result<(), String> {
         assert!(self.child.is_none(), "it runs already");
         let _ = fs::remove_file(self.socket());
-        // As on a desktop, it goes before others: it stands for a sound card, whose clock no busy core delays.
-        let mut command = Command::new("nice");
-        command.args(["-n", "-15", "pulseaudio"]);
+        let mut command = Command::new("pulseaudio");
         self.environment(&mut command);
         command
             .args([
@@ -120,7 +121,7 @@ impl Server {
         }
         let child = command.spawn();
         self.child = Some(child.map_err(|error| format!("starting pulseaudio: {error}"))?);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while UnixStream::connect(self.socket()).is_err() {
             if self
                 .child
@@ -130,11 +131,29 @@ impl Server {
                 return Err("pulseaudio does not start".into());
             }
             if Instant::now() > deadline {
-                return Err(format!("the sound server does not answer in {PATIENCE:?}"));
+                return Err(format!("the sound server does not answer in {TIMEOUT:?}"));
             }
             std::thread::sleep(Duration::from_millis(5));
         }
+        self.raise_priority();
         Ok(())
+    }
+
+    /// Gives the server priority, as a desktop does: it stands for a sound card, whose clock no busy core delays. PulseAudio resets
+    /// the priority that it is started with, so this has to be done afterwards. Without root it has no effect.
+    fn raise_priority(&self) {
+        let renice = |ids: Vec<OsString>| {
+            let _ = Command::new("renice")
+                .args(["-n", "-15", "-p"])
+                .args(ids)
+                .output();
+        };
+        let pid = self.child.as_ref().unwrap().id();
+        // The main thread first: a thread that it starts later inherits the priority.
+        renice(vec![pid.to_string().into()]);
+        let threads = fs::read_dir(format!("/proc/{pid}/task")).unwrap().flatten();
+        let others = threads.map(|thread| thread.file_name());
+        renice(others.filter(|id| *id != *pid.to_string()).collect());
     }
 
     /// Kills it, as a crash would.
@@ -178,10 +197,10 @@ impl Server {
 
     /// Runs `pactl` with these words; what it prints.
     pub(crate) fn control(&self, words: &str) -> String {
-        let mut command = Command::new("pactl");
-        self.environment(&mut command);
-        let output = command.args(words.split(' ')).output().unwrap();
-        assert!(output.status.success(), "pactl {words}: {output:?}");
+        let output = run(self
+            .client("pactl")
+            .args(words.split(' '))
+            .stderr(Stdio::piped()));
         String::from_utf8(output.stdout).unwrap()
     }
 
@@ -197,7 +216,9 @@ impl Server {
 
     /// The same, with so many frames a second.
     pub(crate) fn record_at(&self, sink: &str, hz: usize) -> Recorder {
-        let path = self.dir.join(format!("{:x}.raw", unique()));
+        let path = self
+            .dir
+            .join(format!("{:x}.raw", testkit::seed::fresh() as u32));
         let mut command = self.client("parec");
         command
             .args([
@@ -258,10 +279,25 @@ impl Recorder {
         fs::metadata(&self.path).map_or(0, |meta| meta.len() as usize / 8)
     }
 
-    /// Ends it; left and right.
+    /// Left and right of these frames, which have to be recorded already.
+    pub(crate) fn part(&self, frames: Range<usize>) -> [Vec<f32>; 2] {
+        let mut bytes = vec![0; 8 * frames.len()];
+        let file = File::open(&self.path).unwrap();
+        file.read_exact_at(&mut bytes, 8 * frames.start as u64)
+            .unwrap();
+        let value = |bytes: &[u8]| f32::from_le_bytes(bytes.try_into().unwrap());
+        [0, 4].map(|at| {
+            bytes
+                .chunks_exact(8)
+                .map(|frame| value(&frame[at..at + 4]))
+                .collect()
+        })
+    }
+
+    /// Ends the recording. Returns left and right.
     pub(crate) fn stop(mut self) -> [Vec<f32>; 2] {
         self.end();
-        read(&self.path)
+        self.part(0..self.frames())
     }
 
     fn end(&mut self) {
@@ -274,29 +310,4 @@ impl Drop for Recorder {
     fn drop(&mut self) {
         self.end();
     }
-}
-
-fn read(path: &Path) -> [Vec<f32>; 2] {
-    let bytes = fs::read(path).unwrap();
-    let value = |bytes: &[u8]| f32::from_le_bytes(bytes.try_into().unwrap());
-    let frames = bytes.chunks_exact(8);
-    [
-        frames.clone().map(|frame| value(&frame[..4])).collect(),
-        frames.map(|frame| value(&frame[4..])).collect(),
-    ]
-}
-
-/// Waits for something that happens in another process.
-#[track_caller]
-pub(crate) fn wait_until(what: &str, mut done: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !done() {
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
-        std::thread::sleep(Duration::from_millis(5));
-    }
-}
-
-fn unique() -> u64 {
-    use std::hash::{BuildHasher, Hasher, RandomState};
-    RandomState::new().build_hasher().finish() & 0xffff_ffff
 }

@@ -1,22 +1,22 @@
-//! What is played, so that a recording of it can be judged to a few microseconds: noise on the left, a sine on the right.
+//! Test programme that can be located to a few microseconds: noise on the left, a sine on the right.
 //!
-//! The noise is like itself at one place only, and holds nothing above some 4 kHz, so that the peak of its correlation is round
-//! and lies where a parabola says. The sine shows every missing or doubled sample, and every jump of the phase. Neither
-//! repeats: wherever a piece of the recording comes from is known.
+//! The noise matches itself at one place only, and has nothing above about 4 kHz, so the peak of its correlation is round enough for a
+//! parabola. The sine shows every missing or doubled sample and every jump in phase.
 
 use std::f64::consts::TAU;
 
-use crate::lan::music::Music;
-use crate::sound::server::RATE;
+use crate::music::Music;
+use crate::recording::RATE;
 
-/// Which side has which.
-pub(crate) const NOISE: usize = 0;
-pub(crate) const SINE: usize = 1;
+/// The channel with the noise.
+pub const NOISE: usize = 0;
+/// The channel with the sine.
+pub const SINE: usize = 1;
 
 const SINE_HZ: f64 = 997.0;
 
 /// A programme of so many seconds: always the same.
-pub(crate) fn of(seconds: usize) -> Music {
+pub fn of(seconds: usize) -> Music {
     let frames = seconds * RATE;
     let sine = |k: usize| (0.25 * (TAU * SINE_HZ * k as f64 / RATE as f64).sin()) as f32;
     Music {
@@ -26,7 +26,7 @@ pub(crate) fn of(seconds: usize) -> Music {
 }
 
 /// Noise of about −12 dB peak, low-passed four times.
-pub(crate) fn noise(frames: usize) -> Vec<f32> {
+pub fn noise(frames: usize) -> Vec<f32> {
     let mut state = 1_u32;
     let mut smooth = [0.0_f64; 4];
     let mut next = |_| {

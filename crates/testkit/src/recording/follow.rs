@@ -1,19 +1,19 @@
-//! How far is a recording behind what was decoded, window by window, and is it the same sound?
+//! Delay and fidelity of a recording against the decoded stream, window by window.
 //!
-//! The delay comes from the noise: the peak of its correlation with what a listener of `--output file:` wrote, between samples by
-//! a parabola. Two nodes are as far apart as their delays. The faults come from the sine: each piece of 50 ms must be what was
-//! decoded, at some delay and a pace that may be a little off, to a thousandth; a missing or doubled sample is far above that.
-//! (A sine that went through the encoder is no sine to more than 45 dB; so it is compared with what was decoded.)
+//! The delay comes from the noise: the peak of its correlation with what a listener with `--output file:` wrote, interpolated by a
+//! parabola. Two nodes are as far apart as their delays. The fidelity comes from the sine: each 50 ms piece has to match the decoded stream
+//! to a thousandth, at some delay and a slightly different pace. A missing or doubled sample is far above that. (After the encoder a sine is
+//! only pure to 45 dB, which is why the reference is the decoded stream.)
 
 use std::f64::consts::PI;
 use std::sync::LazyLock;
 
-use crate::sound::server::RATE;
+use crate::recording::RATE;
 
 /// What is measured at a time: 250 ms.
-pub(crate) const WINDOW: usize = RATE / 4;
+pub const WINDOW: usize = RATE / 4;
 /// What is judged at a time: 50 ms, in which no servo bends a delay.
-pub(crate) const PIECE: usize = RATE / 20;
+pub const PIECE: usize = RATE / 20;
 
 /// Around the delay of the window before, in samples: 1 ms.
 const NEAR: i64 = 48;
@@ -28,7 +28,7 @@ const SILENT: f64 = 1e-7;
 
 /// One window of a recording.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Heard {
+pub enum Heard {
     /// The programme, so many samples behind.
     At(f64),
     /// No sound in at least a part of it of 10 ms.
@@ -38,7 +38,7 @@ pub(crate) enum Heard {
 }
 
 /// Follows `reference` through `recording`, starting at `expected` samples behind.
-pub(crate) fn follow(reference: &[f32], recording: &[f32], expected: f64) -> Vec<Heard> {
+pub fn follow(reference: &[f32], recording: &[f32], expected: f64) -> Vec<Heard> {
     let mut last = None;
     let mut windows = Vec::new();
     for (index, window) in recording.chunks_exact(WINDOW).enumerate() {
@@ -117,7 +117,7 @@ fn peak(
 }
 
 /// Energy of what was decoded over the energy of the difference, in dB, for each piece of a window that is `delay` behind.
-pub(crate) fn fidelity(reference: &[f32], recording: &[f32], index: usize, delay: f64) -> Vec<f64> {
+pub fn fidelity(reference: &[f32], recording: &[f32], index: usize, delay: f64) -> Vec<f64> {
     let from = index * WINDOW;
     let window = &recording[from..from + WINDOW];
     let pieces = window.chunks_exact(PIECE).enumerate();
@@ -231,3 +231,6 @@ fn taps(fraction: f64) -> [f64; 2 * HALF as usize] {
     };
     std::array::from_fn(tap)
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,9 +1,9 @@
-//! Does the measure of delays and faults see what is there, to a few microseconds, and what is not there not?
+//! Tests of the delay and fidelity measurement, on synthetic signals.
 
 use std::f64::consts::TAU;
 
-use crate::insync::follow::{Heard, PIECE, WINDOW, fidelity, follow};
-use crate::sound::server::RATE;
+use crate::recording::RATE;
+use crate::recording::follow::{Heard, PIECE, WINDOW, fidelity, follow};
 
 /// Noise that is known between its samples, too: many sines.
 fn noise_at(time: impl Fn(usize) -> f64, count: usize, seed: u32) -> Vec<f32> {
@@ -55,7 +55,7 @@ fn delay_that_drifts_is_known_to_two_microseconds() {
 
 #[test]
 fn delay_of_the_programme_itself_is_known_to_two_microseconds() {
-    let noise = crate::insync::programme::noise(3 * WINDOW);
+    let noise = crate::recording::programme::noise(3 * WINDOW);
     // Half a sample between two: the mean of neighbours is a symmetric filter around it.
     let between: Vec<f32> = noise
         .windows(2)
