@@ -235,13 +235,14 @@ mod tests {
     fn stalled_body_is_a_timeout() {
         let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let address = format!("http://{}/", server.local_addr().unwrap());
-        let serving = std::thread::spawn(move || {
+        let serving = lanradio_sys::thread::spawn("server", move || {
             let (mut client, _) = server.accept().unwrap();
             client.read_exact(&mut [0]).unwrap();
             let response = [&b"ICY 200 OK\r\n\r\n"[..], &[0; 4_096]].concat();
             client.write_all(&response).unwrap();
             client // stays open and silent until the test ends
-        });
+        })
+        .unwrap();
         let agent = Agent::with_parts(
             Agent::config_builder().proxy(None).build(),
             DefaultConnector::new().chain(Patience(Duration::from_millis(50))),
