@@ -12,6 +12,7 @@ use crate::error::AppError;
 use crate::output::loudspeaker::Loudspeaker;
 pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
+use crate::sources::upload::temporary_node;
 use lanradio_core::playout::player::{BufferChoice, Config};
 use lanradio_sys::sockets::Join;
 use lanradio_wire::{FrameIndex, StationId};
@@ -86,6 +87,7 @@ pub fn in_room(
     let short_told = session.judge_buffer(shortest, console);
     let member = MemberConfig {
         sends: false,
+        add_upload: temporary_node::add,
         standby: config.standby,
         priority: config.priority,
         cache_bytes: config.cache_bytes,

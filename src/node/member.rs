@@ -38,7 +38,7 @@ use crate::error::AppError;
 use crate::event_loop::EventLoop;
 use crate::monitor::absences;
 use crate::node::http_client::{Client, Fetched, Fetcher, Job};
-use crate::sources::upload::worker::Uploads;
+use crate::sources::upload::worker::{AddUpload, Uploads};
 use lanradio_core::engine::{self, Engine, Output};
 use lanradio_core::playout::player;
 use lanradio_core::station::node::{self, Event, Fetch};
@@ -82,6 +82,8 @@ pub struct MemberConfig {
     pub http: Option<SocketAddr>,
     /// What people control it by.
     pub remotes: Remotes,
+    /// Adds the songs and announcements that are uploaded to it.
+    pub(crate) add_upload: AddUpload,
     /// How many nodes have to agree, if it founds the station; none: 1.
     pub quorum: Option<u16>,
     /// The station's buffer, if it founds one.
@@ -96,7 +98,11 @@ pub struct MemberConfig {
 
 impl MemberConfig {
     /// A member that receives and repairs the stream in order to pass it on, and is no room.
-    pub(crate) fn passing_on(common: &CommonConfig, standby: bool) -> MemberConfig {
+    pub(crate) fn passing_on(
+        common: &CommonConfig,
+        standby: bool,
+        add_upload: AddUpload,
+    ) -> MemberConfig {
         MemberConfig {
             sends: false,
             standby,
@@ -104,6 +110,7 @@ impl MemberConfig {
             cache_bytes: host::cache_mib() << 20,
             http: common.http,
             remotes: Remotes::default(),
+            add_upload,
             quorum: common.quorum,
             buffer: Duration::ZERO,
             looped: false,
@@ -157,6 +164,7 @@ pub struct Member {
     send_failed: Option<Instant>,
     /// Hands songs over that people have sent; none before the first one.
     uploads: Option<Uploads>,
+    add_upload: AddUpload,
     /// What people here have asked for, until the leader has answered.
     commands: commands::Commands,
     control: Control,
@@ -275,6 +283,7 @@ impl Member {
             refusal_told: false,
             send_failed: None,
             uploads: None,
+            add_upload: config.add_upload,
             commands: Vec::new(),
             control: config.remotes.control,
             is_for_people: [config.remotes.page, config.remotes.mpd] != [ServerAt::Off; 2],

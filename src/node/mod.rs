@@ -8,6 +8,7 @@ pub mod listen;
 pub mod member;
 pub(crate) mod participant;
 pub mod send;
+pub(crate) mod sender;
 pub mod session;
 pub mod target;
 pub(crate) mod waiting;

@@ -12,6 +12,7 @@ use crate::error::AppError;
 use crate::node::member::{Member, MemberConfig};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
+use crate::sources::upload::temporary_node;
 use lanradio_core::station::node::Output;
 use lanradio_core::station::outlet::{Crossing, Outlet};
 use lanradio_sys::sockets::Join;
@@ -109,7 +110,7 @@ fn side(
         return Ok(());
     };
     let mut member = Member::start(
-        &MemberConfig::passing_on(config, false),
+        &MemberConfig::passing_on(config, false, temporary_node::add),
         &mut session,
         console,
     )?;

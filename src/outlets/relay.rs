@@ -10,6 +10,7 @@ use crate::node::participant::{self, Purpose};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 pub use crate::outlets::icecast::Mount;
+use crate::sources::upload::temporary_node;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::{system, terminal};
 
@@ -38,7 +39,7 @@ pub fn run(
         session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
     }
     let mut member = Member::start(
-        &MemberConfig::passing_on(config, true),
+        &MemberConfig::passing_on(config, true, temporary_node::add),
         &mut session,
         console,
     )?;

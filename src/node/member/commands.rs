@@ -90,7 +90,7 @@ impl Member {
     fn take_upload(&mut self, mut question: Question, session: &Session) {
         if self.uploads.is_none() {
             let holds = self.engine.node.config().standby;
-            match Uploads::start(holds, self.levels) {
+            match Uploads::start(self.add_upload, holds, self.levels) {
                 Ok(uploads) => self.uploads = Some(uploads),
                 Err(error) => return question.answer(Answer::Refused(503, error.to_string())),
             }

@@ -1,35 +1,23 @@
-//! Adding uploaded songs and announcements to the station.
+//! The threads that process uploads.
 //!
-//! An upload is added in the same way as with `lanradio add`: by a temporary node, which founds a station if there is none and leaves once
-//! another node holds the whole song. This keeps the file's contents away from the node that is playing. Songs are processed one at a time,
-//! because decoding takes a whole core.
-
-use std::time::Duration;
+//! Songs are processed one at a time, because decoding takes a whole core.
 
 use crossbeam_channel::{Sender, unbounded};
 
-use crate::console::{Console, Status};
-use crate::error::AppError;
-use crate::node::participant::{Added, Adding, Place};
-use crate::node::send::{self, Errand, Options, SendConfig, Speech};
 use crate::node::session::CommonConfig;
 use crate::node::target::Target;
-use crate::sources::announcement::Announcement;
-use crate::sources::upload::uploads::{self, Told, Upload};
-use lanradio_media::opus::EncoderConfig;
+use crate::sources::upload::uploads::{self, Upload};
 use lanradio_sys::thread::{self, ThreadError};
-use lanradio_wire::ids::FRAME_MICROS;
 
-/// If nobody has copied a song by then, nobody can.
-const COPY_TIMEOUT: Duration = Duration::from_secs(300);
-/// The station's buffer, if a song founds one.
-const BUFFER: Duration = Duration::from_millis(500);
+/// Adds an upload to a station. That takes a whole node, so the command passes the function in, and the node need not import itself.
+pub(crate) type AddUpload = fn(&Upload, station: (CommonConfig, Target), holds: bool, levels: bool);
 
 /// Hands songs over, one after the other. (Their number is limited where they come in.)
 #[derive(Debug)]
 pub(crate) struct Uploads {
     songs: Sender<(Box<Upload>, (CommonConfig, Target))>,
     levels: bool,
+    add: AddUpload,
 }
 
 impl Uploads {
@@ -37,20 +25,24 @@ impl Uploads {
     ///
     /// # Errors
     /// If the system gives none.
-    pub(crate) fn start(holds: bool, levels: bool) -> Result<Uploads, ThreadError> {
+    pub(crate) fn start(add: AddUpload, holds: bool, levels: bool) -> Result<Uploads, ThreadError> {
         let (to, songs) = unbounded::<(Box<Upload>, _)>();
         thread::spawn("uploads", move || {
             songs
                 .into_iter()
                 .for_each(|(song, station)| add(&song, station, holds, levels));
         })?;
-        Ok(Uploads { songs: to, levels })
+        Ok(Uploads {
+            songs: to,
+            levels,
+            add,
+        })
     }
 
     /// Takes a song for that station. What becomes of it, it tells itself.
     pub(crate) fn take(&self, song: Box<Upload>, station: (CommonConfig, Target)) {
         // Without a thread the song is dropped, and whoever waits is told that. An announcement waits behind no song.
-        let levels = self.levels;
+        let (add, levels) = (self.add, self.levels);
         match song.place {
             uploads::Place::Over { .. } => drop(thread::spawn("announcement", move || {
                 add(&song, station, false, levels)
@@ -58,116 +50,4 @@ impl Uploads {
             _ => drop(self.songs.send((song, station))),
         }
     }
-}
-
-fn add(song: &Upload, (common, target): (CommonConfig, Target), holds: bool, levels: bool) {
-    let options = Options {
-        levels,
-        ..Options::default()
-    };
-    let config = SendConfig {
-        common,
-        files: vec![song.file.path().to_owned()],
-        looped: false,
-        encoder: EncoderConfig::default(),
-        buffer: BUFFER,
-        listens: false,
-    };
-    let place = match song.place {
-        uploads::Place::Over { chimes } => {
-            return announce(
-                song,
-                chimes,
-                SendConfig {
-                    files: Vec::new(),
-                    ..config
-                },
-                &target,
-                &options,
-            );
-        }
-        uploads::Place::End => Place::End,
-        uploads::Place::Next => Place::Next,
-        uploads::Place::Before(song) => Place::Before(song),
-    };
-    let (name, told) = (song.name.clone(), song.teller());
-    let listener = move |added| {
-        told.tell(match added {
-            Added::Song {
-                id,
-                title,
-                artist,
-                frames,
-            } => Told::Song {
-                id,
-                title,
-                artist,
-                duration_ms: Some(frames * FRAME_MICROS / 1_000),
-            },
-            Added::Safe(safe_on) => Told::Safe { safe_on },
-        });
-    };
-    let adding = Adding::new(place, Box::new(listener)).sent(name, holds, COPY_TIMEOUT);
-    let mut problems = Problems::default();
-    if let Err(error) = send::start(
-        &config,
-        &target,
-        &options,
-        Errand::Add(adding),
-        &mut problems,
-    ) {
-        let error = match (error, problems.0) {
-            (AppError::Files(_), Some(problem)) => problem,
-            (error, _) => error.to_string(),
-        };
-        song.tell(Told::Failed { error });
-    }
-}
-
-fn announce(upload: &Upload, chimes: bool, config: SendConfig, target: &Target, options: &Options) {
-    let (speech, told) = (Speech::File(upload.file.path().to_owned()), upload.teller());
-    let taken = move |id, frames: Option<u64>| {
-        told.tell(Told::Song {
-            id,
-            title: "Announcement".into(),
-            artist: String::new(),
-            duration_ms: frames.map(crate::control::news::ms_of),
-        })
-    };
-    let encoding = options.encoding(config.encoder);
-    let done = Announcement::start(
-        &speech,
-        Some(upload.name.as_ref()),
-        chimes,
-        encoding,
-        Box::new(taken),
-    )
-    .and_then(|announcement| {
-        send::start(
-            &config,
-            target,
-            options,
-            Errand::Announce(announcement),
-            &mut Problems::default(),
-        )
-    });
-    if let Err(error) = done {
-        upload.tell(Told::Failed {
-            error: error.to_string(),
-        });
-    }
-}
-
-/// Keeps the last thing that went wrong.
-#[derive(Default)]
-struct Problems(Option<String>);
-
-impl Console for Problems {
-    fn note(&mut self, _: &str) {}
-    fn detail(&mut self, _: &str) {}
-    fn warn(&mut self, text: &str) {
-        self.0 = Some(text.to_owned());
-    }
-    fn status(&mut self, _: &Status<'_>) {}
-    fn finish(&mut self) {}
 }
