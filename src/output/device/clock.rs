@@ -1,4 +1,4 @@
-//! When does a sample that is written now leave the sound device?
+//! The device clock: an estimate of when a sample written now will leave the sound device.
 //!
 //! With each callback the device tells how many samples it has taken and when the next one will leave (cpal's `playback`). A device
 //! is a straight line: so many samples a second, from some instant on. What it tells is not as straight. Measured on PulseAudio, against

@@ -1,4 +1,4 @@
-//! How fast must a block be played, so that each sample leaves the device at its instant?
+//! The drift servo, which sets the playback rate so that each sample leaves the device on time.
 //!
 //! A sound device takes samples at its own pace, some hundred parts per million beside ours. When a sample that is written now will leave
 //! it, [`DeviceClock`](super::clock::DeviceClock) knows; when it should, the station clock says. The difference is the error, and a

@@ -1,4 +1,4 @@
-//! When is a sound device opened, given up and let go?
+//! Supervision of a sound device: when to open it, give up on it and release it.
 //!
 //! Sound servers are restarted, USB devices unplugged, and neither says so reliably: ALSA reports a million errors a second or
 //! none at all. So the device's health is what counts: it has to take samples. One that takes none for a second, or reports

@@ -1,4 +1,4 @@
-//! Through all that a device told and when it asked, where is the straight line?
+//! Line fit through a device's timestamps and callback times.
 //!
 //! Two lines of one slope: one through what was told, one through the earliest callbacks. What is far from them counts hardly at all
 //! (Geman and McClure, "Bayesian Image Analysis", 1985), so each look begins with the line of the one before, and the first one with

@@ -1,4 +1,4 @@
-//! Has the device moved without saying so, or is what it tells only astray?
+//! Detection of an unreported jump in a device's position, as opposed to noisy timestamps.
 
 use super::{DeviceClock, OVERSHOOTS, RECENT, earliest, median};
 

@@ -1,4 +1,4 @@
-//! The servo on a device with its own clock: is each sample heard when it should be?
+//! Tests of the servo on a simulated device with its own clock.
 
 use std::fmt::Write;
 
