@@ -1,28 +1,142 @@
-//! Can the modules of `station` be read one after the other? A module and its parts are one unit and may name each other; modules that
-//! lie side by side must not do so in a circle.
+//! No files import each other in a circle.
+//!
+//! A module with code of its own and the files below it count as one unit towards other modules, and may name each other. A
+//! folder whose `mod.rs` only lists modules is not a unit: its files stand for themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::tokens::paths;
+use crate::tokens::{paths, tokens, without_tests};
 use crate::{Source, sources};
 
+/// A path from the workspace's root, such as `crates/core/src`, `station`, `node`.
 type Module = Vec<String>;
 
-fn module_of(file: &Source) -> Module {
-    let path = file.path.with_extension("");
-    let names = path.iter().take(file.depth());
-    names
-        .map(|name| name.to_str().unwrap().to_owned())
+#[test]
+fn no_files_import_each_other_in_a_circle() {
+    let found = circles(&sources());
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn circle_is_found_through_a_part_and_a_reexport() {
+    let files = [
+        ("src/station/mod.rs", "pub use a::A;"),
+        ("src/station/a.rs", "use super::{b::B, c::C};"),
+        ("src/station/b.rs", "struct B;"),
+        (
+            "src/station/b/part.rs",
+            "use crate::station::A; use super::B;",
+        ),
+        ("src/station/c.rs", "use crate::error::Error;"),
+        ("src/error.rs", "use crate::station::d::D;"),
+        ("src/station/d.rs", ""),
+    ];
+    let files = files.map(|(path, text)| Source {
+        path: path.into(),
+        text: text.into(),
+    });
+    let expected = [
+        "src/station/a -> src/station/b",
+        "src/station/b -> src/station/a",
+    ];
+    assert_eq!(circles(&files), expected);
+}
+
+/// The imports that are part of a circle.
+fn circles(files: &[Source]) -> Vec<String> {
+    let imports = imports(files);
+    let reaches = |from: &Module, to: &Module| {
+        let (mut seen, mut next) = (BTreeSet::new(), vec![from]);
+        while let Some(unit) = next.pop() {
+            if seen.insert(unit) {
+                next.extend(imports.get(unit).into_iter().flatten());
+            }
+        }
+        seen.contains(to)
+    };
+    let all = imports
+        .iter()
+        .flat_map(|(from, used)| used.iter().map(move |to| (from, to)));
+    all.filter(|(from, to)| reaches(to, from))
+        .map(|(from, to)| format!("{} -> {}", from.join("/"), to.join("/")))
         .collect()
 }
 
-/// What the file names, from the crate's root.
+/// The units that each unit imports.
+fn imports(files: &[Source]) -> BTreeMap<Module, BTreeSet<Module>> {
+    let modules: BTreeMap<Module, &Source> =
+        files.iter().map(|file| (module_of(file), file)).collect();
+    let mut reexports = BTreeMap::new();
+    for (own, file) in &modules {
+        for name in named_in(file) {
+            if let Some([_, item]) = name.strip_prefix(&own[..])
+                && item != "*"
+            {
+                reexports.insert(
+                    [&own[..], std::slice::from_ref(item)].concat(),
+                    name.clone(),
+                );
+            }
+        }
+    }
+    let with_code: BTreeSet<&Module> = modules
+        .iter()
+        .filter(|(_, file)| has_code(file))
+        .map(|(module, _)| module)
+        .collect();
+    // The unit that holds `module`, among the modules below the first `shared` names.
+    let unit = |module: &[String], shared: usize| {
+        let ancestors = (shared + 1..=module.len()).map(|depth| module[..depth].to_vec());
+        let ancestors: Vec<_> = ancestors
+            .filter(|name| modules.contains_key(name))
+            .collect();
+        let outermost = ancestors.iter().find(|name| with_code.contains(name));
+        outermost.or(ancestors.last()).cloned()
+    };
+    let mut imports: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
+    for (own, file) in &modules {
+        for name in named_in(file) {
+            let name = match modules.contains_key(&name) {
+                true => &name,
+                false => reexports.get(&name).unwrap_or(&name),
+            };
+            let shared = own.iter().zip(name).take_while(|(a, b)| a == b).count();
+            if let (Some(from), Some(to)) = (unit(own, shared), unit(name, shared)) {
+                imports.entry(from).or_default().insert(to);
+            }
+        }
+    }
+    imports
+}
+
+fn has_code(file: &Source) -> bool {
+    let tokens = without_tests(tokens(&file.text));
+    tokens
+        .iter()
+        .any(|token| ["fn", "struct", "enum"].contains(&&*token.text))
+}
+
+fn module_of(file: &Source) -> Module {
+    let path = file.path.with_extension("");
+    let path = path.to_str().unwrap();
+    let (package, inside) = path.split_once("src/").unwrap();
+    let names = inside
+        .split('/')
+        .filter(|name| !["mod", "lib"].contains(name));
+    [format!("{package}src")]
+        .into_iter()
+        .chain(names.map(str::to_owned))
+        .collect()
+}
+
+/// The paths that the file names, made absolute.
 fn named_in(file: &Source) -> Vec<Module> {
+    let own = module_of(file);
     let absolute = |(path, _): (String, usize)| {
-        let mut names = module_of(file);
+        let mut names = own.clone();
         for name in path.split("::") {
             match name {
-                "crate" => names.clear(),
+                "crate" => names.truncate(1),
                 "super" => _ = names.pop(),
                 name => names.push(name.to_owned()),
             }
@@ -30,60 +144,4 @@ fn named_in(file: &Source) -> Vec<Module> {
         names
     };
     paths(&file.text).into_iter().map(absolute).collect()
-}
-
-/// The modules that are in a circle or depend on one.
-fn circles(files: &[Source]) -> Vec<String> {
-    // What a module takes from one of its parts, others can name as the module's own.
-    let mut declared = BTreeMap::new();
-    for file in files {
-        let own = module_of(file);
-        for name in named_in(file) {
-            if let Some([_, item]) = name.strip_prefix(&own[..]) {
-                let mut short = own.clone();
-                short.push(item.clone());
-                declared.insert(short, name);
-            }
-        }
-    }
-    let mut uses: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for file in files {
-        let own = module_of(file);
-        for name in named_in(file) {
-            let name = declared.get(&name).unwrap_or(&name);
-            if let Some(at) = own.iter().zip(name).position(|(own, other)| own != other) {
-                let used = uses.entry(own[..=at].join("::")).or_default();
-                used.insert(name[..=at].join("::"));
-            }
-        }
-    }
-    loop {
-        let left: BTreeSet<String> = uses.keys().cloned().collect();
-        uses.retain(|_, used| !used.is_disjoint(&left));
-        if uses.len() == left.len() {
-            return left.into_iter().collect();
-        }
-    }
-}
-
-#[test]
-fn the_station_has_no_circle_of_imports() {
-    let mut files = sources();
-    files.retain(|file| file.layer() == "station");
-    assert_eq!(circles(&files), [""; 0]);
-}
-
-#[test]
-fn a_circle_is_found_through_a_part_and_a_reexport() {
-    let files = [
-        ("station/mod.rs", "pub use a::A;"),
-        ("station/a.rs", "use super::{b::B, c::C};"),
-        ("station/b/part.rs", "use crate::station::A;"),
-        ("station/c.rs", "use crate::wire::Term;"),
-    ];
-    let files = files.map(|(path, text)| Source {
-        path: path.into(),
-        text: text.into(),
-    });
-    assert_eq!(circles(&files), ["station::a", "station::b"]);
 }

@@ -1,4 +1,4 @@
-//! What does a source file say, without its comments, strings and test modules? Its tokens, and the paths in them.
+//! A source file as tokens and paths, without comments, strings and test modules.
 
 use proc_macro2::{Delimiter, Spacing, TokenStream, TokenTree};
 
