@@ -51,7 +51,6 @@ pub(crate) fn each<T: Sync, R: Send>(items: &[T], job: impl Fn(&T) -> R + Sync) 
 /// What was found of one file, as a line of the table; `Err` if it is not as it should be.
 fn judge(folder: &Studio, kind: &Kind) -> Result<String, String> {
     let path = folder.path(kind.name);
-    ffmpeg::make(&path, kind, SECONDS).map_err(|why| format!("cannot be made: {why}"))?;
     let line = compare(&path, kind, kind.samples_at_48k(SECONDS))?;
     piped_as_well(&path, kind).map_err(|why| format!("through a pipe: {why}"))?;
     Ok(line)
@@ -119,6 +118,7 @@ pub(crate) fn compare(path: &Path, kind: &Kind, samples: usize) -> Result<String
 #[test]
 fn each_file_of_the_table_is_heard_in_full_as_ffmpeg_hears_it_and_from_a_pipe() {
     let folder = Studio::new();
+    ffmpeg::make_all(&folder.dir, TABLE, SECONDS);
     let lines = each(TABLE, |kind| judge(&folder, kind));
     let mut wrong = 0;
     for (kind, line) in TABLE.iter().zip(&lines) {

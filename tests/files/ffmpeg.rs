@@ -1,9 +1,11 @@
 //! ffmpeg as the maker of test files and as the reference decoder.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use crate::decoded::each;
 use crate::music::{self, Layout};
 use crate::table::Kind;
 
@@ -25,6 +27,28 @@ pub(crate) fn try_run<S: AsRef<std::ffi::OsStr>>(arguments: &[S]) -> Result<Vec<
 /// Makes a file of this kind, of so many seconds of music.
 pub(crate) fn make(path: &Path, kind: &Kind, seconds: f64) -> Result<(), String> {
     encode(path, kind.rate_hz, kind.layout, seconds, &kind.options())
+}
+
+/// Makes a file of each kind in `folder`. Kinds with the same source share one run of ffmpeg, because most of its time is start-up.
+pub(crate) fn make_all(folder: &Path, kinds: &[Kind], seconds: f64) {
+    let mut batches: BTreeMap<_, Vec<&Kind>> = BTreeMap::new();
+    for kind in kinds {
+        // A further input would also go into the other outputs.
+        let alone = kind.options().contains(&"-i").then_some(kind.name);
+        batches
+            .entry((kind.rate_hz, kind.layout.mask, alone))
+            .or_default()
+            .push(kind);
+    }
+    each(&batches.into_values().collect::<Vec<_>>(), |batch| {
+        let paths: Vec<_> = batch.iter().map(|kind| folder.join(kind.name)).collect();
+        let outputs = batch.iter().zip(&paths);
+        let mut options: Vec<_> = outputs
+            .flat_map(|(kind, path)| [kind.options(), vec![path.to_str().unwrap()]].concat())
+            .collect();
+        let last = Path::new(options.pop().unwrap());
+        encode(last, batch[0].rate_hz, batch[0].layout, seconds, &options).unwrap();
+    });
 }
 
 /// Encodes a piece of music to `path`.

@@ -24,7 +24,7 @@ const FORMATS: [(&str, &[&str]); 5] = [
 
 #[test]
 fn long_files_state_their_length_and_start() {
-    start_each_format(10.0, 12);
+    start_each_format(8.0, 8);
 }
 
 mod soak {

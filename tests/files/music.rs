@@ -2,7 +2,9 @@
 //!
 //! Swapped or summed channels are therefore noticed. Nothing lies above 0.4 of the sample rate, where resamplers differ.
 
+use std::collections::BTreeMap;
 use std::f64::consts::TAU;
+use std::sync::Mutex;
 
 /// Where the channels of a file stand, and what each adds to left and right.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -67,9 +69,16 @@ impl Layout {
 
 /// A piece of `seconds`, a list of samples for each channel, at most 0.7 loud.
 pub(crate) fn piece(rate_hz: u32, channels: usize, seconds: f64) -> Vec<Vec<f32>> {
-    (1..=channels as u64)
-        .map(|seed| melody(rate_hz, seconds, seed))
-        .collect()
+    // Many files share their melodies, and composing one is slow without optimisation.
+    static COMPOSED: Mutex<BTreeMap<[u64; 3], Vec<f32>>> = Mutex::new(BTreeMap::new());
+    let channel = |seed| {
+        let mut composed = COMPOSED.lock().unwrap();
+        let entry = composed.entry([rate_hz.into(), seconds.to_bits(), seed]);
+        entry
+            .or_insert_with(|| melody(rate_hz, seconds, seed))
+            .clone()
+    };
+    (1..=channels as u64).map(channel).collect()
 }
 
 fn melody(rate_hz: u32, seconds: f64, seed: u64) -> Vec<f32> {
@@ -102,7 +111,8 @@ fn pluck(samples: &mut [f32], pitch_hz: f64, rate: f64) {
         let (sin, cos) = (TAU * frequency_hz / rate).sin_cos();
         let fade = (-(3.0 + f64::from(partial)) / rate).exp();
         let (mut x, mut y) = (1.0 / f64::from(partial), 0.0);
-        for sample in samples.iter_mut().take((0.8 * rate) as usize) {
+        let length = samples.len().min((0.8 * rate) as usize);
+        for sample in &mut samples[..length] {
             *sample += y as f32;
             (x, y) = (fade * (x * cos - y * sin), fade * (x * sin + y * cos));
         }

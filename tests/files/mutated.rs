@@ -22,9 +22,9 @@ const SECONDS: f64 = 0.6;
 
 /// A whole file of each kind: its name and its bytes.
 fn originals(folder: &Studio) -> Vec<(&'static str, Vec<u8>)> {
+    ffmpeg::make_all(&folder.dir, TABLE, SECONDS);
     let mut originals = each(TABLE, |kind| {
         let path = folder.path(kind.name);
-        ffmpeg::make(&path, kind, SECONDS).unwrap();
         (kind.name, fs::read(&path).unwrap())
     });
     originals.push(("layer1.mp1", layer1::file(60)));
