@@ -324,8 +324,8 @@ fn several_processes_can_share_an_event_file() {
 fn small_buffer_is_warned_about_in_text_and_event() {
     let studio = Studio::new();
     let listener = studio.start("listen --output null --buffer 60ms --timeout 200ms --events -");
-    let finished = listener.finish().exits(3).says(&["takeover"]);
-    assert_eq!(warnings(&finished.events(), "takeover").len(), 1);
+    let finished = listener.finish().exits(3).says(&["below 100ms"]);
+    assert_eq!(warnings(&finished.events(), "below 100ms").len(), 1);
     // One that adapts is not as short as that yet, or never.
     for buffer in ["100ms", "auto"] {
         let finished = studio
@@ -338,7 +338,7 @@ fn small_buffer_is_warned_about_in_text_and_event() {
     studio
         .run("listen --output null --buffer auto --max-buffer 99ms --timeout 200ms")
         .exits(3)
-        .says(&["takeover"]);
+        .says(&["below 100ms"]);
 }
 
 #[test]
@@ -350,8 +350,8 @@ fn buffer_that_becomes_short_by_itself_is_warned_about_once() {
     let short = studio.listener(listen);
     let bounded = studio.listener(&format!("{listen} --min-buffer 100ms"));
     studio.run("send a.wav --buffer 80ms").exits(0);
-    let [short, bounded] =
-        [short, bounded].map(|listener| warnings(&listener.finish().exits(0).events(), "takeover"));
+    let [short, bounded] = [short, bounded]
+        .map(|listener| warnings(&listener.finish().exits(0).events(), "below 100ms"));
     assert!(
         matches!(&short[..], [text] if text.contains("--min-buffer 100ms")),
         "{short:?}"

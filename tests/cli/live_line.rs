@@ -25,7 +25,7 @@ fn sender_and_listener_show_the_song_and_what_comes_next_and_no_figures() {
     let studio = Studio::new();
     studio.tone("Take Five.wav", 3_500, 440.0);
     studio.tone("Blue Train.wav", 500, 440.0);
-    let listen = studio.command(["listen", "-o", "null", "--once", "--no-standby"]);
+    let listen = studio.command(["listen", "-o", "null", "--once"]);
     let listener = Process::spawn_on_terminal(listen, 100);
     listener.wait_stderr("lo");
     let send = studio.command(["send", "-b", "1s", "Take Five.wav", "Blue Train.wav"]);
@@ -146,7 +146,7 @@ fn mistake_in_the_sound_settings_is_one_clear_line_until_it_is_mended() {
     sender.wait_stderr(" · no sound in attic · 1 listening");
     fs::write(&settings, "pcm.!default {\n type null\n}\n").unwrap();
     listener.wait_stderr("there is sound again");
-    status_when(&studio, |status| node(status, "attic")["suffers"] == false);
+    status_when(&studio, |status| !is_silent(status));
     let said = listener.stderr();
     assert_eq!(said.matches(&mistake).count(), 1, "{said}");
     assert!(

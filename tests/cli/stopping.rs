@@ -154,7 +154,8 @@ fn sender_of_a_pipe_that_stays_open_hands_over_what_came_through_it_at_the_first
     bytes.truncate(44 + 5 * 48_000 * 4);
     let pipe = sender.stdin.as_mut().unwrap();
     pipe.write_all(&bytes).unwrap();
-    listener.wait_event_after("tuned_in", "replica");
+    listener.wait_event("tuned_in");
+    listener.wait_event("replica");
     sender.signal(Signal::SIGTERM);
     let sender = sender.finish().exits(0);
     assert_left_the_lead(&sender.events());

@@ -203,5 +203,7 @@ fn cargo_installs_from_the_repository_without_being_told_which_package() {
             }
         }
     }
+    // Each member's manifest lists the whole workspace.
+    with_programs.dedup();
     assert_eq!(with_programs, ["lanradio"]);
 }

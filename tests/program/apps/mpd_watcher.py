@@ -1,10 +1,11 @@
-"""Does with its library what Home Assistant does: reads what plays, waits for news, and reads again. A line of JSON says each time what it knows."""
+"""Uses python-mpd2 as Home Assistant does: reads the state, waits for a change, and reads it again. Prints each state as an event."""
 
 import asyncio
 import itertools
 import json
 import os
 import sys
+import time
 
 from mpd.asyncio import MPDClient
 
@@ -13,7 +14,7 @@ numbers = itertools.count(1)
 
 
 async def tell(client, event):
-    state = {"event": event, "number": next(numbers), "status": await client.status(), "song": await client.currentsong()}
+    state = {"t_us": time.monotonic_ns() // 1000, "at": time.strftime("%FT%T%z"), "event": event, "number": next(numbers), "status": await client.status(), "song": await client.currentsong()}
     print(json.dumps(state), flush=True)
 
 

@@ -4,7 +4,7 @@ use std::fs;
 
 use nix::sys::signal::Signal;
 use testkit::capture::Capture;
-use testkit::{Lan, require, wait_until};
+use testkit::{Lan, Process, require, wait_until};
 
 use super::{OWN_MOUNTS, listener, sender};
 use crate::interop::tools;
@@ -18,10 +18,8 @@ const AVAHI: &str = "
     exec stdbuf -oL avahi-browse --all --resolve --parsable --no-db-lookup --no-fail";
 
 /// The lines of a tool's log that have all these words.
-fn count(lan: &Lan, tool: &str, words: &[&str]) -> usize {
-    let log = fs::read_to_string(lan.dir.join(format!("{tool}.log")))
-        .unwrap()
-        .replace("\\032", " ");
+fn count(tool: &Process, words: &[&str]) -> usize {
+    let log = (tool.stderr() + &String::from_utf8_lossy(&tool.stdout())).replace("\\032", " ");
     log.lines()
         .filter(|line| words.iter().all(|word| line.contains(word)))
         .count()
@@ -32,15 +30,15 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     require("avahi-browse");
     let lan = Lan::new(3);
     fs::write(lan.dir.join("avahi.sh"), AVAHI).unwrap();
-    let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&lan, "avahi", words) > 0);
     let room = listener(&lan, 1, "kitchen", "--station bar --mpd");
     room.wait_nth_event("stats", 4); // its announcements are over: Avahi has to ask
-    let _avahi = lan.start_tool(
+    let avahi = lan.start_tool(
         2,
         "avahi",
         "env",
         &[&OWN_MOUNTS[..], &[&lan.path("avahi.sh")]].concat(),
     );
+    let sees = |words: &[&str]| wait_until(&words.join(" "), || count(&avahi, words) > 0);
     sees(&["+;", "bar on kitchen;_http._tcp"]);
     let studio = sender(&lan, 0, "studio", "--station bar");
     sees(&[
@@ -65,16 +63,12 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
     sees(&["=;", "bar on kitchen;_lanradio._tcp", "role=leader"]);
     sees(&["-;", "bar on studio;_lanradio._tcp"]);
     assert_eq!(
-        [["+;", "_lanradio"], ["-;", "kitchen"]].map(|words| count(&lan, "avahi", &words)),
+        [["+;", "_lanradio"], ["-;", "kitchen"]].map(|words| count(&avahi, &words)),
         [2, 0]
     );
     lan.run(1, "stop --station bar").exits(0);
     sees(&["-;", "bar on kitchen;_lanradio._tcp"]);
-    assert_eq!(
-        count(&lan, "avahi", &["-;", "kitchen;_http"]),
-        0,
-        "the page stays"
-    );
+    assert_eq!(count(&avahi, &["-;", "kitchen;_http"]), 0, "the page stays");
     let _twin = lan.start(
         1,
         "twin",
@@ -104,12 +98,12 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
     let lan = Lan::new(4);
     // It does not run as root.
     let vlc = "--reuid=65534 --regid=65534 --clear-groups vlc --ignore-config --intf dummy --no-dbus -vv --services-discovery sap";
-    let _vlc = tools::start(&lan, 3, "vlc", "setpriv", vlc);
+    let vlc = tools::start(&lan, 3, "vlc", "setpriv", vlc);
     let capture = Capture::start(&lan);
     let _rooms =
         [(1, "one"), (2, "two")].map(|(host, name)| listener(&lan, host, name, "--station bar"));
     let studio = sender(&lan, 0, "studio", "--station bar");
-    wait_until("an entry", || count(&lan, "vlc", &["adding: bar"]) > 0);
+    wait_until("an entry", || count(&vlc, &["adding: bar"]) > 0);
     studio.wait_event("safe");
     studio.signal(Signal::SIGKILL);
     let announced = || {
@@ -129,7 +123,7 @@ fn vlc_lists_the_station_once_through_a_takeover_and_its_end_is_announced() {
     // PipeWire listens on this group, and plays noise for packets that it cannot decode.
     assert!(announced().all(|packet| packet.to.ip() != std::net::Ipv4Addr::new(224, 0, 0, 56)));
     assert_eq!(
-        ["adding: bar", "removing: bar"].map(|line| count(&lan, "vlc", &[line])),
+        ["adding: bar", "removing: bar"].map(|line| count(&vlc, &[line])),
         [1, 0]
     );
     lan.run(1, "stop --station bar").exits(0);

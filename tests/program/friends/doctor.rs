@@ -250,7 +250,7 @@ fn interfaces_and_the_membership_are_explained() {
         .for_each(ip);
     examine(&lan)
         .fails(&["interface"])
-        .says("problem", "is down");
+        .says("problem", "switched off");
     examine_under(&lan, &unchosen)
         .fails(&["interface"])
         .says("problem", "there is no network");
