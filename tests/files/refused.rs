@@ -180,14 +180,13 @@ fn containers(folder: &Studio, name: &str, stream: &[u8]) -> Vec<PathBuf> {
         ("mov", "-movflags +faststart"),
         ("mkv", "-f matroska"),
     ];
-    for (ending, options) in copies {
-        let path = folder.path(&format!("{name}.{ending}"));
-        let mut arguments = vec!["-i", bare.to_str().unwrap(), "-c", "copy"];
-        arguments.extend(options.split(' '));
+    paths.extend(copies.map(|(ending, _)| folder.path(&format!("{name}.{ending}"))));
+    let mut arguments = vec!["-i", bare.to_str().unwrap()];
+    for ((_, options), path) in copies.iter().zip(&paths[2..]) {
+        arguments.extend(["-c", "copy"].into_iter().chain(options.split(' ')));
         arguments.push(path.to_str().unwrap());
-        ffmpeg::try_run(&arguments).unwrap();
-        paths.push(path);
     }
+    ffmpeg::try_run(&arguments).unwrap();
     paths
 }
 
