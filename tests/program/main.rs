@@ -1,27 +1,26 @@
-//! Does the real program do what it says, in real time? The suites share their instruments, so they are compiled as one.
+//! Real-time tests of the program that need root or third-party software (`make test-lan`).
 //!
-//! * `cli`, `page`: what people and scripts see, on the loopback interface
-//! * `lan`, `takeover`, `repair`, `interop`: what is on the wire, between network namespaces
-//! * `friends`: the passphrase and its adversary, names, discovery, the doctor, missing listeners
-//! * `sources`, `outlets`: live sound, radio, announcements, loudness; the stream, Icecast, the bridge
-//! * `sound`, `insync`: what leaves a sound device
-//! * `systems`: the programs for Windows and the Raspberry Pi, emulated
+//! The suites are one executable, so that they are linked once. cargo-nextest runs each test in a process of its own.
 //!
-//! One suite: `cargo test --test program takeover::`.
+//! * `lan`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
+//! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
+//! * `loopback`: runs on the loopback interface that `make test` leaves out
+//! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
+//! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
+//! * `sound`, `insync`: the output of a sound device
+//! * `systems`: the builds for Windows and the Raspberry Pi, emulated
+//!
+//! Modules named `figures` and `soak` hold ignored tests, which `make figures` and `make soak` run.
+//!
+//! To run one suite: `cargo nextest run --test program takeover::`.
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
     reason = "tests of real processes read real clocks and sleep"
 )]
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
+#![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod apps;
-mod cli {
-    pub(crate) mod network;
-    pub(crate) mod pseudo_terminal;
-    pub(crate) mod sound;
-    pub(crate) mod support;
-}
 mod friends;
 mod insync;
 mod interop;
@@ -30,20 +29,7 @@ mod loopback;
 mod outlets;
 mod page;
 mod repair;
-#[path = "../../benches/figures/report.rs"]
-mod report;
 mod sound;
 mod sources;
 mod systems;
 mod takeover;
-
-/// Whether the full counts and the figures were asked for (`make proof`). CPU, memory and milliseconds are judged there only: a test has
-/// to pass on any machine.
-fn in_full() -> bool {
-    std::env::var_os("LANRADIO_PROOF").is_some_and(|value| value == "1")
-}
-
-/// How long or how often something is tried: in `make test`, and in `make proof`.
-fn times(test: usize, proof: usize) -> usize {
-    if in_full() { proof } else { test }
-}

@@ -42,8 +42,6 @@ mod environment;
 mod host_process;
 #[cfg(target_os = "linux")]
 mod net;
-#[cfg(target_os = "linux")]
-mod old_names;
 mod process;
 mod studio;
 mod wait;

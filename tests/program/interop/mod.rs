@@ -7,8 +7,6 @@
 //! The tests need root and those programs, with GStreamer's base and good plugins.
 
 mod figures;
-#[allow(unused_imports, reason = "temporary")]
-pub(crate) use testkit::alignment as judge;
 mod ours;
 mod theirs;
 pub(crate) mod tools;

@@ -5,9 +5,6 @@
 //!
 //! They need root, `ip`, `nft` and `ffmpeg`.
 
-mod old_paths;
-pub(crate) use old_paths::*;
-
 pub(crate) mod common;
 mod faults;
 mod figures;
@@ -20,4 +17,4 @@ mod soak;
 mod starting;
 mod stations;
 mod suffering;
-pub(crate) mod timing;
+mod timing;

@@ -97,20 +97,18 @@ fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_
         let line = below.find(|line| line.trim_start().starts_with(label));
         assert!(line.is_some_and(|line| line.contains(word)), "{text}");
     }
-    // The listener's own status line agrees.
+    // The listener logs its status line at the first loss, possibly before any burst has ended.
     let said = listeners[0].stderr();
     let live = said
         .lines()
         .rfind(|line| line.contains(" · the network loses "));
     println!("{live:?}");
     let live = live.unwrap();
-    assert!(
-        live.contains(" unicast, p99 ") && live.contains(" longest burst "),
-        "{live}"
-    );
+    assert!(live.contains(" unicast, p99 "), "{live}");
     let stats = listeners[0].events_named("stats").pop().unwrap();
     let bursts = stats["loss_bursts"].as_object().unwrap();
     let single = bursts["1"].as_u64().unwrap();
     assert!(single >= 20, "{stats}");
+    assert!(stats["longest_burst"].as_u64() >= Some(2), "{stats}");
     assert!(counted(&stats) >= all, "{stats}");
 }

@@ -8,9 +8,6 @@ use testkit::{Lan, TIMEOUT, now_ns, on, reference, run, wav};
 use super::common::{BUFFER, PLAIN, listen, song, wait_frames};
 use super::formats::play;
 
-#[allow(unused_imports, reason = "temporary")]
-pub(crate) use testkit::reference::deviations_ms;
-
 #[test]
 fn packets_leave_in_order_from_one_socket_and_nothing_else_is_on_the_media_port() {
     play_in_order(3);
