@@ -14,11 +14,7 @@ fn safe_song_survives_its_sender_and_the_leader() {
     let path = other.save(&scene.lan, "other");
     let guest = scene.spawn(scene.spare(0), &["send", &path]);
     let safe = guest.wait_event("safe");
-    for text in [
-        "\"song\"",
-        "your music joins the queue",
-        "other: copied to ",
-    ] {
+    for text in [" is on air with \"song\": your music", "other: copied to "] {
         wait_until(text, || guest.stderr().contains(text));
     }
     guest.signal(Signal::SIGKILL);

@@ -138,12 +138,16 @@ fn recoveries_ms() -> Vec<f64> {
     let written_ns = |host: usize, block| growth.written_ns(host - STEADY, block).unwrap();
     let recovery_ms = |outage: &outages::Outage| {
         let heard = scene.heard(outage.host);
-        let is_right = |block: usize| {
-            let at_ns = written_ns(outage.host, block);
-            let apart_ms = ms(at_ns - written_ns(STEADY, block)).abs();
-            at_ns >= outage.ending_ns && heard[block] == sent[block] && apart_ms <= IN_STEP_MS
+        let apart_ms = |block| ms(written_ns(outage.host, block) - written_ns(STEADY, block)).abs();
+        // The median ignores single late writes, which have nothing to do with the outage.
+        let has_recovered = |&first: &usize| {
+            let blocks = first..first + 25;
+            written_ns(outage.host, first) >= outage.ending_ns
+                && apart_ms(first) <= IN_STEP_MS
+                && heard[blocks.clone()] == sent[blocks.clone()]
+                && percentile(&blocks.map(apart_ms).collect::<Vec<_>>(), 50.0) <= IN_STEP_MS
         };
-        let first = (0..sent.len() - 25).find(|first| (*first..first + 25).all(is_right));
+        let first = (0..sent.len() - 25).find(has_recovered);
         let first = first.unwrap_or_else(|| panic!("{:?}: never in step again", outage.way));
         ms(written_ns(outage.host, first) - outage.ending_ns)
     };
