@@ -9,7 +9,6 @@
 
 pub(crate) mod scene;
 pub(crate) mod song;
-pub(crate) mod stalls;
 pub(crate) mod wire;
 mod wire_tests;
 
