@@ -74,10 +74,6 @@ impl Browser {
         browser
     }
 
-    pub(crate) fn open_by(driver: Command, dir: &Path, url: &str) -> Option<Browser> {
-        Some(Browser::open_with(driver, dir, url))
-    }
-
     fn ask(&self, command: &str, about: &Value) -> Value {
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(TIMEOUT))
