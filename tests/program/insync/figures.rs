@@ -30,7 +30,7 @@ fn offset_between_rooms() {
     let takeovers = scene.phase("through ten takeovers", |scene| {
         for _ in 0..10 {
             scene.kill_leader();
-            play_for(5);
+            play_for(4);
         }
     });
     let moved_ns = clock_setting_ns() - clock_before_ns;
@@ -45,7 +45,7 @@ fn offset_between_rooms() {
         (&calm, "for 30 s, from 20 s after their start"),
         (
             &takeovers,
-            "while the leader is killed ten times, 5 s apart",
+            "while the leader is killed ten times, 4 s apart",
         ),
     ] {
         let pairs = run.pairs(phase);

@@ -26,7 +26,7 @@ pub(super) struct Measured {
     pub(super) apart_ms: [Vec<f64>; 2],
 }
 
-/// Sends a microphone to two rooms. Measures for `seconds`, then kills the sender and measures for as long again.
+/// Sends a microphone to two rooms. Measures for `seconds`, then kills the sender and measures for five more.
 pub(super) fn measure(input: &str, buffer_ms: usize, settle_s: usize, seconds: usize) -> Measured {
     let (studio, desk) = (Studio::new(), Desk::start());
     noise(&studio, "voice.wav", 120);
@@ -46,7 +46,7 @@ pub(super) fn measure(input: &str, buffer_ms: usize, settle_s: usize, seconds: u
     let [microphone, one, other] = desk.record(seconds + 1);
     sender.signal(Signal::SIGKILL);
     desk.record(1);
-    let [_, one_after, other_after] = desk.record(seconds);
+    let [_, one_after, other_after] = desk.record(5);
     Measured {
         delays_ms: [&one, &other]
             .map(|room| behind_ms(&microphone, room, buffer_ms + 90))

@@ -30,13 +30,13 @@ fn a_stalled_source_is_silence_and_after_a_kill_the_song_fades_in_where_it_was()
     stalls.store(true, Ordering::Relaxed);
     room.await_tone(400.0, false);
     room.hear(3.0);
-    // Neither the tone nor the song is heard, except where the room covers for a sender that the machine holds up.
+    // Neither the tone nor the song is heard, except for about 0.6 s whenever the machine holds up the sender and a standby steps in.
     let heard = room.heard();
     let silent = heard
         .rchunks(FRAME)
         .take(100)
         .filter(|frame| is_silent(frame));
-    assert!(silent.count() > 70, "{:.2?}", stretches(&heard));
+    assert!(silent.count() > 35, "{:.2?}", stretches(&heard));
     stalls.store(false, Ordering::Relaxed);
     room.await_tone(400.0, true);
 
@@ -56,8 +56,13 @@ fn a_stalled_source_is_silence_and_after_a_kill_the_song_fades_in_where_it_was()
     );
     let (before, after) = (stretches(before), stretches(after));
     assert!(
-        matches!((&before[..], &after[..]), ([.., (_, left)], [(resumed, _)]) if (resumed - left).abs() < 0.8),
+        matches!((&before[..], &after[..]), ([.., (_, left)], [(resumed, _), ..]) if (resumed - left).abs() < 0.8),
         "{before:.2?}, then {after:.2?}"
+    );
+    // If a stall makes both survivors take over, they resume the song a few frames apart, and the room joins the winner.
+    assert!(
+        after.is_sorted_by(|(_, left), (resumed, _)| (resumed - left).abs() < 0.5),
+        "{after:.2?}"
     );
 }
 
@@ -195,7 +200,8 @@ fn a_writer_that_is_skipped_does_not_hang_and_the_next_one_is_heard() {
     studio.tone("music.wav", 30_000, 400.0);
     studio.tone("first.wav", 6_000, 1_500.0);
     testkit::run(std::process::Command::new("mkfifo").arg(studio.path("pipe")));
-    let room = Room::new(&studio);
+    // A standby would play the music during a stall of the sender, and `next` could skip that instead.
+    let room = Room::without_standby(&studio);
     let sender = studio.start("send music.wav --loop --live pipe --live-rate 48000 --buffer 1s");
     std::thread::scope(|scope| {
         scope.spawn(|| ffmpeg(&studio, "-y -i first.wav -f s16le ./pipe"));

@@ -198,7 +198,7 @@ const HALF: i64 = 12;
 const PHASES: usize = 1_024;
 
 /// `sound` between its samples: a windowed sinc of 24 taps, from a table.
-fn interpolated(sound: &[f32], at: f64) -> f64 {
+pub(super) fn interpolated(sound: &[f32], at: f64) -> f64 {
     static TABLE: LazyLock<Vec<[f64; 2 * HALF as usize]>> = LazyLock::new(|| {
         (0..=PHASES)
             .map(|phase| taps(phase as f64 / PHASES as f64))

@@ -26,8 +26,8 @@ const MOST_OFF_PPM: f64 = 1_000.0;
 const IN_PLACE_S: f64 = 0.1;
 /// No underrun explains sound that is further from its place than this.
 const OUT_OF_ORDER_S: f64 = 0.6;
-/// The share of the expected sound that has to be right.
-const MAJORITY: f64 = 0.7;
+/// The share of the expected sound that has to be right. A stall of 200 ms costs about half a second.
+const MAJORITY: f64 = 0.6;
 
 /// The song as interleaved samples at 48 kHz.
 pub fn samples(seconds: usize) -> Vec<i16> {
