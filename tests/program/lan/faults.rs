@@ -222,8 +222,8 @@ pub(super) fn stall_the_sender(buffer_ms: usize) -> CatchUp {
         late_ms[resumed] > buffer_ms as f64 / 2.0,
         "frames that listeners could still play were skipped"
     );
-    // Frames that left close to their play time may have come too late.
-    let overdue = (resumed..frames.len()).filter(|at| late_ms[*at] > 0.9 * buffer_ms as f64);
+    // Frames that left close to their play time may have come too late. That includes one that the stop caught just before it was sent.
+    let overdue = (0..frames.len()).filter(|at| late_ms[*at] > 0.9 * buffer_ms as f64);
     let at_risk = skipped
         .clone()
         .chain(overdue.map(|at| offsets[at] as usize))
@@ -234,11 +234,13 @@ pub(super) fn stall_the_sender(buffer_ms: usize) -> CatchUp {
     }
     for (host, listener) in (1..).zip(&on_air.listeners) {
         missed_between(&on_air, host, &expected, &skipped, &at_risk);
-        // `late` may be higher, because it also counts repairs of the skipped frames.
-        let [concealed, late] = ["concealed", "late"].map(|field| listener.last_stat(field));
-        assert!(
-            concealed <= skipped.len() as u64 + late,
-            "listener {host} concealed {concealed} frames, but {skipped:?} were skipped and {late} late"
+        // A skipped frame counts as late if a repair of it still arrives, and otherwise as lost.
+        let [concealed, late, lost] =
+            ["concealed", "late", "lost"].map(|field| listener.last_stat(field));
+        assert_eq!(
+            concealed,
+            late + lost,
+            "listener {host}: {late} late, {lost} lost"
         );
     }
 
