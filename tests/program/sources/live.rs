@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use nix::sys::signal::Signal;
-use testkit::Studio;
 use testkit::sound::{tone, wav};
+use testkit::{Studio, wait_until};
 
 use super::signal::{FRAME, Room, SECOND, card, ffmpeg, is_silent, levels, rising, stretches};
 
@@ -28,15 +28,13 @@ fn a_stalled_source_is_silence_and_after_a_kill_the_song_fades_in_where_it_was()
     room.await_tone(400.0, true);
 
     stalls.store(true, Ordering::Relaxed);
-    room.await_tone(400.0, false);
-    room.hear(3.0);
-    // Neither the tone nor the song is heard, except for about 0.6 s whenever the machine holds up the sender and a standby steps in.
-    let heard = room.heard();
-    let silent = heard
-        .rchunks(FRAME)
-        .take(100)
-        .filter(|frame| is_silent(frame));
-    assert!(silent.count() > 35, "{:.2?}", stretches(&heard));
+    // A standby plays the song for a moment whenever the machine holds up the sender. A sender that gave way to the song itself would
+    // never leave two seconds of silence.
+    wait_until("two seconds of silence", || {
+        room.hear(0.1);
+        let heard = room.heard();
+        heard.len() > 2 * SECOND && is_silent(&heard[heard.len() - 2 * SECOND..])
+    });
     stalls.store(false, Ordering::Relaxed);
     room.await_tone(400.0, true);
 
