@@ -42,13 +42,15 @@ mod soak {
         let studio = Studio::new();
         let path = repeated(&studio, ("hour.mp3", &["-b:a", "192k"]), 60.0, 60);
         let (_, sender) = first_packet(&studio, &path);
-        // All of it is encoded once the peak has not grown for ten seconds.
+        // All of it is encoded once the peak has not grown for a minute. Encoding is paced, so it grows slowly.
         let (mut peak_mib, mut still) = (0.0, 0);
-        while still < 10 {
+        while still < 60 {
             std::thread::sleep(Duration::from_secs(1));
             let now = sender.peak_memory_kib() as f64 / 1024.0;
-            still = if now > peak_mib + 0.1 { 0 } else { still + 1 };
-            peak_mib = now;
+            still += 1;
+            if now > peak_mib + 0.1 {
+                (peak_mib, still) = (now, 0);
+            }
         }
         assert!(
             (50.0..=70.0).contains(&peak_mib),
