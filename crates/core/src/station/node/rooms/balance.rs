@@ -28,21 +28,35 @@ pub struct RoomCommand {
 #[derive(Debug, Default)]
 pub(super) struct Weights {
     rooms: BTreeMap<NodeId, Level>,
+    /// The heaviest room that was turned to 0 with all the others. If it leaves before they come back, they must not take its level.
+    heaviest_at_zero: u16,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Level {
     percent: u16,
-    /// Unless `is_scaled`, the last volume above 0, which stands in when a released node turns the rooms down one by one.
+    /// Unless set by a change of all rooms, the last volume above 0, which stands in when a released node turns the rooms down one by one.
     weight: Option<u16>,
-    /// The room has not been changed on its own since the last change of all rooms.
-    is_scaled: bool,
+    set_by: SetBy,
+}
+
+/// Where a room's volume comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SetBy {
+    /// The room had it when it was first heard.
+    Start,
+    AllRooms,
+    OwnChange,
 }
 
 impl Weights {
     /// A room has this volume. It has a `weight` if the volume comes from a change of all rooms.
     pub(super) fn handle_volume(&mut self, room: NodeId, percent: u16, weight: Option<Weight>) {
         if let Some(Weight(weight)) = weight {
+            self.heaviest_at_zero = match percent {
+                0 => self.heaviest_at_zero.max(weight),
+                _ => 0,
+            };
             return self.set_scaled(room, percent, weight);
         }
         let known = self.rooms.get(&room);
@@ -54,7 +68,7 @@ impl Weights {
             weight: (percent > 0)
                 .then_some(percent)
                 .or(known.and_then(|known| known.weight)),
-            is_scaled: false,
+            set_by: known.map_or(SetBy::Start, |_| SetBy::OwnChange),
         };
         self.rooms.insert(room, level);
     }
@@ -63,7 +77,7 @@ impl Weights {
         let level = Level {
             percent,
             weight: Some(weight),
-            is_scaled: true,
+            set_by: SetBy::AllRooms,
         };
         self.rooms.insert(room, level);
     }
@@ -85,7 +99,10 @@ impl Weights {
         // The same `number` gives the same commands, so a repeated request runs once in each room.
         let number_for = |room: NodeId| number.wrapping_add(room.0);
         let weights = self.of(rooms);
-        let heaviest = weights.iter().copied().max().unwrap_or_default();
+        let mut heaviest = weights.iter().copied().max().unwrap_or_default();
+        if heaviest > 0 && rooms.iter().all(|(_, volume)| volume.percent == 0) {
+            heaviest = heaviest.max(self.heaviest_at_zero);
+        }
         let level = match change {
             _ if rooms.len() < 2 => None,
             VolumeChange::Mute(_) => None,
@@ -126,9 +143,24 @@ impl Weights {
     /// The weight of each room.
     fn of(&self, rooms: &[(NodeId, Volume)]) -> Vec<u16> {
         let percents = rooms.iter().map(|(_, volume)| volume.percent);
-        let all_scaled = (rooms.iter())
-            .all(|(room, _)| self.rooms.get(room).is_some_and(|level| level.is_scaled));
-        if !all_scaled && percents.clone().any(|percent| percent > 0) {
+        let set_by = |room| {
+            self.rooms
+                .get(room)
+                .map_or(SetBy::Start, |level| level.set_by)
+        };
+        let all_scaled = rooms
+            .iter()
+            .all(|(room, _)| set_by(room) == SetBy::AllRooms);
+        let all_at_zero = percents.clone().all(|percent| percent == 0);
+        // A room that joins after all rooms were turned to 0 says nothing about their balance.
+        let only_newcomers_play = rooms.iter().all(|(room, volume)| match set_by(room) {
+            SetBy::Start => true,
+            SetBy::AllRooms => volume.percent == 0,
+            SetBy::OwnChange => false,
+        }) && rooms
+            .iter()
+            .any(|(room, _)| set_by(room) == SetBy::AllRooms);
+        if !(all_scaled || all_at_zero || only_newcomers_play) {
             return percents.collect();
         }
         let known = rooms.iter().map(|(room, _)| self.rooms.get(room)?.weight);

@@ -235,3 +235,37 @@ fn muted_rooms_stay_muted() {
     assert_eq!(house.turn_all(1, To(80)), [80, 20]);
     assert_eq!(muted(&house), [false, false]);
 }
+
+#[test]
+fn room_that_joins_during_the_silence_does_not_keep_the_others_silent() {
+    let mut house = House::new(&[90, 10]);
+    house.turn_all(0, To(0));
+    house.join(Some(50));
+    assert_eq!(house.turn_all(0, To(90)), [90, 10, 50]);
+}
+
+#[test]
+fn room_that_was_at_zero_on_its_own_stays_there_when_another_joins() {
+    let mut house = House::new(&[90, 10]);
+    house.turn_one(0, 1, To(0));
+    house.join(Some(50));
+    assert_eq!(house.turn_all(0, To(45)), [45, 0, 25]);
+}
+
+#[test]
+fn quiet_room_stays_quiet_if_the_loud_one_restarts_during_the_silence() {
+    let (hall, bedroom, restarted) = (NodeId(1), NodeId(2), NodeId(3));
+    let mut weights = Weights::default();
+    weights.handle_volume(hall, 0, Some(Weight(90)));
+    weights.handle_volume(bedroom, 0, Some(Weight(10)));
+    weights.handle_volume(restarted, 0, None);
+    let silent = Volume {
+        percent: 0,
+        is_muted: false,
+    };
+    let commands = weights.plan(1, &[(bedroom, silent), (restarted, silent)], To(90));
+    assert_eq!(
+        Vec::from_iter(commands.iter().map(|command| command.change)),
+        [To(10), To(10)]
+    );
+}
