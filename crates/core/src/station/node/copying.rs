@@ -56,9 +56,10 @@ pub(super) struct Copying {
     vain: BTreeMap<TrackId, Vain>,
 }
 
-/// The requests for one plan, none of which has succeeded yet.
+/// The requests to one node for one plan, none of which has succeeded yet.
 #[derive(Clone, Copy, Debug)]
 struct PlanRequests {
+    from: SocketAddr,
     digest: PlanDigest,
     count: u32,
     last_at: Instant,
@@ -194,11 +195,15 @@ impl Node {
             return None;
         }
         let from = following.http?;
-        let failed = self.copying.plan.filter(|asked| asked.digest == digest);
+        let failed = self
+            .copying
+            .plan
+            .filter(|asked| (asked.from, asked.digest) == (from, digest));
         if let Some(at) = failed.map(PlanRequests::again_at).filter(|at| now < *at) {
             return Some(at);
         }
         self.copying.plan = Some(PlanRequests {
+            from,
             digest,
             count: failed.map_or(1, |failed| failed.count.saturating_add(1)),
             last_at: now,
