@@ -31,6 +31,8 @@ const VOTES_FOR_S24_IN_32: u32 = 256;
 /// Right windows in a row that end the muting. Each relapse doubles the number, so that borderline input does not flap.
 const RECOVERY_WINDOWS: u32 = 16;
 const MAX_RECOVERY_WINDOWS: u32 = 512;
+/// After this many windows without muting, earlier relapses are forgotten.
+const FORGET_WINDOWS: u32 = 2 * MAX_RECOVERY_WINDOWS;
 
 /// A change that the user should be told about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +54,8 @@ pub struct FormatGuard {
     steps: Steps,
     state: State,
     recovery_windows: u32,
+    /// Windows since the input was last muted.
+    passed_windows: u32,
     notice: Option<Notice>,
 }
 
@@ -89,6 +93,7 @@ impl FormatGuard {
             steps: Steps::default(),
             state: State::Passing,
             recovery_windows: RECOVERY_WINDOWS,
+            passed_windows: 0,
             notice: None,
         }
     }
@@ -148,6 +153,9 @@ impl FormatGuard {
                 let mut muted = Muted::default();
                 muted.vote(guess);
                 self.state = State::Muted(muted);
+                if std::mem::take(&mut self.passed_windows) >= FORGET_WINDOWS {
+                    self.recovery_windows = RECOVERY_WINDOWS;
+                }
             }
             (Verdict::Right, State::Muted(muted)) => {
                 muted.right_windows += 1;
@@ -160,7 +168,10 @@ impl FormatGuard {
             }
             (Verdict::Unclear, State::Muted(muted)) => muted.right_windows = 0,
             (Verdict::Silent, State::Muted(_)) => {}
-            (Verdict::Right | Verdict::Unclear | Verdict::Silent, _) => self.state = State::Passing,
+            (Verdict::Right | Verdict::Unclear | Verdict::Silent, _) => {
+                self.passed_windows = self.passed_windows.saturating_add(1);
+                self.state = State::Passing;
+            }
         }
         self.close_window(out);
     }

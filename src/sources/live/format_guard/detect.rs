@@ -6,9 +6,9 @@
 //! * the bytes have the exponent pattern of floats; or
 //! * the samples are unpredictable as stated, but predictable in another format.
 //!
-//! Some mistakes leave no such evidence, and none of them turns sound into noise: a wrong rate, mono input, `s16le` read as `s32le`, or
-//! 16-bit sound that is padded to `s32le` and read as `s16le`. Random bytes pass as white noise. The converse also holds: full-scale white
-//! noise on the left beside other sound on the right is, bit for bit, that sound in `s32le`, and is judged wrong.
+//! Some mistakes leave no such evidence, and none of them turns sound into noise: a wrong rate, mono input, or `s16le` read as `s32le`.
+//! Random bytes pass as white noise. The converse also holds: full-scale white noise on the left beside other sound on the right is, bit
+//! for bit, that sound in `s32le`, and is judged wrong.
 //!
 //! All levels are fractions of full scale.
 
@@ -87,6 +87,9 @@ pub(super) fn judge(window: &[u8], stated: SampleFormat, may_grow: bool) -> Verd
     let Some(mut channels) = Channel::pair(window, stated) else {
         return Verdict::Unclear;
     };
+    if stated == S16 && is_padded_to_32_bits(window, &channels) {
+        return Verdict::Wrong(Guess::Format(S32));
+    }
     if stated == S16 && carries_into_right(window, &channels) {
         return Verdict::Wrong(Guess::Format(narrowest(window, S32)));
     }
@@ -106,6 +109,17 @@ pub(super) fn judge(window: &[u8], stated: SampleFormat, may_grow: bool) -> Verd
         None if is_loud_noise || possible_floats.is_some() => Verdict::Unclear,
         None => Verdict::Right,
     }
+}
+
+/// True if `s16le` is really 16-bit sound padded to `s32le`, as from a CD at full volume.
+///
+/// The padding then reads as a left channel of exact zeros, and both real channels alternate on the right. Sound that really is on the
+/// right only does not become much smoother when every other sample is left out.
+fn is_padded_to_32_bits(window: &[u8], [left, right]: &[Channel; 2]) -> bool {
+    left.min == 0.0
+        && left.max == 0.0
+        && right.is_varied()
+        && fit_error(window, S32).is_some_and(|error| error.max(FLOOR) < right.error / 3.0)
 }
 
 /// True if the left channel of `s16le` is the low half of very quiet 32-bit samples, as at the start of a fade-in.

@@ -366,3 +366,26 @@ fn stray_invalid_float_becomes_one_silent_sample() {
         (0.0, 2 * PAIRS, vec![])
     );
 }
+
+#[test]
+fn sixteen_bit_sound_padded_to_32_bits_is_muted_and_named() {
+    for (name, sound) in [("music", music()), ("tone", tone(440.0, 0.125))] {
+        let (heard, notices) = play(&encode(&in_16_bits(&sound), S32), S16, 4_096);
+        assert_eq!(notices, [Notice::Muted(Guess::Format(S32))], "{name}");
+        // A hi-hat is as rough either way, so the music is recognised only after the first one.
+        let second_half = &heard[heard.len() / 2..];
+        assert!(second_half.iter().all(|sample| *sample == 0.0), "{name}");
+    }
+}
+
+#[test]
+fn rare_glitches_do_not_make_the_silences_longer() {
+    let glitch = encode(&music(), S32);
+    let good = encode(&tone(1_000.0, 0.5), S16).repeat(60);
+    let mut guard = FormatGuard::new(S16);
+    let heard = [(); 4].map(|()| {
+        guard.handle_bytes(&glitch);
+        loud(&guard.handle_bytes(&good))
+    });
+    assert!(heard[3].abs_diff(heard[0]) < 1_000, "{heard:?}");
+}
