@@ -174,7 +174,7 @@ impl Participant {
                 self.ask_for_stations();
                 self.notice_own_end(now, console);
                 if self.has_added()? && !std::mem::replace(&mut self.leaving, true) {
-                    console.note("added: the station plays it after this command exits");
+                    console.note("added; the station no longer needs this computer to play it");
                     self.leave(console);
                     self.act(console);
                 }

@@ -466,7 +466,7 @@ impl Session {
         {
             self.warn(
                 console,
-                &format!("{error}. The previous keys stay in use until then"),
+                &format!("{error}. The previous passphrase stays in use until the file is fixed"),
             );
         }
         self.strangers.handle_timeout(self.clock.now());

@@ -64,7 +64,7 @@ impl FromStr for Mount {
                 path: uri.path().to_owned(),
             })
         };
-        read().ok_or_else(|| "write the server as icecast://USER@HOST:PORT/MOUNT, such as icecast://source@radio.example:8000/school.opus".into())
+        read().ok_or_else(|| "use the form icecast://USER@HOST:PORT/MOUNT, such as icecast://source@radio.example:8000/school.opus".into())
     }
 }
 

@@ -110,27 +110,29 @@ pub enum Repeat {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum Refusal {
     /// There is nothing that it could be about.
-    #[error("nothing plays")]
+    #[error("nothing is playing")]
     NothingPlays,
     /// It may have been played, or taken out by somebody else.
     #[error("this song is not in the queue any more")]
     NoSuchSong,
     /// Only its title is left.
-    #[error("nobody holds this song any more; add it again")]
+    #[error("no computer has a copy of this song any more; add it again")]
     NotHeld,
     /// The computer that is meant has no loudspeaker that plays.
-    #[error("no music is heard there: lanradio volume lists the rooms")]
+    #[error("that computer is not a listening room; `lanradio volume` lists the rooms")]
     NoRoom,
     /// Nobody leads, or the leader does not answer.
-    #[error("no computer has answered for the station; try again")]
+    #[error("the station did not respond; try again")]
     NoAnswer,
     /// That place is far beyond what is encoded of the song.
-    #[error("the song is not ready that far yet; seek in steps of 15 minutes, or try again later")]
+    #[error(
+        "that part of the song has not been encoded yet; seek in steps of 15 minutes, or try again later"
+    )]
     NotReady,
     /// Live sound comes before the queue.
     #[error("live sound is on air; skip it first (lanradio next)")]
     Live,
     /// No more can wait.
-    #[error("too many announcements wait; try again when one is over")]
+    #[error("too many announcements are waiting; try again after one has played")]
     TooManyVoices,
 }
