@@ -223,14 +223,15 @@ fn samples_are_heard_when_the_table_says() {
 }
 
 #[test]
-fn thirty_days_pass_without_a_sample_missing_or_too_many() {
+fn days_pass_without_a_sample_missing_or_too_many() {
+    let days = std::env::var_os("LANRADIO_SOAK").map_or(2, |_| 30);
     for (slow_ppm, station_ppm) in [(420.0, -150.0)] {
         let device = Device::new(slow_ppm, Noise::Excursions(1_000.0), 5);
         let mut room = Room::new(device, None, station_ppm);
         room.run(30);
         let (missing, cuts) = (room.missing, room.cuts);
         room.most_queued = 0;
-        for _ in 0..30 {
+        for _ in 0..days {
             let day = room.run(86_400);
             assert_eq!(day.len(), 86_400 * 50);
             assert!(worst(&day[50 * 300..]) < 500.0, "{} us", worst(&day));
