@@ -1,7 +1,7 @@
 //! Black-box tests of the command line: exit codes, messages, variables, events and files.
 //!
 //! Each test drives the real binary on the loopback interface, with a group and ports of its own. They need no root and no
-//! program but ffmpeg. Packets on a real network and sound devices are tested in `tests/program`.
+//! program but ffmpeg. Packets on a real network and sound devices are tested in `tests/lan`.
 #![cfg(target_os = "linux")]
 #![allow(
     clippy::disallowed_methods,

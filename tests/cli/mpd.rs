@@ -1,6 +1,6 @@
 //! The MPD server's answers to bad requests.
 //!
-//! Real clients are tested in `tests/program/apps`.
+//! Real clients are tested in `tests/lan/apps`.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

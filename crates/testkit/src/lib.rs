@@ -35,6 +35,7 @@ pub mod recording;
 pub mod reference;
 pub mod seed;
 pub mod sound;
+pub mod sound_server;
 pub mod wav;
 
 mod environment;

@@ -18,7 +18,7 @@
 //! When callbacks come is another matter. They come as soon as there is room for a period, or later, or with the one before
 //! them if there is room for two; but for whole periods, the earliest ones of each second lie on a straight line to 0.1 ms, to 0.5 ms on
 //! a busy machine, whatever the server tells. So the slope is that of two parallel lines, through what is told and through the
-//! earliest callbacks. How well that works is measured in `tests/program/insync`, by a recording of four devices.
+//! earliest callbacks. How well that works is measured in `tests/lan/insync`, by a recording of four devices.
 //!
 //! A stream that ran empty begins anew: its first callback says that nothing is queued. Until those after it are known it goes on where
 //! it was. If the device moves without saying so (another sink), callbacks and what is told are off by the same, or what is told stays at

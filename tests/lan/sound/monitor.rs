@@ -4,7 +4,7 @@ use serde_json::Value;
 use testkit::recording::song::{self, Playback};
 use testkit::{Studio, named};
 
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, device_states, start};
 
 #[test]

@@ -15,7 +15,6 @@ mod monitor;
 mod pausing;
 mod playing;
 mod returning;
-pub(crate) mod server;
 
 use std::process::Command;
 
@@ -23,7 +22,7 @@ use serde_json::Value;
 use testkit::recording::song::Playback;
 use testkit::{Process, Studio, binary, named, require_root, wait_until};
 
-use server::{RATE, Recorder, Server};
+use testkit::sound_server::{RATE, Recorder, Server};
 
 /// Sends what `song::write` wrote, with a buffer that outlasts the stalls of a busy machine.
 const SEND_SONG: &str = "send song.wav --buffer 1s";

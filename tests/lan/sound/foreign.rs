@@ -8,7 +8,7 @@ use testkit::network::heckle;
 use testkit::recording::song::{self, Playback};
 use testkit::{Studio, named};
 
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 use crate::sound::start;
 
 /// Sends the song in real time as 20 ms packets of source 9, then an RTCP BYE.

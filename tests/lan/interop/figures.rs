@@ -4,7 +4,7 @@ use testkit::Lan;
 
 use super::ours::play_to_others;
 use super::theirs::{ffmpeg, gstreamer, restarts};
-use crate::lan::common::DEFAULT_BUFFER_MS;
+use crate::network::common::DEFAULT_BUFFER_MS;
 
 #[test]
 #[ignore = "measured by make figures"]

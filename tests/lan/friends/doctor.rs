@@ -12,7 +12,7 @@ use serde_json::Value;
 use testkit::{Finished, Lan, Studio, inside, ip_inside};
 
 use super::{OWN_MOUNTS, json, listener, run_under, sender};
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 
 const DOCTOR: &str = "doctor --json --duration 2s";
 /// The doctor's host.
@@ -345,7 +345,7 @@ fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
 fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
     let studio = Studio::new();
     let (source, plugin) = (
-        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/program/friends/card.c"),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/friends/card.c"),
         studio.path("card.so"),
     );
     testkit::run(

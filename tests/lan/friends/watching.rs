@@ -6,7 +6,7 @@ use nix::sys::signal::Signal;
 use testkit::{Process, Studio, named, require, wait_until};
 
 use super::{http, json, said_after, text};
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 
 fn on_air() -> (Studio, Process) {
     let studio = Studio::new();

@@ -5,7 +5,7 @@ use testkit::music::{self, Music};
 use testkit::{Lan, Process, alignment, wav};
 
 use super::tools;
-use crate::lan::common::BUFFER_MS;
+use crate::network::common::BUFFER_MS;
 
 /// How many seconds of a stream are recorded.
 const LISTENED_S: u64 = 5;

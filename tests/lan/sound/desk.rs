@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use testkit::measure::find;
 use testkit::{Process, Studio};
 
-use super::server::{RATE, Server, null_sink};
+use testkit::sound_server::{RATE, Server, null_sink};
 
 const MAP: &str = "aux0,aux1,aux2";
 

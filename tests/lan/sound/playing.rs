@@ -5,7 +5,7 @@ use serde_json::Value;
 use testkit::recording::song::{self, Playback};
 use testkit::{Process, Studio, named, wait_until};
 
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, command, device_states, start};
 
 const SECONDS: usize = 6;

@@ -9,7 +9,7 @@ use testkit::measure::percentile;
 use testkit::recording::{fidelity, song};
 use testkit::{Studio, named};
 
-use super::server::{RATE, Server};
+use testkit::sound_server::{RATE, Server};
 use super::{foreign, in_a_browser, microphone, start};
 
 #[test]

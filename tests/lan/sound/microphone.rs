@@ -7,7 +7,7 @@ use testkit::measure::percentile;
 use testkit::{Process, Studio, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
-use super::server::Server;
+use testkit::sound_server::Server;
 use super::start;
 use crate::sources::signal::Room;
 

@@ -2,7 +2,7 @@
 //!
 //! The suites are one executable, so that they are linked once. cargo-nextest runs each test in a process of its own.
 //!
-//! * `lan`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
+//! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `make test` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
@@ -12,7 +12,7 @@
 //!
 //! Modules named `figures` and `soak` hold ignored tests, which `make figures` and `make soak` run.
 //!
-//! To run one suite: `cargo nextest run --test program takeover::`.
+//! To run one suite: `cargo nextest run --test lan takeover::`.
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
@@ -24,7 +24,7 @@ mod apps;
 mod friends;
 mod insync;
 mod interop;
-mod lan;
+mod network;
 mod loopback;
 mod outlets;
 mod page;

@@ -5,7 +5,7 @@ use std::fs;
 use testkit::recording::song;
 use testkit::{Studio, named};
 
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, start};
 
 #[test]

@@ -8,7 +8,7 @@ use testkit::recording::programme::{NOISE, SINE};
 use crate::insync::bus::PLAYERS;
 use crate::insync::grid::Grid;
 use crate::insync::scene::Evidence;
-use crate::sound::server::RATE;
+use testkit::sound_server::RATE;
 
 /// A part of a run that is judged.
 #[derive(Clone, Debug)]

@@ -12,7 +12,7 @@ use super::{start, wait_sound};
 /// What one of its four cores of 1 GHz does in a second, in millions, if it takes two cycles for each instruction.
 const OF_A_CORE: f64 = 500.0;
 const SONG_S: f64 = 15.0;
-const PLUGIN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/program/systems/count.c");
+const PLUGIN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/systems/count.c");
 
 fn counted(lan: &Lan, system: &str, arguments: &[&str]) -> Process {
     let (plugin, counts) = (lan.path("count.so"), lan.path("counts"));

@@ -13,7 +13,7 @@ use nix::fcntl::{FcntlArg, fcntl};
 use testkit::{now_ns, wait_until};
 
 use crate::insync::lines::Curve;
-use crate::sound::server::{RATE, Server, null_sink};
+use testkit::sound_server::{RATE, Server, null_sink};
 
 /// So many nodes can play.
 pub(crate) const PLAYERS: usize = 4;

@@ -6,7 +6,7 @@ use nix::sys::signal::Signal;
 use testkit::{Host, Lan, Process, alignment, music, require, wait_until};
 
 use super::tools;
-use crate::lan::common::BUFFER;
+use crate::network::common::BUFFER;
 
 /// The settings for a player that cannot read a description: address, port, payload type, encoding, clock rate.
 fn parse(sdp: &str) -> [String; 5] {

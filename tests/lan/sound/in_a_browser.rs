@@ -5,7 +5,7 @@ use testkit::sound::tone;
 use testkit::{Process, Studio, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
-use super::server::RATE;
+use testkit::sound_server::RATE;
 use crate::page::browser::Browser;
 use crate::sources::signal::{card, levels};
 

@@ -7,7 +7,7 @@ use testkit::recording::follow::{Heard, follow};
 use testkit::recording::programme::{self, NOISE};
 
 use crate::insync::bus::{Bus, PLAYERS};
-use crate::sound::server::RATE;
+use testkit::sound_server::RATE;
 
 /// How many samples each player is late, the second one half a sample more.
 const LATE: [usize; PLAYERS] = [0, 24, 480, 2_405];

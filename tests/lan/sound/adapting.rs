@@ -9,7 +9,7 @@ use serde_json::Value;
 use testkit::Studio;
 use testkit::recording::song::{self, Playback};
 
-use crate::sound::server::Server;
+use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, start};
 
 #[test]

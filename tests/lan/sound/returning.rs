@@ -6,7 +6,7 @@ use nix::sys::signal::Signal;
 use testkit::recording::song::{self, Playback};
 use testkit::{Process, Studio, wait_until};
 
-use crate::sound::server::{RATE, Server};
+use testkit::sound_server::{RATE, Server};
 use crate::sound::{SEND_SONG, await_song, device_states, start};
 
 fn listen(studio: &Studio, server: &Server) -> Process {

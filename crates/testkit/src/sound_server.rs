@@ -14,13 +14,13 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use testkit::{TIMEOUT, require, run, wait_until};
+use crate::{TIMEOUT, require, run, wait_until};
 
 /// Frames of a recording a second, and values of a frame.
-pub(crate) const RATE: usize = 48_000;
+pub const RATE: usize = 48_000;
 
 /// A sound server that can be killed, stopped and started again.
-pub(crate) struct Server {
+pub struct Server {
     dir: PathBuf,
     modules: Vec<String>,
     child: Option<Child>,
@@ -28,12 +28,12 @@ pub(crate) struct Server {
 
 impl Server {
     /// A folder for a server that does not run yet, and will have one null sink `lr`.
-    pub(crate) fn prepare() -> Server {
+    pub fn prepare() -> Server {
         Server::prepare_with(&["lr"])
     }
 
     /// The same with null sinks of these names, of which the first is the default one.
-    pub(crate) fn prepare_with(sinks: &[&str]) -> Server {
+    pub fn prepare_with(sinks: &[&str]) -> Server {
         Server::prepare_loading(
             sinks
                 .iter()
@@ -43,8 +43,8 @@ impl Server {
     }
 
     /// The same with modules of one's own, in the order in which they are to be loaded.
-    pub(crate) fn prepare_loading(modules: Vec<String>) -> Server {
-        let number = std::process::id() ^ testkit::seed::fresh() as u32;
+    pub fn prepare_loading(modules: Vec<String>) -> Server {
+        let number = std::process::id() ^ crate::seed::fresh() as u32;
         let dir = std::env::temp_dir().join(format!("lr-{number:08x}"));
         fs::create_dir(&dir).unwrap();
         fs::set_permissions(&dir, fs::Permissions::from_mode(0o700)).unwrap();
@@ -69,19 +69,19 @@ impl Server {
     }
 
     /// A server that runs, with one null sink `lr`.
-    pub(crate) fn start() -> Server {
+    pub fn start() -> Server {
         Server::start_with(&["lr"])
     }
 
     /// A server that runs, with null sinks of these names.
-    pub(crate) fn start_with(sinks: &[&str]) -> Server {
+    pub fn start_with(sinks: &[&str]) -> Server {
         let mut server = Server::prepare_with(sinks);
         server.run();
         server
     }
 
     /// Starts the server (again) and waits until it answers.
-    pub(crate) fn run(&mut self) {
+    pub fn run(&mut self) {
         ["pulseaudio", "pactl", "parec"]
             .into_iter()
             .for_each(require);
@@ -89,7 +89,7 @@ impl Server {
     }
 
     /// The same, where there may be no sound server to start.
-    pub(crate) fn try_run(&mut self) -> Result<(), String> {
+    pub fn try_run(&mut self) -> Result<(), String> {
         assert!(self.child.is_none(), "it runs already");
         let _ = fs::remove_file(self.socket());
         let mut command = Command::new("pulseaudio");
@@ -157,7 +157,7 @@ impl Server {
     }
 
     /// Kills it, as a crash would.
-    pub(crate) fn kill(&mut self) {
+    pub fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {
             child.kill().unwrap();
             child.wait().unwrap();
@@ -165,13 +165,13 @@ impl Server {
     }
 
     /// SIGSTOP or SIGCONT.
-    pub(crate) fn signal(&self, signal: Signal) {
+    pub fn signal(&self, signal: Signal) {
         let pid = self.child.as_ref().unwrap().id();
         kill(Pid::from_raw(pid.cast_signed()), signal).unwrap();
     }
 
     /// Makes programs play on this server, and nowhere else.
-    pub(crate) fn environment(&self, command: &mut Command) {
+    pub fn environment(&self, command: &mut Command) {
         command
             .env("HOME", self.dir.join("home"))
             .env("XDG_RUNTIME_DIR", self.dir.join("run"))
@@ -188,7 +188,7 @@ impl Server {
     }
 
     /// A program that plays on this server, and nowhere else.
-    pub(crate) fn client(&self, program: &str) -> Command {
+    pub fn client(&self, program: &str) -> Command {
         let mut command = Command::new(program);
         self.environment(&mut command);
         command.stderr(Stdio::null());
@@ -196,7 +196,7 @@ impl Server {
     }
 
     /// Runs `pactl` with these words; what it prints.
-    pub(crate) fn control(&self, words: &str) -> String {
+    pub fn control(&self, words: &str) -> String {
         let output = run(self
             .client("pactl")
             .args(words.split(' '))
@@ -205,20 +205,20 @@ impl Server {
     }
 
     /// How many programs play on it.
-    pub(crate) fn streams(&self) -> usize {
+    pub fn streams(&self) -> usize {
         self.control("list short sink-inputs").lines().count()
     }
 
     /// Records what a sink plays from now on.
-    pub(crate) fn record(&self, sink: &str) -> Recorder {
+    pub fn record(&self, sink: &str) -> Recorder {
         self.record_at(sink, RATE)
     }
 
     /// The same, with so many frames a second.
-    pub(crate) fn record_at(&self, sink: &str, hz: usize) -> Recorder {
+    pub fn record_at(&self, sink: &str, hz: usize) -> Recorder {
         let path = self
             .dir
-            .join(format!("{:x}.raw", testkit::seed::fresh() as u32));
+            .join(format!("{:x}.raw", crate::seed::fresh() as u32));
         let mut command = self.client("parec");
         command
             .args([
@@ -237,12 +237,12 @@ impl Server {
     }
 
     /// Where its devices are described for libasound.
-    pub(crate) fn config(&self) -> PathBuf {
+    pub fn config(&self) -> PathBuf {
         self.dir.join("asound.conf")
     }
 
     /// How libasound and the pulse library name it.
-    pub(crate) fn address(&self) -> String {
+    pub fn address(&self) -> String {
         format!("unix:{}", self.socket().display())
     }
 
@@ -252,7 +252,7 @@ impl Server {
 }
 
 /// The module that is a sink without a device. Without `norewinds` every start stalls for more than a second.
-pub(crate) fn null_sink(name: &str, channels: &str) -> String {
+pub fn null_sink(name: &str, channels: &str) -> String {
     format!("module-null-sink sink_name={name} norewinds=1 rate={RATE} format=float32le {channels}")
 }
 
@@ -268,19 +268,19 @@ impl Drop for Server {
 }
 
 /// A recording that goes on.
-pub(crate) struct Recorder {
+pub struct Recorder {
     child: Child,
     path: PathBuf,
 }
 
 impl Recorder {
     /// Frames recorded so far.
-    pub(crate) fn frames(&self) -> usize {
+    pub fn frames(&self) -> usize {
         fs::metadata(&self.path).map_or(0, |meta| meta.len() as usize / 8)
     }
 
     /// Left and right of these frames, which have to be recorded already.
-    pub(crate) fn part(&self, frames: Range<usize>) -> [Vec<f32>; 2] {
+    pub fn part(&self, frames: Range<usize>) -> [Vec<f32>; 2] {
         let mut bytes = vec![0; 8 * frames.len()];
         let file = File::open(&self.path).unwrap();
         file.read_exact_at(&mut bytes, 8 * frames.start as u64)
@@ -295,7 +295,7 @@ impl Recorder {
     }
 
     /// Ends the recording. Returns left and right.
-    pub(crate) fn stop(mut self) -> [Vec<f32>; 2] {
+    pub fn stop(mut self) -> [Vec<f32>; 2] {
         self.end();
         self.part(0..self.frames())
     }
