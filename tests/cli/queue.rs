@@ -119,7 +119,7 @@ fn music_that_is_added_plays_on_without_who_added_it() {
     studio
         .run("add a.wav b.wav")
         .exits(0)
-        .says(&["added: the station plays it"]);
+        .says(&["no longer needs this computer"]);
     assert!(titles(&json(&studio, "queue --json")).contains(&"a*".to_owned()));
     studio.run("add --next c.wav").exits(0);
     studio.run("add --at 2 d.wav").exits(0);

@@ -200,7 +200,7 @@ fn the_passphrase_is_changed_without_a_gap_and_the_old_one_is_told() {
         wait_until(there, || has_read(&room));
     }
     fs::rename(studio.path("room"), studio.path("away")).unwrap();
-    room.wait_stderr("previous keys stay in use");
+    room.wait_stderr("previous passphrase stays in use");
     fs::rename(studio.path("away"), studio.path("room")).unwrap();
     studio
         .run("status --key-file old")
