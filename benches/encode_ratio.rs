@@ -8,9 +8,6 @@
 //! Prints the ratio of the medians of 5 alternating runs, for 48 kHz and, with the resampler, for 44.1 kHz; for a file
 //! of your own (any format), name it: `cargo bench --bench encode_ratio -- FILE`. With `--loudness`: what even loudness adds.
 
-#[path = "figures/report.rs"]
-mod report;
-
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -21,6 +18,7 @@ use lanradio::media::track::Track;
 use lanradio::media::track_encoder::TrackEncoder;
 use lanradio::wire::TrackId;
 use nix::time::{ClockId, clock_gettime};
+use testkit::figure::{Figure, Goal, Topic};
 
 const SECONDS: u32 = 60;
 const RUNS: usize = 5;
@@ -87,18 +85,17 @@ fn measure_loudness(path: &Path, name: &str, runs: usize) {
             0
         })
     };
-    report::Figure {
+    Figure {
+        topic: Topic::Cost,
         what: format!("even loudness: more CPU to encode 3 minutes of {name} without tags"),
         unit: "%",
         values: (0..runs)
             .map(|_| 100.0 * (read(true) - read(false)) / cpu_ms(|| encode_file(path)))
             .collect(),
-        goal: Some(report::Goal::AtMost(5.0)),
-        note: "–".into(),
-        made_by: "cargo bench --bench encode_ratio -- --loudness".into(),
+        goal: Some(Goal::AtMost(5.0)),
+        method: "The time to read the file with levelling, less the time without, as a share of the whole encoding.".into(),
     }
-    .write()
-    .expect("writing the figure");
+    .record();
 }
 
 fn encode_file(path: &Path) -> u64 {

@@ -1,62 +1,54 @@
-//! What does lanradio cost? The figures of `docs/measurements.md`, from the real binary on loopback, with the floor and a peer beside it.
+//! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- steady wav mp3 memory hour queue commands device trx      (or: all)
+//!     cargo bench --bench figures -- snapcast hour skip device queue
+//!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
-//! Each is the median of FIGURES_RUNS (5) runs of FIGURES_SECONDS (30). Every figure of one run comes from the same minutes of
-//! the same machine, since figures of different days cannot be compared. The rows go to standard output and, if FIGURES_OUT is
-//! set, are appended to that file. The exit code says only whether it could measure; the goals are in the rows.
-//!
-//! With no names it lists them and ends, so that `cargo bench` stays the criterion benches.
+//! A scene runs the optimised program and records its figures with `testkit::figure`. `page` renders all figures in the file that
+//! `FIGURES_OUT` names. Without arguments nothing runs, so that `cargo bench` means the criterion benchmarks.
 
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
     reason = "measures from outside, with the ordinary clock and sockets"
 )]
+#![allow(clippy::unwrap_used, reason = "a scene that cannot measure panics")]
 
-#[cfg(target_os = "linux")]
-mod commands;
-#[cfg(target_os = "linux")]
 mod device;
-#[cfg(target_os = "linux")]
-mod floor;
-#[cfg(target_os = "linux")]
 mod hour;
-#[cfg(target_os = "linux")]
-mod process;
-#[cfg(target_os = "linux")]
+mod music;
+mod page;
 mod queue;
-#[cfg(target_os = "linux")]
-mod report;
-#[cfg(target_os = "linux")]
-mod scenes;
+mod skip;
 mod snapcast;
-#[cfg(target_os = "linux")]
-#[allow(
-    dead_code,
-    clippy::unwrap_used,
-    reason = "shared with tests/program/sound, which uses all of it and fails where we say why there are no figures"
-)]
-#[path = "../../tests/program/sound/server.rs"]
-mod sound_server;
-#[cfg(target_os = "linux")]
-mod trx;
 
-#[cfg(target_os = "linux")]
-fn main() -> std::process::ExitCode {
-    let names: Vec<String> = std::env::args()
-        .skip(1)
-        .filter(|a| a != "--bench")
-        .collect();
-    if let [name, rest @ ..] = names.as_slice()
-        && name == floor::CHILD
+use std::process::ExitCode;
+
+use testkit::figure::{Figure, record_all};
+
+type Scene = fn() -> Vec<Figure>;
+
+const SCENES: [(&str, Scene); 5] = [
+    ("snapcast", snapcast::scene),
+    ("hour", hour::scene),
+    ("skip", skip::scene),
+    ("device", device::scene),
+    ("queue", queue::scene),
+];
+
+fn main() -> ExitCode {
+    let arguments = std::env::args().skip(1);
+    let names: Vec<String> = arguments.filter(|word| word != "--bench").collect();
+    if let [command, run] = &names[..]
+        && command == "page"
     {
-        return floor::run(rest);
+        print!("{}", page::render(run));
+        return ExitCode::SUCCESS;
     }
-    scenes::run(&names)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn main() {
-    println!("the figures are measured on Linux");
+    let find = |name: &String| SCENES.into_iter().find(|(known, _)| known == name);
+    let Some(scenes) = names.iter().map(find).collect::<Option<Vec<_>>>() else {
+        eprintln!("the scenes are {}", SCENES.map(|(name, _)| name).join(", "));
+        return ExitCode::from(2);
+    };
+    record_all(scenes.into_iter().flat_map(|(_, scene)| scene()));
+    ExitCode::SUCCESS
 }

@@ -1,151 +1,165 @@
-//! What does a peer cost in the same minutes, and how much of that do we? Snapcast's server reads raw sound from a pipe and sends Opus
-//! at our bitrate to one client, which decodes it and plays it nowhere. Both live in a network namespace of their own: they speak to all
-//! that they can reach.
+//! CPU and memory beside Snapcast, with both programs running at once and doing the same work.
+//!
+//! Each encodes the same song as Opus at 128 kbit/s and serves two listeners, one on a sound device and one without.
 
-use std::fs;
-use std::process::Command;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::process::Process;
-use crate::report::{Figure, Goal};
-use crate::scenes::{Stage, lanradio, made_by, random_group};
+use testkit::figure::{Figure, Topic};
+use testkit::sound_server::{RATE, Server};
+use testkit::{Lan, Process, on, require};
 
-/// By then a listener has copied what it copies, and the clock is known.
-const SETTLES: Duration = Duration::from_secs(8);
+use crate::music;
 
-/// Per cent of a core: of server and client, and of our sender, standby, and listener without a copy.
-type Costs = [f64; 5];
+const RUNS: usize = 3;
+const SONG: Duration = Duration::from_secs(40);
+/// By then the listeners have copied the song and synchronised their clocks.
+const SETTLING: Duration = Duration::from_secs(10);
+/// The listeners are measured for this long, which ends before the song does.
+const SPAN: Duration = Duration::from_secs(25);
 
-/// Rows of both programs, and of ours beside them; or rows that say why there are none.
-pub(crate) fn scene(stage: &Stage) -> Result<Vec<Figure>, String> {
-    let mut runs: Vec<Costs> = Vec::new();
-    for run in 0..stage.fewer_runs() {
-        match measure(stage, run) {
-            Ok(costs) => runs.push(costs),
-            Err(why) => {
-                eprintln!("figures: no figure of snapcast: {why}");
-                break;
-            }
+/// One run's results, each as lanradio's and Snapcast's.
+struct Costs {
+    sender_cpu: [f64; 2],
+    device_cpu: [f64; 2],
+    null_cpu: [f64; 2],
+    device_mib: [f64; 2],
+}
+
+pub(crate) fn scene() -> Vec<Figure> {
+    ["snapserver", "snapclient"].into_iter().for_each(require);
+    let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
+    let compare = |what: &str, unit, pick: fn(&Costs) -> [f64; 2], method: &str| {
+        let median = |mut values: Vec<f64>| {
+            values.sort_by(f64::total_cmp);
+            values[values.len() / 2]
+        };
+        let theirs = median(runs.iter().map(|run| pick(run)[1]).collect());
+        let ratio = median(
+            runs.iter()
+                .map(pick)
+                .map(|[ours, theirs]| ours / theirs)
+                .collect(),
+        );
+        Figure {
+            topic: Topic::Cost,
+            what: what.into(),
+            unit,
+            values: runs.iter().map(|run| pick(run)[0]).collect(),
+            goal: None,
+            method: format!(
+                "{method} Snapcast, at the same time: **{theirs:.2} {unit}** (median ratio {ratio:.2})."
+            ),
         }
-    }
-    let column = |at: usize| runs.iter().map(|costs| costs[at]).collect();
-    let share = |ours: usize, theirs: usize| {
-        let shares = runs.iter().map(|costs| 100.0 * costs[ours] / costs[theirs]);
-        shares.collect()
     };
-    let figure = |what: &str, values, goal: Option<f64>, note: &str| Figure {
-        what: what.into(),
-        unit: "%",
-        values,
-        goal: goal.map(Goal::AtMost),
-        note: note.into(),
-        made_by: made_by("snapcast"),
-    };
-    let mono = "one after the other, in the same minute";
-    Ok(vec![
-        figure(
-            "snapcast, server with one client",
-            column(0),
-            None,
-            "128 kbit/s, encoded as it plays",
+    vec![
+        compare(
+            "CPU of the sender, including encoding",
+            "%",
+            |run| run.sender_cpu,
+            "The whole cost of sending 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners.",
         ),
-        figure(
-            "snapcast, client",
-            column(1),
-            None,
-            "decodes, and plays nowhere",
+        compare(
+            "CPU of a listener on a sound device",
+            "%",
+            |run| run.device_cpu,
+            "A standby that plays through ALSA's PulseAudio plugin, over 25 s from 10 s into the song.",
         ),
-        figure(
-            "`send`, once encoded, of what snapcast’s server takes",
-            share(2, 0),
-            Some(25.0),
-            mono,
+        compare(
+            "CPU of a listener without a sound device",
+            "%",
+            |run| run.null_cpu,
+            "A standby with `--output null`, over the same 25 s.",
         ),
-        figure(
-            "`listen --output null` as a standby, of what snapcast’s client takes",
-            share(3, 1),
-            Some(70.0),
-            mono,
+        compare(
+            "Memory of a listener on a sound device",
+            "MiB",
+            |run| run.device_mib,
+            "The same listener, with its copy of the song.",
         ),
-        figure(
-            "the same with `--no-standby`",
-            share(4, 1),
-            Some(50.0),
-            mono,
-        ),
-    ])
+    ]
 }
 
-fn measure(stage: &Stage, run: usize) -> Result<Costs, String> {
-    let music = stage.music("short.wav", Duration::from_secs(30), 48_000)?;
-    let folder = stage.file(&format!("snapcast-{run}"));
-    fs::create_dir_all(&folder).map_err(|error| format!("making {}: {error}", folder.display()))?;
-    let (pipe, config) = (folder.join("pipe"), folder.join("conf"));
-    let source = format!(
-        "pipe://{}?name=music&sampleformat=48000:16:2&codec=opus:BITRATE:128000&mode=create",
-        pipe.display()
+fn measure() -> Costs {
+    let lan = Lan::new(6);
+    let server = Server::start_with(&["ours", "theirs"]);
+    let (wav, raw) = (lan.path("song.wav"), lan.path("song.raw"));
+    music::write(wav.as_ref(), SONG, "-ar 48000 -ac 2");
+    music::write(raw.as_ref(), SONG, "-ar 48000 -ac 2 -f s16le");
+
+    let our_device = lan.start_with(1, "device", &["listen"], |command| {
+        server.environment(command);
+        command.env("PULSE_SINK", "ours");
+    });
+    let our_null = lan.start(2, "null", &["listen", "--output", "null"]);
+    our_device.wait_joined();
+    our_null.wait_joined();
+    let source =
+        format!("file://{raw}?name=radio&sampleformat=48000:16:2&codec=opus:BITRATE:128000");
+    let data = format!("--server.datadir={}", lan.dir.display());
+    let snapserver = lan.start_tool(
+        3,
+        "snapserver",
+        "snapserver",
+        &["-c", "/dev/null", &data, "--stream.source", &source],
     );
-    let text = format!(
-        "[server]\ndatadir = {}\n[http]\nenabled = false\n[tcp]\nenabled = false\n[stream]\nbind_to_address = 127.0.0.1\nsource = {source}\n[logging]\nsink = null\n",
-        folder.display()
-    );
-    fs::write(&config, text).map_err(|error| format!("writing {}: {error}", config.display()))?;
-    let server = Process::start(
-        Command::new("unshare")
-            .args([
-                "-n",
-                "sh",
-                "-c",
-                "ip link set lo up && exec snapserver -c \"$0\"",
-            ])
-            .arg(&config)
-            .env("HOME", &folder),
-    )?;
-    sleep(Duration::from_secs(1));
-    let _player = Process::start(
-        Command::new("ffmpeg")
-            .args(["-loglevel", "error", "-y", "-stream_loop", "-1", "-i"])
-            .arg(&music)
-            .args(["-f", "s16le", "-ar", "48000", "-ac", "2"])
-            .arg(&pipe),
-    )?;
-    let client = Process::start(
-        Command::new("nsenter")
-            .args(["-t", &server.id(), "-n", "snapclient", "-h", "127.0.0.1"])
-            .args(["--player", "file:filename=null", "--logsink", "null"])
-            .env("HOME", &folder),
-    )?;
-    sleep(Duration::from_secs(3));
-    let theirs = both(&server, &client, stage.span)?;
-    // One that hears nothing costs next to nothing, and proves nothing.
-    if theirs[1] < 0.4 {
-        return Err(format!("its client plays nothing: {:.2} %", theirs[1]));
-    }
-    drop((client, server));
-    let group = random_group(run);
-    let sender = Process::start(lanradio("send", group).arg("--loop").arg(&music))?;
-    sleep(Duration::from_secs(3));
-    let listen = || {
-        let mut listen = lanradio("listen", group);
-        listen.args(["--output", "null"]);
-        listen
+    let sender = lan.start(0, "sender", &["send", &wav]);
+    let snapclient = |host: usize, name: &str, player: &str| {
+        let mut command = on(&lan.hosts[host], "snapclient");
+        command.args([
+            "-h",
+            &lan.hosts[3].ip.to_string(),
+            "--hostID",
+            name,
+            "--player",
+            player,
+        ]);
+        server.environment(&mut command);
+        command.env("PULSE_SINK", "theirs");
+        Process::spawn_logged(command, &lan.dir, name, |_| {})
     };
-    let standby = Process::start(&mut listen())?;
-    sleep(SETTLES);
-    let [send, standby_cpu] = both(&sender, &standby, stage.span)?;
-    standby.stop()?;
-    let plain = Process::start(listen().arg("--no-standby"))?;
-    sleep(SETTLES);
-    let plain = plain.cpu_percent(stage.span)?;
-    Ok([theirs[0], theirs[1], send, standby_cpu, plain])
+    let their_device = snapclient(4, "snap-device", "alsa");
+    let their_null = snapclient(5, "snap-null", "file:filename=/dev/null");
+
+    sleep(SETTLING);
+    let listeners = [&our_device, &their_device, &our_null, &their_null];
+    let before = listeners.map(Process::cpu_time);
+    sleep(SPAN);
+    let [a, b, c, d] =
+        std::array::from_fn(|at| percent(listeners[at].cpu_time() - before[at], SPAN));
+    let device_mib =
+        [&our_device, &their_device].map(|process| process.peak_memory_kib() as f64 / 1024.0);
+    // A listener that plays nothing costs nothing, and proves nothing.
+    assert_plays(&server, "ours");
+    assert_plays(&server, "theirs");
+    assert!(our_null.last_stat("received") > SPAN.as_secs() * 50);
+    assert!(
+        d > 0.05,
+        "Snapcast's client plays nothing: {}",
+        their_null.stderr()
+    );
+
+    // lanradio encodes ahead and Snapcast as it plays, so both are charged for the whole song.
+    sleep(SONG.saturating_sub(sender.age()));
+    Costs {
+        sender_cpu: [&sender, &snapserver]
+            .map(|process| percent(process.cpu_time(), process.age())),
+        device_cpu: [a, b],
+        null_cpu: [c, d],
+        device_mib,
+    }
 }
 
-/// Per cent of a core that two processes take in the same time.
-fn both(first: &Process, second: &Process, span: Duration) -> Result<[f64; 2], String> {
-    let before = [first.cpu()?, second.cpu()?];
-    sleep(span);
-    let after = [first.cpu()?, second.cpu()?];
-    let percent = |at: usize| 100.0 * (after[at] - before[at]).as_secs_f64() / span.as_secs_f64();
-    Ok([percent(0), percent(1)])
+fn assert_plays(server: &Server, sink: &str) {
+    let recorder = server.record(sink);
+    testkit::wait_until("a recording", || recorder.frames() > RATE / 2);
+    let [left, _] = recorder.stop();
+    assert!(
+        left.iter().any(|sample| sample.abs() > 0.01),
+        "the sink `{sink}` is silent"
+    );
+}
+
+fn percent(used: Duration, span: Duration) -> f64 {
+    100.0 * used.as_secs_f64() / span.as_secs_f64()
 }
