@@ -1,75 +1,102 @@
-# The few things one does here. `make demo` and `make test` need a Rust toolchain and make, and find the rest.
+# The project's commands. Each needs only make and a Rust toolchain, and installs or names whatever else it uses.
 
 USERS_PATH := $(PATH)
-# rustup's folder is on the PATH of new shells only; nft and ip live where a user's PATH often does not look.
+# rustup's folder is on the PATH of new shells only, and nft and ip are often outside a user's PATH.
 ifeq (,$(findstring .cargo/bin,$(PATH)))
 export PATH := $(if $(wildcard $(HOME)/.cargo/bin/cargo),$(HOME)/.cargo/bin:)$(PATH)
 endif
 export PATH := $(PATH):/usr/sbin:/sbin
 # Nothing that is started from here may send a packet to a real network.
 export LANRADIO_INTERFACE := lo
+# Incremental compilation makes a first build a quarter slower, so it is used only where it has been used before.
+ifeq (,$(wildcard $(or $(CARGO_TARGET_DIR),target)/debug/incremental/*))
+export CARGO_INCREMENTAL ?= 0
+endif
 
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 
-.PHONY: help demo test check-systems proof packages bench fuzz soak music install clean
+.PHONY: help demo install test lint check-systems test-lan figures soak fuzz release-check proof packages bench music clean
+# The jobs of `proof` would disturb each other's timing.
+.NOTPARALLEL:
 
 help:
-	@echo "make demo     hear it work: a sender and three listeners on this machine, about a minute after the build"
-	@echo "make test     everything that must be true: format, lints, docs, tests and fuzz targets (some 40 minutes on two cores)"
-	@echo "make proof    the full counts and figures, written to docs/measurements.md (over four hours)"
-	@echo "make packages .deb, .tar.gz and the .zip for Windows, in dist/; SYSTEMS='arm64 windows' for some of them"
-	@echo "make check-systems  type-check and lint the code for Windows and macOS"
-	@echo "make bench    the criterion benches"
-	@echo "make soak     random runs of the simulator until one fails or it is stopped; prints the failing seed"
-	@echo "make fuzz     each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make music    compose the demo's music anew (needs ffmpeg)"
-	@echo "make install  put lanradio into PREFIX/bin ($(PREFIX)/bin)"
-	@echo "make clean    remove what was built"
+	@echo "make demo           play a song from one sender to three listeners on this computer"
+	@echo "make install        install lanradio into PREFIX/bin ($(PREFIX)/bin)"
+	@echo "make test           unit tests, simulator, file formats and the command line; needs no root"
+	@echo "make lint           formatting, clippy, shellcheck, docs, and type checks for Windows and macOS"
+	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
+	@echo "make figures        measure on a quiet machine and rewrite docs/measurements.md; needs root"
+	@echo "make soak           the long versions of the tests; needs root"
+	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
+	@echo "make release-check  earlier releases, packages, Windows and ARM; needs root"
+	@echo "make proof          figures, soak, fuzz and release-check"
+	@echo "make packages       build the .deb, .tar.gz and Windows .zip in dist/; SYSTEMS='arm64 windows' builds only those"
+	@echo "make bench          run the criterion benchmarks"
+	@echo "make music          compose the demo's music again"
+	@echo "make clean          remove everything that was built"
 
 demo:
 	@scripts/setup.sh build
 	@scripts/demo.sh
-
-test:
-	@scripts/setup.sh test
-	@scripts/test.sh
-
-check-systems:
-	@scripts/setup.sh check-systems
-	scripts/cross.sh windows clippy --lib --bins --profile test -- -D warnings
-	scripts/cross.sh macos clippy --lib --bins --profile test -- -D warnings
-
-packages:
-	@scripts/setup.sh packages
-	@scripts/packages.sh $(SYSTEMS)
-
-proof:
-	@scripts/setup.sh proof
-	@scripts/proof.sh
-
-bench:
-	@scripts/setup.sh build
-	cargo bench --locked
-
-fuzz:
-	@scripts/setup.sh test
-	@scripts/fuzz.sh $(FUZZ_SECONDS)
-
-soak:
-	@scripts/setup.sh build
-	@scripts/soak.sh
-
-music:
-	@scripts/setup.sh test
-	@scripts/music.sh
 
 install:
 	@scripts/setup.sh build
 	cargo build --release --locked
 	install -d "$(PREFIX)/bin"
 	install -m 755 "$${CARGO_TARGET_DIR:-target}/release/lanradio" "$(PREFIX)/bin/lanradio"
-	@case ":$(USERS_PATH):" in *":$(PREFIX)/bin:"*) ;; *) echo "lanradio is in $(PREFIX)/bin, where this shell does not look yet: log in again, or put that folder into PATH" ;; esac
+	@case ":$(USERS_PATH):" in *":$(PREFIX)/bin:"*) ;; *) echo "lanradio is in $(PREFIX)/bin, which is not on your PATH. Log in again, or add that folder to PATH." ;; esac
+
+# Most tests of the command line wait for music to play, so more of them run at once than there are cores.
+test:
+	@scripts/setup.sh test
+	RUST_TEST_THREADS=$${RUST_TEST_THREADS:-6} cargo test --workspace --locked --no-fail-fast </dev/null
+
+lint:
+	@scripts/setup.sh lint
+	@scripts/lint.sh
+	@$(MAKE) --no-print-directory check-systems
+
+check-systems:
+	@scripts/setup.sh check-systems
+	scripts/cross.sh windows clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
+	scripts/cross.sh macos clippy --workspace --exclude lanradio-testkit --lib --bins --profile test -- -D warnings
+
+test-lan:
+	@scripts/setup.sh test-lan
+	cargo nextest run --workspace --locked --test lan </dev/null
+	scripts/fuzz.sh 0
+
+figures:
+	@scripts/setup.sh figures
+	@scripts/figures.sh
+
+soak:
+	@scripts/setup.sh test-lan
+	@scripts/soak.sh
+
+fuzz:
+	@scripts/setup.sh fuzz
+	@scripts/fuzz.sh $(FUZZ_SECONDS)
+
+release-check:
+	@scripts/setup.sh release-check
+	@scripts/release-check.sh
+
+proof:
+	@$(MAKE) --no-print-directory --keep-going figures soak fuzz release-check
+
+packages:
+	@scripts/setup.sh packages
+	@scripts/packages.sh $(SYSTEMS)
+
+bench:
+	@scripts/setup.sh build
+	cargo bench --locked
+
+music:
+	@scripts/setup.sh test
+	@scripts/music.sh
 
 clean:
 	cargo clean

@@ -49,9 +49,9 @@ Installed-Size: $(du -sk "$root/usr" | cut -f 1)
 Depends: libc6 (>= $glibc), libgcc-s1, $alsa
 Section: sound
 Priority: optional
-Description: radio station on the local network
- Plays music in every room, in step. When the computer with the music drops
- out, another one goes on with the same note.
+Description: multi-room audio on the local network, with no server
+ Plays music in every room, in sync. If the sending computer drops out,
+ another one takes over without a gap.
 END
     SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH dpkg-deb --root-owner-group -Zxz --build "$root" "$dist/lanradio_${version}_$1.deb" >/dev/null
     sed -i 's|/usr/bin/|/usr/local/bin/|' "$root"/usr/lib/systemd/*/*.service

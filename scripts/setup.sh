@@ -1,7 +1,7 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|check-systems|packages|proof
+#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|figures|packages|release-check
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
@@ -12,7 +12,11 @@ set -eu
 oldest_minor=88 # rust-version of Cargo.toml is 1.88
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
-case $level in build | test | check-systems | packages | proof) ;; *) echo "usage: $0 build|test|check-systems|packages|proof" >&2; exit 2 ;; esac
+case $level in
+build | test | lint | check-systems | fuzz | packages) ;;
+test-lan | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
+*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|figures|packages|release-check" >&2; exit 2 ;;
+esac
 
 say() { echo "lanradio set-up: $*" >&2; }
 stop() { say "$*"; exit 1; }
@@ -29,7 +33,7 @@ check_rust() {
     if [ "$major" -eq 1 ] && [ "$minor" -lt $oldest_minor ]; then
         stop "cargo $version is too old, 1.$oldest_minor or newer is needed: run  rustup update stable  or install from https://rustup.rs (packages of distributions are often older)"
     fi
-    [ "$level" = build ] && return
+    case $level in lint | check-systems) ;; *) return 0 ;; esac
     cargo fmt --version >/dev/null 2>&1 && cargo clippy --version >/dev/null 2>&1 && return
     has rustup || stop "cargo fmt and cargo clippy are missing: install your distribution's rustfmt and clippy packages"
     say "adding rustfmt and clippy to the Rust toolchain"
@@ -99,11 +103,14 @@ look() {
     fi
     case $level in
     check-systems) look_for_std windows macos ;;
-    packages | proof) look_for_cross_tools ;;
+    packages | release-check) look_for_cross_tools ;;
+    lint) has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck ;;
+    test) has ffmpeg || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg ;;
     esac
-    case $level in test | proof) ;; *) return ;; esac
+    case $level in fuzz | test-lan | figures | release-check) ;; *) return 0 ;; esac
     # The fuzz targets link libFuzzer, which is C++; the LAN tests make one network and time namespace for each host.
     if ! has c++ || ! links c++ c++; then need "a C++ compiler" g++ gcc-c++ gcc -; fi
+    [ "$level" != fuzz ] || return 0
     { has ffmpeg && has ffplay; } || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg
     if [ "$(uname -s)" = Linux ]; then
         has nft || need nft nftables nftables nftables -
@@ -114,8 +121,8 @@ look() {
             "gstreamer1.0-tools gstreamer1.0-plugins-base gstreamer1.0-plugins-good" \
             "gstreamer1 gstreamer1-plugins-base gstreamer1-plugins-good" "gstreamer gst-plugins-base gst-plugins-good" -
         has mpv || need mpv mpv mpv mpv - # plays our station in the interop tests, too
-        # The page's tests use it. Ubuntu's is a snap, which does not see their files: there they are skipped.
-        grep -q '^ID=ubuntu' /etc/os-release || { has chromium && has chromedriver; } || need "Chromium and its driver" \
+        # The page's tests use it. Ubuntu's is a snap, which does not see their files: there they fail.
+        { has chromium && has chromedriver; } || need "Chromium and its driver" \
             "chromium chromium-driver" "chromium chromedriver" chromium -
         # Apps for MPD control our station in the tests of the command line.
         { has mpc && has ncmpcpp && has tmux; } || need "clients for MPD" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" -
@@ -133,8 +140,8 @@ look() {
         set -- /usr/lib/*/alsa-lib/libasound_module_pcm_pulse.so /usr/lib*/alsa-lib/libasound_module_pcm_pulse.so
         { [ -e "$1" ] || [ -e "${2:-}" ] || [ -e "${3:-}" ]; } || need "ALSA's pulse plugin" libasound2-plugins alsa-plugins-pulseaudio alsa-plugins -
     fi
-    [ "$level" = test ] && return
-    { has trx-tx && has trx-rx; } || need trx trx - - - # the figures run it beside us
+    [ "$level" != figures ] || { has snapserver && has snapclient; } || need Snapcast "snapserver snapclient" - - -
+    [ "$level" = release-check ] || return 0
     # The packages are run, and installed on fresh systems.
     has wine || need wine "wine wine64" - - -
     has qemu-aarch64 || need qemu-user qemu-user - - -
@@ -158,6 +165,7 @@ install_with_apt() { # true if apt-get could be run and did its work
     if [ -d /run/systemd/system ]; then
         case $apt in *prometheus*) hold_back prometheus ;; esac
         case $apt in *icecast2*) hold_back icecast2 ;; esac
+        case $apt in *snapserver*) hold_back snapserver; hold_back snapclient ;; esac
         case $apt in *avahi*) has avahi-daemon || hold_back avahi-daemon ;; esac
     fi
     # shellcheck disable=SC2086 # a list of words
@@ -183,6 +191,9 @@ how() { # the one command for this system
 
 check_rust
 look
-[ -z "$what" ] && exit 0
-install_with_apt && look
+[ -z "$what" ] || { install_with_apt && look; } || true
 [ -z "$what" ] || stop "missing: $what; install with:  $(how)"
+case $level in test-lan | figures | release-check)
+    cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
+        stop "cargo-nextest is missing: install it as https://nexte.st describes" ;;
+esac

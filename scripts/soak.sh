@@ -1,8 +1,24 @@
 #!/usr/bin/env bash
-# Random runs of the simulator until one breaks an invariant, or until it is stopped: prints how far it got, and the seed that failed.
-# LANRADIO_SEED says where to begin; without it, where the clock says, so that every soak looks at other runs.
+# Runs the long versions of the tests: the simulator's full counts, virtual days, long files and an hour of live sound.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export LANRADIO_SEED="${LANRADIO_SEED:-$(date +%s)000}"
-echo "soaking from seed $LANRADIO_SEED; Ctrl-C stops" >&2
-cargo test --locked --test sim -- --ignored --exact seeds::soak --nocapture
+# shellcheck source=scripts/steps.sh
+. scripts/steps.sh
+
+# Optimised, but with the debug assertions that the simulator's flaws need.
+export CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true
+test=(cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
+
+new_seeds() { # simulates until a seed fails or the time is up, starting where no earlier soak has been
+    local status=0
+    LANRADIO_SEED=${LANRADIO_SEED:-$(date +%s)000} timeout "${SOAK_MINUTES:-10}m" \
+        "${test[@]}" --test sim -- --ignored --exact seeds::until_stopped --nocapture || status=$?
+    [ "$status" = 124 ]
+}
+
+step env LANRADIO_SOAK=1 "${test[@]}" --no-fail-fast
+step "${test[@]}" --no-fail-fast --test files --test live soak:: -- --ignored
+step new_seeds
+step lan_tests soak
+step cargo bench --locked --bench figures -- queue
+finish

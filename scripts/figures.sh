@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# Measures every figure with the optimised program, and rewrites docs/measurements.md from this one run.
+# A missed bound fails the job. Nothing else should run on the machine meanwhile.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/steps.sh
+. scripts/steps.sh
+
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+export LANRADIO_BINARY=$target/release/lanradio FIGURES_OUT=$target/figures.jsonl
+commit=$(git describe --always --dirty --exclude '*')
+
+# Compile first, so that no compiler runs beside a measurement.
+cargo bench --locked --bench figures --no-run
+cargo test --workspace --locked --test lan --test files --no-run
+: >"$FIGURES_OUT"
+
+step lan_tests figures
+step cargo test --workspace --locked --test files figures:: -- --ignored --test-threads=1
+step cargo bench --locked --bench figures -- snapcast hour skip device
+
+cpu=$(sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)
+machine="$(nproc) cores (${cpu:-unknown}), Linux $(uname -r | cut -d- -f1), $(rustc --version | cut -d' ' -f1-2)"
+cargo bench --quiet --locked --bench figures -- page "$(date -u +%F), at commit $commit, on $machine" >"$target/measurements.md"
+cp "$target/measurements.md" docs/measurements.md
+finish

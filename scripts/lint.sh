@@ -1,0 +1,18 @@
+#!/usr/bin/env bash
+# Checks formatting, lints and documentation for this platform. The cheapest checks come first.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# These scripts predate the check. Every other script is checked.
+unchecked='^(scripts/(cross|demo|emulate|fuzz|music|no-cc|packages|samples|setup|systems)|tests/installed/(cargo|deb|support))\.sh$'
+mapfile -t scripts < <(find .ci/run scripts tests fuzz/*.sh -name '*.sh' -o -name run | grep -Ev "$unchecked")
+
+set -x
+cargo fmt --all --check
+cargo fmt --check --manifest-path fuzz/Cargo.toml
+shellcheck --external-sources "${scripts[@]}"
+cargo clippy --workspace --locked --all-targets --test lan -- -D warnings
+RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps
+# Clippy links nothing, so libopus and libFuzzer are not compiled.
+CMAKE=true CUSTOM_LIBFUZZER_PATH=unused/libfuzzer.a cargo clippy --locked --manifest-path fuzz/Cargo.toml \
+    --target-dir "${CARGO_TARGET_DIR:-target}/fuzz-lint" --all-targets -- -D warnings

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Checks what a release promises: nodes of earlier releases play along, and every package installs and plays.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/steps.sh
+. scripts/steps.sh
+
+releases=(6c19b42 b316df9)
+work=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release-check
+
+with_release() { # with_release COMMIT: mixed stations of that build and this one
+    rm -rf "$work/source" && mkdir -p "$work/source" &&
+        git archive "$1" | tar -xm -C "$work/source" &&
+        cargo build --locked --manifest-path "$work/source/Cargo.toml" --target-dir "$work/target" &&
+        LANRADIO_RELEASED=$work/target/debug/lanradio lan_tests released
+}
+
+with_passphrase() {
+    LANRADIO_LOCKED=1 lan_tests locked
+}
+
+sample_files() {
+    scripts/samples.sh "$work/samples" &&
+        LANRADIO_SAMPLES=$work/samples cargo test --workspace --locked --test files samples -- --ignored
+}
+
+under_wine() { # in a network namespace that has only a loopback interface
+    local test=(scripts/cross.sh windows test --workspace --exclude lanradio-testkit --lib --test sim)
+    "${test[@]}" --no-run && unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${test[@]}"
+}
+
+for commit in "${releases[@]}"; do step with_release "$commit"; done
+step with_passphrase
+step sample_files
+step scripts/packages.sh
+step under_wine
+step lan_tests systems
+step tests/installed/cargo.sh
+step tests/installed/deb.sh debian
+step tests/installed/deb.sh ubuntu
+finish

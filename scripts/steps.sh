@@ -1,0 +1,20 @@
+# Sourced by the long jobs: runs every step even if an earlier one fails, and reports all failures at the end.
+# shellcheck shell=bash
+
+failed=()
+
+step() { # step COMMAND...
+    local began=$SECONDS
+    echo "== $*" >&2
+    "$@" </dev/null || failed+=("$*")
+    echo "   $((SECONDS - began)) s" >&2
+}
+
+lan_tests() { # lan_tests PROFILE [ARGUMENT...]: the tests that this profile of .config/nextest.toml selects
+    cargo nextest run --workspace --locked --test lan --run-ignored all --profile "$@"
+}
+
+finish() {
+    [ ${#failed[@]} = 0 ] || { printf 'failed: %s\n' "${failed[@]}" >&2; exit 1; }
+    echo "passed in $((SECONDS / 60)) min" >&2
+}
