@@ -1,4 +1,4 @@
-//! Is what the manual says there? Its links lead somewhere, its flags exist, it names every event, and its constants are those of the code.
+//! Checks of the manual against the program: links, flags, events and protocol constants.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 

@@ -12,9 +12,9 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use crate::{TIMEOUT, require, run, wait_until};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use crate::{TIMEOUT, require, run, wait_until};
 
 /// Frames of a recording a second, and values of a frame.
 pub const RATE: usize = 48_000;

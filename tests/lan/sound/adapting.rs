@@ -9,8 +9,8 @@ use serde_json::Value;
 use testkit::Studio;
 use testkit::recording::song::{self, Playback};
 
-use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, start};
+use testkit::sound_server::Server;
 
 #[test]
 fn the_buffer_shrinks_during_a_song_and_between_songs_and_grows_after_a_stall() {

@@ -5,8 +5,8 @@ use std::fs;
 use testkit::recording::song;
 use testkit::{Studio, named};
 
-use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, start};
+use testkit::sound_server::Server;
 
 #[test]
 fn list_marks_the_default_device_and_the_interface_that_is_used() {

@@ -9,8 +9,8 @@ use testkit::measure::percentile;
 use testkit::recording::{fidelity, song};
 use testkit::{Studio, named};
 
-use testkit::sound_server::{RATE, Server};
 use super::{foreign, in_a_browser, microphone, start};
+use testkit::sound_server::{RATE, Server};
 
 #[test]
 #[ignore = "measured by make figures"]

@@ -8,8 +8,8 @@ use testkit::network::heckle;
 use testkit::recording::song::{self, Playback};
 use testkit::{Studio, named};
 
-use testkit::sound_server::Server;
 use crate::sound::start;
+use testkit::sound_server::Server;
 
 /// Sends the song in real time as 20 ms packets of source 9, then an RTCP BYE.
 pub(super) fn send(studio: &Studio, seconds: usize) {

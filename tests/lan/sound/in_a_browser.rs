@@ -5,9 +5,9 @@ use testkit::sound::tone;
 use testkit::{Process, Studio, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
-use testkit::sound_server::RATE;
 use crate::page::browser::Browser;
 use crate::sources::signal::{card, levels};
+use testkit::sound_server::RATE;
 
 /// A browser on a busy machine takes its time to catch up with the room, so the test waits for each state.
 #[test]

@@ -7,9 +7,9 @@ use testkit::measure::percentile;
 use testkit::{Process, Studio, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
-use testkit::sound_server::Server;
 use super::start;
 use crate::sources::signal::Room;
+use testkit::sound_server::Server;
 
 fn play(server: &Server, studio: &Studio, sink: &str) -> Process {
     let mut paplay = server.client("paplay");

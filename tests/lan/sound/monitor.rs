@@ -4,8 +4,8 @@ use serde_json::Value;
 use testkit::recording::song::{self, Playback};
 use testkit::{Studio, named};
 
-use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, await_song, device_states, start};
+use testkit::sound_server::Server;
 
 #[test]
 fn the_sender_plays_on_its_own_device_and_reports_its_sync_in_the_status() {

@@ -8,8 +8,8 @@ use testkit::recording::song::{self, Playback};
 use testkit::sound::wav;
 use testkit::{Process, Studio, wait_until};
 
-use testkit::sound_server::{RATE, Recorder, Server};
 use crate::sound::{SEND_SONG, await_song, command, device_states, start};
+use testkit::sound_server::{RATE, Recorder, Server};
 
 /// Waits for a tenth of a second from now on whose peak on the right channel `is_right`, `count` times in a row.
 #[track_caller]

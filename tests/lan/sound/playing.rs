@@ -5,8 +5,8 @@ use serde_json::Value;
 use testkit::recording::song::{self, Playback};
 use testkit::{Process, Studio, named, wait_until};
 
-use testkit::sound_server::Server;
 use crate::sound::{SEND_SONG, command, device_states, start};
+use testkit::sound_server::Server;
 
 const SECONDS: usize = 6;
 

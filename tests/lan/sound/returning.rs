@@ -6,8 +6,8 @@ use nix::sys::signal::Signal;
 use testkit::recording::song::{self, Playback};
 use testkit::{Process, Studio, wait_until};
 
-use testkit::sound_server::{RATE, Server};
 use crate::sound::{SEND_SONG, await_song, device_states, start};
+use testkit::sound_server::{RATE, Server};
 
 fn listen(studio: &Studio, server: &Server) -> Process {
     let listener = start(studio, server, 4_000, "listen --events -");
