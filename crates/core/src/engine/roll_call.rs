@@ -51,7 +51,8 @@ impl Engine {
     }
 
     pub(super) fn hear_goodbye(&mut self, goodbye: Goodbye) {
-        let quit = self.attendance.handle_goodbye(goodbye.node);
+        let is_in_roster = self.node.roster().get(goodbye.node).is_some();
+        let quit = self.attendance.handle_goodbye(goodbye.node, is_in_roster);
         self.outputs.extend(quit.map(Output::Attendance));
     }
 

@@ -120,8 +120,18 @@ impl Attendance {
     }
 
     /// A node has said goodbye. It is not missed, nor does it join again while the roster still has it.
-    pub fn handle_goodbye(&mut self, node: NodeId) -> Option<Change> {
-        let present = self.present.get_mut(&node)?;
+    pub fn handle_goodbye(&mut self, node: NodeId, is_in_roster: bool) -> Option<Change> {
+        let Some(present) = self.present.get_mut(&node) else {
+            // It left before its first roll call, but the roster would still present it to the next one.
+            if is_in_roster {
+                let quit = Present {
+                    has_quit: true,
+                    ..Present::default()
+                };
+                self.present.insert(node, quit);
+            }
+            return None;
+        };
         let is_news = !std::mem::replace(&mut present.has_quit, true);
         let quit = is_news.then(|| Change::Quit(node, present.name.clone()));
         self.strike(node);
@@ -351,10 +361,20 @@ mod tests {
                 (4, "c", false),
             ],
         );
-        assert!(leader.attendance.handle_goodbye(NodeId(1)).is_some());
-        assert!(leader.attendance.handle_goodbye(NodeId(1)).is_none());
+        assert!(leader.attendance.handle_goodbye(NodeId(1), true).is_some());
+        assert!(leader.attendance.handle_goodbye(NodeId(1), true).is_none());
         let told = leader.calls(9, &[(5, "b", false), (3, "c", false)]);
         assert_eq!(told, "b joined, b left, c left, c missing for 3");
+    }
+
+    #[test]
+    fn a_goodbye_before_the_first_roll_call_is_no_alarm() {
+        let mut leader = Leader::default();
+        leader.attendance.handle_goodbye(NodeId(1), true);
+        assert_eq!(
+            leader.calls(3, &[(1, "guest", false)]) + &leader.calls(9, &[]),
+            ""
+        );
     }
 
     #[test]
