@@ -1,6 +1,6 @@
 //! Decoder for raw PCM that mutes input which is clearly not in the stated format.
 //!
-//! Samples read in the wrong format are usually full-scale noise. The guard passes the stream to [`detect`] in short windows, and replaces
+//! Samples read in the wrong format are usually full-scale noise. The guard passes the stream to `detect` in short windows, and replaces
 //! wrong input with silence until the input is right again. It does no I/O and reads no clock.
 //!
 //! Good input is passed on as it arrives, without waiting for its window to fill, so the guard adds no delay. The exception is a step
