@@ -171,7 +171,7 @@ impl World {
             next,
             buffer_ms: 40 + u32::from(twist),
             plan: PlanDigest(twist.into()),
-            run: (twist % 3 > 0).then_some(RunInfo {
+            run: (!twist.is_multiple_of(3)).then_some(RunInfo {
                 first,
                 starts_at: Slot(first.0 + self.idle),
                 end: (twist % 3 > 1).then_some(next),
