@@ -17,7 +17,7 @@ maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>' 2>/dev/null || echo '
 
 licences() { # licences TRIPLE: ours, and those of all that is linked in; each text once
     local crates name number
-    crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio ' | sort -u)
+    crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio[ -]' | sort -u)
     printf 'lanradio is under the MIT licence or Apache-2.0, at your choice. It contains:\n\n%s\n\n' "$crates"
     {
         sha256sum LICENSE-* src/control/web/page/*.LICENSE

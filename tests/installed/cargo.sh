@@ -10,13 +10,16 @@ trap 'jobs -p | xargs -r kill 2>/dev/null; rm -rf "$work"' EXIT
 export CARGO_TARGET_DIR=$target/installed CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_LTO=off
 export LANRADIO_INTERFACE=lo LANRADIO_GROUP=239.255.$((RANDOM % 256)).$((RANDOM % 256)):$((30000 + RANDOM % 50 * 32))
 
-cargo package --locked --no-verify --allow-dirty --target-dir "$work"
+cargo package --workspace --locked --no-verify --allow-dirty --target-dir "$work"
 cd "$work"
-tar -xf package/lanradio-*.crate
+for crate in package/lanradio-*.crate; do tar -xf "$crate"; done
+# The packaged program asks the registry for our other crates. These are the ones that were packaged with it.
+patches=()
+for part in wire core media sys; do patches+=(--config "patch.crates-io.lanradio-$part.path='$(echo "$work"/lanradio-$part-*/)'"); done
 ffmpeg -v error -nostdin -i "$project/assets/demo.ogg" -t 4 -ar 48000 song.wav
 # Without --locked, as people type it: with the newest dependencies that Cargo.toml allows.
-cargo install --root from-git --git "file://$project" lanradio
-cargo install --root from-crate --path lanradio-*/
+cargo install --root from-git --git "file://$project"
+cargo install --root from-crate "${patches[@]}" --path lanradio-[0-9]*/
 rm -r lanradio-*/
 
 for root in from-git from-crate; do
