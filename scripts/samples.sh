@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Odd files of other people, for `make proof`: the test data of mutagen, which reads tags and has collected them for twenty years.
+# Odd files of other people, for `make release-check`: the test data of mutagen, which reads tags and has collected them for twenty years.
 #
 #   scripts/samples.sh FOLDER
 set -euo pipefail
