@@ -6,8 +6,8 @@ cd "$(dirname "$0")/.."
 . scripts/steps.sh
 
 # Optimised, but with the debug assertions that the simulator's flaws need.
-export CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true
-test=(cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
+test=(env CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true PROPTEST_RNG_SEED="$RANDOM"
+    cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
 
 new_seeds() { # simulates until a seed fails or the time is up, starting where no earlier soak has been
     local status=0

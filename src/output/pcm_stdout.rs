@@ -96,11 +96,9 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
+    #[cfg(target_os = "linux")]
     fn full_device_is_an_error() {
-        let Ok(full) = File::options().write(true).open("/dev/full") else {
-            return;
-        };
+        let full = File::options().write(true).open("/dev/full").unwrap();
         let error = PcmStdout::to(full)
             .write_block(&[0; BLOCK_SAMPLES])
             .unwrap_err();
