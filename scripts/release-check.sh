@@ -5,14 +5,14 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 . scripts/steps.sh
 
-releases=(6c19b42 b316df9)
 work=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release-check
 
-with_release() { # with_release COMMIT: mixed stations of that build and this one
+with_release() { # with_release COMMIT FILTER: mixed stations of that build and this one
     rm -rf "$work/source" && mkdir -p "$work/source" &&
         git archive "$1" | tar -xm -C "$work/source" &&
+        printf '\n[workspace]\n' >>"$work/source/Cargo.toml" && # or cargo would take it for a stray member of ours
         cargo build --locked --manifest-path "$work/source/Cargo.toml" --target-dir "$work/target" &&
-        LANRADIO_RELEASED=$work/target/debug/lanradio lan_tests released
+        LANRADIO_RELEASED=$work/target/debug/lanradio lan_tests released -E "$2"
 }
 
 with_passphrase() {
@@ -20,8 +20,8 @@ with_passphrase() {
 }
 
 sample_files() {
-    scripts/samples.sh "$work/samples" &&
-        LANRADIO_SAMPLES=$work/samples cargo test --workspace --locked --test files samples -- --ignored
+    { [ -n "${LANRADIO_SAMPLES:-}" ] || scripts/samples.sh "$work/samples"; } &&
+        LANRADIO_SAMPLES=${LANRADIO_SAMPLES:-$work/samples} cargo test --workspace --locked --test files samples -- --ignored
 }
 
 under_wine() { # in a network namespace that has only a loopback interface
@@ -29,7 +29,8 @@ under_wine() { # in a network namespace that has only a loopback interface
     "${test[@]}" --no-run && unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${test[@]}"
 }
 
-for commit in "${releases[@]}"; do step with_release "$commit"; done
+step with_release 6c19b42 'all()'
+step with_release b316df9 'test(/released::/)' # the other test is about a release without passphrases
 step with_passphrase
 step sample_files
 step scripts/packages.sh

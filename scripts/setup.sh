@@ -142,6 +142,7 @@ look() {
     fi
     [ "$level" != figures ] || { has snapserver && has snapclient; } || need Snapcast "snapserver snapclient" - - -
     [ "$level" = release-check ] || return 0
+    python3 -m pip --version >/dev/null 2>&1 || need pip python3-pip - - - # fetches the sample files
     # The packages are run, and installed on fresh systems.
     has wine || need wine "wine wine64" - - -
     has qemu-aarch64 || need qemu-user qemu-user - - -
