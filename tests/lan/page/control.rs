@@ -28,8 +28,12 @@ impl Station {
             );
             std::fs::write(studio.path(name), song).unwrap();
         }
-        let rooms = ["kitchen", "bar"]
-            .map(|name| studio.listener(&format!("listen --output null --events - --name {name}")));
+        // Not the usual page ports: when a room is killed, a node of another test would take its port and answer in its place.
+        let rooms = ["kitchen", "bar"].map(|name| {
+            studio.listener(&format!(
+                "listen --output null --events - --page 127.0.0.1:0 --name {name}"
+            ))
+        });
         let sender = studio.start("send a.wav b.wav --complexity 0 --events -");
         rooms
             .iter()
