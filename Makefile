@@ -47,10 +47,9 @@ install:
 	install -m 755 "$${CARGO_TARGET_DIR:-target}/release/lanradio" "$(PREFIX)/bin/lanradio"
 	@case ":$(USERS_PATH):" in *":$(PREFIX)/bin:"*) ;; *) echo "lanradio is in $(PREFIX)/bin, which is not on your PATH. Log in again, or add that folder to PATH." ;; esac
 
-# Most tests of the command line wait for music to play, so more of them run at once than there are cores.
 test:
 	@scripts/setup.sh test
-	RUST_TEST_THREADS=$${RUST_TEST_THREADS:-6} cargo test --workspace --locked --no-fail-fast </dev/null
+	@scripts/test.sh
 
 lint:
 	@scripts/setup.sh lint
