@@ -2,6 +2,9 @@
 //!
 //! The servers run on the event loop's thread. They send a [`request`] to the node, and follow its changes through [`news`].
 
+pub(crate) mod answers;
+pub(crate) mod artwork;
+pub mod error;
 pub(crate) mod everywhere;
 pub mod leader;
 pub(crate) mod lobby;
@@ -9,9 +12,11 @@ pub mod mpd;
 pub mod neighbours;
 pub mod news;
 pub mod page_address;
+pub(crate) mod publisher;
 pub mod qr_code;
 pub mod queue;
 pub mod remotes;
 pub mod request;
 pub mod rooms;
+pub(crate) mod view;
 pub mod web;

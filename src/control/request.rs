@@ -9,6 +9,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use futures_util::{StreamExt, stream};
 use tokio::sync::oneshot;
 
+use super::error::RequestError;
 use super::news::NewsBoard;
 use crate::key::passphrase::Passphrase;
 use crate::sources::upload::uploads::Upload;
@@ -20,17 +21,15 @@ use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, PlanDigest, Slot, StationId, TrackId};
 
-/// Questions that wait at a time: more than clients that are let in.
-const MAX_QUESTIONS: usize = 256;
+/// Limit on pending requests: more than the servers admit clients.
+const MAX_REQUESTS: usize = 256;
 /// Rooms that are changed at a time: well below the node's limit on pending commands.
 const ROOMS_AT_A_TIME: usize = 16;
-/// The error for a volume command when there is no room.
-pub(crate) const NO_ROOMS: &str = "no room is listening; run lanradio listen in a room first";
 
 /// The way to the thread that owns the node. Clones lead to the same one.
 #[derive(Clone, Debug)]
 pub struct NodeHandle {
-    questions: Sender<Question>,
+    requests: Sender<Request>,
     waker: Waker,
     /// For whoever wants to know of all that changes.
     pub news: NewsBoard,
@@ -44,12 +43,12 @@ pub struct NodeHandle {
 }
 
 impl NodeHandle {
-    /// A way by which questions come to the receiver; `waker` says when.
-    pub fn new(waker: Waker) -> (NodeHandle, Receiver<Question>) {
-        let (questions, receiver) = bounded(MAX_QUESTIONS);
+    /// Creates a handle and the receiver of its requests. `waker` fires for each request.
+    pub fn new(waker: Waker) -> (NodeHandle, Receiver<Request>) {
+        let (requests, receiver) = bounded(MAX_REQUESTS);
         let news = NewsBoard::new(waker.clone());
         let handle = NodeHandle {
-            questions,
+            requests,
             waker,
             news,
             names: [host::full_name()].into(),
@@ -96,22 +95,16 @@ impl NodeHandle {
         self.passphrase.is_some() && !self.admits_guests && !self.has_key
     }
 
-    /// Asks, and waits for the answer, but no longer than `patience`.
-    pub async fn ask(&self, what: What, from: SocketAddr, patience: Duration) -> Answer {
-        let (answer, answered) = oneshot::channel();
-        let question = Question {
-            what,
-            from,
-            has_key: self.has_key,
-            answer,
-        };
-        if self.questions.try_send(question).is_err() {
-            return Answer::Refused(503, "too many pending requests; try again".into());
+    /// Asks, and waits for the answer, but no longer than `timeout`.
+    pub async fn ask(&self, kind: RequestKind, from: SocketAddr, timeout: Duration) -> Answer {
+        let (request, answered) = Request::new(kind, from, self.has_key);
+        if self.requests.try_send(request).is_err() {
+            return Answer::Refused(RequestError::TooManyRequests);
         }
         self.waker.wake();
-        match tokio::time::timeout(patience, answered).await {
+        match tokio::time::timeout(timeout, answered).await {
             Ok(Ok(answer)) => answer,
-            _ => Answer::Refused(503, "the node did not respond in time; try again".into()),
+            _ => Answer::Refused(RequestError::Timeout),
         }
     }
 
@@ -121,10 +114,10 @@ impl NodeHandle {
         number: u64,
         change: VolumeChange,
         from: SocketAddr,
-        patience: Duration,
+        timeout: Duration,
     ) -> Answer {
         let commands = match self
-            .ask(What::PlanVolumes { number, change }, from, patience)
+            .ask(RequestKind::PlanVolumes { number, change }, from, timeout)
             .await
         {
             Answer::Volumes(commands) => commands,
@@ -133,13 +126,13 @@ impl NodeHandle {
         let asks = commands.into_iter().map(|(room, number, change)| {
             let room = Some(room.to_string());
             self.ask(
-                What::Volume {
+                RequestKind::Volume {
                     number,
                     room,
                     change,
                 },
                 from,
-                patience,
+                timeout,
             )
         });
         let answers: Vec<Answer> = stream::iter(asks)
@@ -149,13 +142,13 @@ impl NodeHandle {
         let failure_first = answers
             .into_iter()
             .min_by_key(|answer| !matches!(answer, Answer::Refused(..)));
-        failure_first.unwrap_or_else(|| Answer::Refused(409, NO_ROOMS.into()))
+        failure_first.unwrap_or(Answer::Refused(RequestError::NoRooms))
     }
 }
 
 /// What a client wants.
 #[derive(Debug)]
-pub enum What {
+pub enum RequestKind {
     /// `GET /status`: the station, as JSON.
     Status,
     /// `GET /programme`: what plays and what comes, as JSON.
@@ -220,9 +213,9 @@ pub enum What {
 
 /// A request that waits for its answer.
 #[derive(Debug)]
-pub struct Question {
+pub struct Request {
     /// What is wanted.
-    pub what: What,
+    pub kind: RequestKind,
     /// By whom.
     pub from: SocketAddr,
     /// It has shown the key: where it is does not matter.
@@ -230,7 +223,25 @@ pub struct Question {
     answer: oneshot::Sender<Answer>,
 }
 
-impl Question {
+impl Request {
+    /// Creates a request and the receiver of its answer.
+    pub fn new(
+        kind: RequestKind,
+        from: SocketAddr,
+        has_key: bool,
+    ) -> (Request, oneshot::Receiver<Answer>) {
+        let (answer, answered) = oneshot::channel();
+        (
+            Request {
+                kind,
+                from,
+                has_key,
+                answer,
+            },
+            answered,
+        )
+    }
+
     /// Answers it. (If the client has gone, nobody hears it.)
     pub fn answer(self, answer: Answer) {
         drop(self.answer.send(answer));
@@ -271,8 +282,8 @@ pub enum Answer {
         /// No more will come.
         complete: bool,
     },
-    /// It cannot be done: the HTTP status, and why, with the remedy.
-    Refused(u16, String),
+    /// The request failed.
+    Refused(RequestError),
 }
 
 /// The frames that a stream or the web page asks for.

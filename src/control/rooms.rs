@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::error::RequestError;
 use super::leader::Unanswered;
 use super::queue::{ask, try_ask};
-use super::request::NO_ROOMS;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::session::{CommonConfig, Session};
@@ -79,7 +79,7 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
         .cloned()
         .collect();
     if all.is_empty() {
-        return Err(AppError::Refused(NO_ROOMS.into()));
+        return Err(AppError::Refused(RequestError::NoRooms.to_string()));
     }
     let Some(called) = called else {
         return Ok(all);

@@ -1,6 +1,6 @@
 //! HTTP/1.1 server for the web page, the API and transfers between nodes.
 //!
-//! The server runs on the servers' thread and knows nothing about stations. Each request becomes a `Question` to the node's thread,
+//! The server runs on the servers' thread and knows nothing about stations. Each request becomes a `Request` to the node's thread,
 //! which wakes up and responds, so nothing is shared or locked. A misbehaving client affects only this thread: connections, sizes and
 //! times are limited, each connection serves one request, and a client that stops reading is dropped. A growing track is sent in pieces,
 //! each fetched after the previous one has gone out, so a slow client holds at most one piece in memory.
@@ -33,9 +33,10 @@ use axum::response::{IntoResponse, Response};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
+use super::error::RequestError;
 use super::everywhere;
 use super::lobby::Lobby;
-use super::request::{Answer, NodeHandle, What};
+use super::request::{Answer, NodeHandle, RequestKind};
 use crate::event_loop::{EventLoop, Running};
 use door::Door;
 use lanradio_sys::sockets::ports;
@@ -305,6 +306,10 @@ fn refused(status: u16, why: &str) -> Response {
     (status, [(header::CONTENT_TYPE, JSON)], body).into_response()
 }
 
+fn failed(error: &RequestError) -> Response {
+    refused(error.http_status(), &error.to_string())
+}
+
 fn error_json(why: &str) -> String {
     serde_json::json!({ "error": why }).to_string()
 }
@@ -321,24 +326,24 @@ const JSON: &str = "application/json";
 
 impl Client {
     /// Asks the node.
-    async fn ask(&self, what: What) -> Answer {
-        let patience = match what {
-            What::Change { .. } | What::Volume { .. } => self.shared.limits.command,
+    async fn ask(&self, kind: RequestKind) -> Answer {
+        let timeout = match kind {
+            RequestKind::Change { .. } | RequestKind::Volume { .. } => self.shared.limits.command,
             _ => self.shared.limits.answer,
         };
         let node = self.shared.node.for_client(self.has_key);
-        node.ask(what, self.from, patience).await
+        node.ask(kind, self.from, timeout).await
     }
 
-    async fn content(&self, what: What) -> Response {
-        respond(self.ask(what).await)
+    async fn content(&self, kind: RequestKind) -> Response {
+        respond(self.ask(kind).await)
     }
 
     async fn turn_all_rooms(&self, number: u64, change: VolumeChange) -> Response {
         let node = self.shared.node.for_client(self.has_key);
-        let patience = self.shared.limits.command;
+        let timeout = self.shared.limits.command;
         respond(
-            node.turn_all_rooms(number, change, self.from, patience)
+            node.turn_all_rooms(number, change, self.from, timeout)
                 .await,
         )
     }
@@ -352,7 +357,7 @@ fn respond(answer: Answer) -> Response {
         Answer::File { .. } | Answer::OnAir(_) | Answer::Volumes(_) => {
             refused(500, "internal error: unexpected type of response")
         }
-        Answer::Refused(status, why) => refused(status, &why),
+        Answer::Refused(error) => failed(&error),
     }
 }
 

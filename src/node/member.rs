@@ -6,13 +6,10 @@
 //! The command's own thread owns all of this state. HTTP has a server thread and a client thread, which talk to it through
 //! channels and the waker.
 
-pub mod api;
 pub(crate) mod commands;
 mod copies;
-pub(crate) mod covers;
 mod memory;
 mod multicast_health;
-pub(crate) mod news;
 mod on_air;
 mod publicity;
 mod relays;
@@ -23,16 +20,18 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
 
 use super::session::{CommonConfig, Session};
 use crate::console::Console;
+use crate::control::answers;
+use crate::control::artwork::Artwork;
 use crate::control::mpd::MpdServer;
+use crate::control::publisher::Publisher;
 use crate::control::remotes::{Control, Remotes, ServerAt};
-use crate::control::request::{NodeHandle, Question};
+use crate::control::request::{NodeHandle, Request};
 use crate::control::web::HttpServer;
 use crate::error::AppError;
 use crate::event_loop::EventLoop;
@@ -54,7 +53,7 @@ use succession::tell_succession;
 /// Copies are made no faster than this: a third of a 100 Mbit/s network, whatever plays.
 const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
 /// The most that one answer may have.
-const MAX_ANSWER_BYTES: usize = api::PIECE_BYTES + (128 << 10);
+const MAX_ANSWER_BYTES: usize = answers::PIECE_BYTES + (128 << 10);
 /// How long one may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
 /// So many refusals in a row are told of: 1.5 s.
@@ -135,15 +134,14 @@ pub struct Member {
     pub files: BTreeMap<TrackId, PathBuf>,
     /// By which servers reach this thread.
     handle: NodeHandle,
-    questions: Receiver<Question>,
+    requests: Receiver<Request>,
     servers: EventLoop,
     server: HttpServer,
     /// The same for people, on a port that they know.
     page: Option<HttpServer>,
     /// For apps that know MPD.
     mpd: Option<MpdServer>,
-    /// What those who watch know.
-    told_news: news::Told,
+    publisher: Publisher,
     /// Where the user wants the node API to listen.
     http: Option<SocketAddr>,
     /// What servers before this one refused.
@@ -154,7 +152,7 @@ pub struct Member {
     next_key: u64,
     /// What the last `replica` events said: held frames by track of the list, of which there are at most `MAX_TRACKS`.
     told: BTreeMap<TrackId, (u64, Option<u64>)>,
-    covers: Arc<covers::Covers>,
+    pub(crate) artwork: Artwork,
     /// That the cache is full was said.
     full_told: bool,
     /// How often in a row the leader did not take what is sent here, and that it was said.
@@ -196,7 +194,7 @@ impl Member {
         let local = session.sockets.local_addr().ip();
         let waker = session.waiter.waker();
         let own = session.sockets.local_addr();
-        let (handle, questions) = NodeHandle::new(waker.clone());
+        let (handle, requests) = NodeHandle::new(waker.clone());
         let passphrase = session.target.passphrase.clone();
         let handle = handle
             .called(&config.remotes.names)
@@ -264,12 +262,12 @@ impl Member {
             levels: config.remotes.levels,
             files: BTreeMap::new(),
             handle,
-            questions,
+            requests,
             servers,
             server,
             page,
             mpd,
-            told_news: news::Told::default(),
+            publisher: Publisher::default(),
             http: config.http,
             refused_before: BTreeMap::new(),
             fetcher,
@@ -277,7 +275,7 @@ impl Member {
             asked: BTreeMap::new(),
             next_key: 0,
             told: BTreeMap::new(),
-            covers: Arc::default(),
+            artwork: Artwork::default(),
             full_told: false,
             refusals: 0,
             refusal_told: false,
@@ -309,8 +307,8 @@ impl Member {
         while let Ok(fetched) = self.fetched.try_recv() {
             self.take(fetched, session, console);
         }
-        while let Ok(question) = self.questions.try_recv() {
-            self.take_question(question, session);
+        while let Ok(request) = self.requests.try_recv() {
+            self.take_request(request, session);
         }
         self.attend_link(session, console);
         let now = session.clock.now();
@@ -318,7 +316,7 @@ impl Member {
             self.engine
                 .handle_timeout(now, &Desk(&self.library, &self.mixer));
         }
-        self.tell_news(session);
+        self.with_view(session, |view, news, board| news.publish(view, board));
     }
 
     /// Does what the engine wants done, up to something that the owner of this member has to do or to tell.
@@ -371,7 +369,7 @@ impl Member {
                     Ok(())
                 }
                 node::Output::Event(Event::Commanded { number, outcome }) => {
-                    self.tell_result(session);
+                    self.with_view(session, |view, news, board| news.publish_now(view, board));
                     if !self.answer_command(number, outcome)
                         && let Err(refusal) = outcome
                     {
@@ -456,7 +454,7 @@ impl Member {
         }
         self.tidy();
         self.forget_played();
-        self.look_after_covers();
+        self.artwork.refresh(&self.engine.node, &mut self.library);
         let programme = self.engine.node.programme();
         let listed = programme.list().tracks();
         let planned = programme.tracks_from(FrameIndex(0));

@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::control::request::{Answer, NodeHandle, OnAir, Wanted, What};
+use crate::control::request::{Answer, NodeHandle, OnAir, RequestKind, Wanted};
 use lanradio_media::ogg_export::OggChain;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random;
@@ -44,7 +44,7 @@ impl OggStream {
     /// The next pages; none when the node is gone.
     pub(crate) async fn next_pages(&mut self) -> Option<Vec<u8>> {
         loop {
-            let wanted = What::OnAir(Wanted {
+            let wanted = RequestKind::OnAir(Wanted {
                 from: self.next,
                 ahead: 0,
             });

@@ -16,12 +16,13 @@ use super::answers;
 use super::lines::Lines;
 use super::orders::{self, Wish};
 use super::view::Changes;
+use crate::control::error::ErrorClass;
 use crate::control::lobby::Seat;
 use crate::control::mpd::protocol::{
     Ack, AckCode, Command, Conversation, GREETING, OK, Subsystem, Turn,
 };
 use crate::control::news::Watcher;
-use crate::control::request::{Answer, NodeHandle, What};
+use crate::control::request::{Answer, NodeHandle, RequestKind};
 use lanradio_media::picture::Picture;
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
@@ -299,7 +300,7 @@ impl Client {
             None => match self
                 .station
                 .node
-                .ask(What::Cover(song), self.from, NEWS_WITHIN)
+                .ask(RequestKind::Cover(song), self.from, NEWS_WITHIN)
                 .await
             {
                 Answer::Picture(picture) => picture,
@@ -333,12 +334,12 @@ impl Client {
         let number = random::node_id();
         let number = number.map_err(|error| Ack::new(AckCode::System, error.to_string()))?;
         let node = self.node()?;
-        let ask = |what| node.ask(what, self.from, DONE_WITHIN);
+        let ask = |kind| node.ask(kind, self.from, DONE_WITHIN);
         let answer = match wish {
-            Wish::Queue(change) => ask(What::Change { number, change }).await,
+            Wish::Queue(change) => ask(RequestKind::Change { number, change }).await,
             Wish::Room(room, change) => {
                 let room = Some(room.to_string());
-                ask(What::Volume {
+                ask(RequestKind::Volume {
                     number,
                     room,
                     change,
@@ -351,14 +352,15 @@ impl Client {
             }
         };
         match answer {
-            Answer::Refused(status, why) => {
-                let code = match status {
-                    403 => AckCode::Permission,
-                    404 => AckCode::NotThere,
-                    409 => AckCode::NothingPlays,
-                    _ => AckCode::System,
+            Answer::Refused(error) => {
+                let code = match error.class() {
+                    ErrorClass::Invalid => AckCode::Argument,
+                    ErrorClass::Forbidden => AckCode::Permission,
+                    ErrorClass::NotFound => AckCode::NotThere,
+                    ErrorClass::Conflict => AckCode::NothingPlays,
+                    ErrorClass::Unavailable | ErrorClass::Internal => AckCode::System,
                 };
-                Err(Ack::new(code, why))
+                Err(Ack::new(code, error.to_string()))
             }
             _ => Ok(()),
         }

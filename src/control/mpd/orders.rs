@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use super::lines::file;
 use super::view::View;
+use crate::control::error::RequestError;
 use crate::control::mpd::protocol::{Ack, AckCode, Command, Order, Place, Songs};
 use crate::control::news::SongState;
-use crate::control::request::NO_ROOMS;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, TrackId};
@@ -39,7 +39,7 @@ pub(super) fn wishes(view: &View, command: &Command) -> Result<Vec<Wish>, Ack> {
             changes.map(Wish::Queue).collect()
         }
         Command::Turn(_) if view.outputs().next().is_none() => {
-            return Err(Ack::new(AckCode::System, NO_ROOMS));
+            return Err(Ack::new(AckCode::System, RequestError::NoRooms.to_string()));
         }
         Command::Turn(change) => vec![Wish::AllRooms(*change)],
         Command::Switch(output, is_on) => {

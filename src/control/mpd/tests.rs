@@ -6,13 +6,15 @@ use std::sync::mpsc;
 
 use super::view::tests::{news, queue, room};
 use super::*;
+use crate::control::error::RequestError;
 use crate::control::news::Queue;
-use crate::control::request::{Answer, What};
+use crate::control::request::{Answer, RequestKind};
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::Change;
+use lanradio_wire::command::Refusal;
 
 /// A server, and what is asked of the node. News are written before anything is said.
 struct Scene {
@@ -28,15 +30,15 @@ fn cover() -> Picture {
     Picture::of(&[&head[..], &[b'x'; 9_992]].concat()).unwrap()
 }
 
-fn in_words(what: &What) -> String {
-    match what {
-        What::Change { change, .. } => format!("{change:?}"),
-        What::Volume {
+fn in_words(kind: &RequestKind) -> String {
+    match kind {
+        RequestKind::Change { change, .. } => format!("{change:?}"),
+        RequestKind::Volume {
             room: Some(room),
             change,
             ..
         } => format!("{room} {change:?}"),
-        What::PlanVolumes { change, .. } => format!("all {change:?}"),
+        RequestKind::PlanVolumes { change, .. } => format!("all {change:?}"),
         other => format!("{other:?}"),
     }
 }
@@ -44,29 +46,29 @@ fn in_words(what: &What) -> String {
 impl Scene {
     fn new() -> Scene {
         let waiter = Waiter::new().unwrap();
-        let (node, questions) = NodeHandle::new(waiter.waker());
+        let (node, requests) = NodeHandle::new(waiter.waker());
         let any = (Ipv4Addr::LOCALHOST, 0).into();
         let server = MpdServer::start(&EventLoop::start().unwrap(), any, node.clone()).unwrap();
         let (tell, asked) = mpsc::channel();
         let answer = move || {
-            while let Ok(question) = questions.recv() {
-                let answer = match question.what {
-                    What::Change {
+            while let Ok(request) = requests.recv() {
+                let answer = match request.kind {
+                    RequestKind::Change {
                         change: Change::Previous,
                         ..
-                    } => Answer::Refused(409, "nothing plays".into()),
-                    What::PlanVolumes { number, change } => {
+                    } => Answer::Refused(RequestError::Command(Refusal::NothingPlays)),
+                    RequestKind::PlanVolumes { number, change } => {
                         Answer::Volumes(vec![(NodeId(3), number, change)])
                     }
-                    What::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
-                    What::Cover(_) => Answer::Refused(404, "none".into()),
+                    RequestKind::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
+                    RequestKind::Cover(song) => Answer::Refused(RequestError::NoArtwork(song)),
                     _ => Answer::Content {
                         kind: "",
                         bytes: vec![],
                     },
                 };
-                let _test_is_over = tell.send(in_words(&question.what));
-                question.answer(answer);
+                let _test_is_over = tell.send(in_words(&request.kind));
+                request.answer(answer);
             }
         };
         thread::spawn("answers", answer).unwrap();
@@ -171,7 +173,7 @@ fn commands_are_asked_of_the_node_one_after_the_other() {
         "list_OK",
         "list_OK",
         "list_OK",
-        "ACK [55@3] {previous} nothing plays",
+        "ACK [55@3] {previous} nothing is playing",
     ];
     assert_eq!(client.ask(said), answer);
     let id = |letter: u8| lanradio_wire::TrackId([letter; 16]);

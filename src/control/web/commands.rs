@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::body::{Unread, read};
 use super::guard::is_form;
-use super::{Client, What, refused, track_id};
+use super::{Client, RequestKind, refused, track_id};
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -67,27 +67,29 @@ pub(super) async fn command(
         false => serde_json::from_slice::<About>(&bytes).map_err(|error| error.to_string()),
     };
     match read.and_then(|about| asked(&name, about)) {
-        Ok(What::PlanVolumes { number, change }) => client.turn_all_rooms(number, change).await,
-        Ok(what) => client.content(what).await,
+        Ok(RequestKind::PlanVolumes { number, change }) => {
+            client.turn_all_rooms(number, change).await
+        }
+        Ok(kind) => client.content(kind).await,
         Err(why) => refused(400, &why),
     }
 }
 
-fn asked(name: &str, about: About) -> Result<What, String> {
+fn asked(name: &str, about: About) -> Result<RequestKind, String> {
     let number = number(about.id.as_deref())?;
     if name == "volume" {
         let change = volume(&about)?;
         return match (about.all, about.room) {
-            (false, room) => Ok(What::Volume {
+            (false, room) => Ok(RequestKind::Volume {
                 number,
                 room,
                 change,
             }),
-            (true, None) => Ok(What::PlanVolumes { number, change }),
+            (true, None) => Ok(RequestKind::PlanVolumes { number, change }),
             (true, Some(_)) => Err("volume takes either room or all, not both".into()),
         };
     }
-    change(name, &about).map(|change| What::Change { number, change })
+    change(name, &about).map(|change| RequestKind::Change { number, change })
 }
 
 fn volume(about: &About) -> Result<VolumeChange, String> {

@@ -6,12 +6,12 @@ use axum::http::{HeaderValue, header};
 use axum::response::Response;
 
 use super::{Client, content, refused, track_id};
-use crate::control::request::What;
+use crate::control::request::RequestKind;
 use lanradio_media::picture::Picture;
 
 pub(super) async fn cover(State(client): State<Client>, Path(song): Path<String>) -> Response {
     match track_id(&song) {
-        Some(song) => client.content(What::Cover(song)).await,
+        Some(song) => client.content(RequestKind::Cover(song)).await,
         None => refused(
             404,
             "a song id has 32 hexadecimal digits; GET /api/v1/queue lists the ids",

@@ -12,7 +12,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Answer, BLOCKS, Client, JSON, What, content, refused};
+use super::{Answer, BLOCKS, Client, JSON, RequestKind, content, failed, refused};
 use crate::control::request::{OnAir, Wanted};
 use crate::outlets::on_air::OggStream;
 use lanradio_wire::{Slot, StationId};
@@ -137,9 +137,9 @@ pub(super) async fn sound(State(client): State<Client>, Query(asked): Query<From
 
 impl Client {
     async fn on_air(&self, wanted: Wanted, answer: impl FnOnce(OnAir) -> Response) -> Response {
-        match self.ask(What::OnAir(wanted)).await {
+        match self.ask(RequestKind::OnAir(wanted)).await {
             Answer::OnAir(Some(on_air)) => (NO_STORE, answer(on_air)).into_response(),
-            Answer::Refused(status, why) => refused(status, &why),
+            Answer::Refused(error) => failed(&error),
             _ => refused(404, "this node is not receiving a station"),
         }
     }

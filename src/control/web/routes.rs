@@ -14,7 +14,8 @@ use axum::routing::{get, post, put};
 
 use super::body::{self, Unread};
 use super::{
-    Client, JSON, What, commands, cover, events, guard, listening, page, refused, track_id, upload,
+    Client, JSON, RequestKind, commands, cover, events, guard, listening, page, refused, track_id,
+    upload,
 };
 use lanradio_wire::PlanDigest;
 
@@ -28,26 +29,26 @@ pub(super) fn router(client: Client) -> Router {
         .route("/qr.svg", get(page::qr_code))
         .route(
             "/status",
-            get(|client| ask(client, What::Status)),
+            get(|client| ask(client, RequestKind::Status)),
         )
         .route(
             "/stop",
-            post(|client| ask(client, What::Stop)),
+            post(|client| ask(client, RequestKind::Stop)),
         )
         .route(
             "/programme",
-            get(|client| ask(client, What::Programme))
+            get(|client| ask(client, RequestKind::Programme))
             .post(append),
         )
         .route(
             "/api/v1/queue",
-            get(|client| ask(client, What::Queue)),
+            get(|client| ask(client, RequestKind::Queue)),
         )
         .route(
             "/api/v1/rooms",
-            get(|client| ask(client, What::Rooms)),
+            get(|client| ask(client, RequestKind::Rooms)),
         )
-        .route("/metrics", get(|client| ask(client, What::Metrics)))
+        .route("/metrics", get(|client| ask(client, RequestKind::Metrics)))
         .route("/dismiss", post(dismiss))
         .route("/opus-decoder.js", get(page::decoder))
         .route(listening::STREAM, get(listening::stream))
@@ -77,8 +78,8 @@ pub(super) fn router(client: Client) -> Router {
         .with_state(client)
 }
 
-async fn ask(State(client): State<Client>, what: What) -> Response {
-    client.content(what).await
+async fn ask(State(client): State<Client>, kind: RequestKind) -> Response {
+    client.content(kind).await
 }
 
 #[derive(serde::Deserialize)]
@@ -87,7 +88,7 @@ struct Whom {
 }
 
 async fn dismiss(client: State<Client>, Query(whom): Query<Whom>) -> Response {
-    ask(client, What::Dismiss(whom.name)).await
+    ask(client, RequestKind::Dismiss(whom.name)).await
 }
 
 /// Released command-line clients look for the first three words of this message.
@@ -117,7 +118,7 @@ async fn append(State(client): State<Client>, body: Body) -> Response {
     let limits = client.shared.limits;
     let refusal = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await
     {
-        Ok(Ok(bytes)) => return client.content(What::Append(bytes)).await,
+        Ok(Ok(bytes)) => return client.content(RequestKind::Append(bytes)).await,
         Ok(Err(Unread::TooLong)) => {
             let most = limits.body_bytes;
             refused(
@@ -144,7 +145,9 @@ async fn append(State(client): State<Client>, body: Body) -> Response {
 
 async fn plan(State(client): State<Client>, Path(digest): Path<String>) -> Response {
     match u32::from_str_radix(&digest, 16) {
-        Ok(digest) if digest < 1 << 24 => client.content(What::Plan(PlanDigest(digest))).await,
+        Ok(digest) if digest < 1 << 24 => {
+            client.content(RequestKind::Plan(PlanDigest(digest))).await
+        }
         _ => refused(404, "a plan digest has six hexadecimal digits"),
     }
 }

@@ -40,7 +40,7 @@ const SHORT: Limits = Limits {
 /// Starts a server whose questions `answer` answers, on a thread of its own, until the server is gone.
 fn serve(
     limits: Limits,
-    answer: impl FnMut(&What) -> Option<Answer> + Send + 'static,
+    answer: impl FnMut(&RequestKind) -> Option<Answer> + Send + 'static,
 ) -> HttpServer {
     serve_behind(None, limits, answer)
 }
@@ -48,19 +48,19 @@ fn serve(
 fn serve_behind(
     passphrase: Option<Passphrase>,
     limits: Limits,
-    mut answer: impl FnMut(&What) -> Option<Answer> + Send + 'static,
+    mut answer: impl FnMut(&RequestKind) -> Option<Answer> + Send + 'static,
 ) -> HttpServer {
     let waiter = Waiter::new().unwrap();
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
-    let (node, questions) = NodeHandle::new(waiter.waker());
+    let (node, requests) = NodeHandle::new(waiter.waker());
     let node = node.behind(passphrase, false);
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, limits).unwrap();
     thread::spawn("answers", move || {
         let mut unanswered = Vec::new();
-        while let Ok(question) = questions.recv() {
-            match answer(&question.what) {
-                Some(said) => question.answer(said),
-                None => unanswered.push(question),
+        while let Ok(request) = requests.recv() {
+            match answer(&request.kind) {
+                Some(said) => request.answer(said),
+                None => unanswered.push(request),
             }
         }
         drop(waiter);
@@ -98,30 +98,34 @@ fn status_of(result: Result<Vec<u8>, FetchError>) -> u16 {
 
 #[test]
 fn each_path_asks_its_question() {
-    let server = serve(Limits::default(), |what| says(&format!("{what:?}")));
+    let server = serve(Limits::default(), |kind| says(&format!("{kind:?}")));
     let id = "000102030405060708090a0b0c0d0e0f";
     let track = TrackId(std::array::from_fn(|n| n as u8));
     let table = [
-        ("/status".to_string(), None, What::Status),
-        ("/programme".into(), None, What::Programme),
-        ("/plan/00abcd".into(), None, What::Plan(PlanDigest(0xabcd))),
+        ("/status".to_string(), None, RequestKind::Status),
+        ("/programme".into(), None, RequestKind::Programme),
+        (
+            "/plan/00abcd".into(),
+            None,
+            RequestKind::Plan(PlanDigest(0xabcd)),
+        ),
         (
             format!("/tracks/{id}?from=7&once"),
             None,
-            What::Frames { track, from: 7 },
+            RequestKind::Frames { track, from: 7 },
         ),
-        ("/stop".into(), Some(&b""[..]), What::Stop),
+        ("/stop".into(), Some(&b""[..]), RequestKind::Stop),
         (
             "/programme".into(),
             Some(&b"new"[..]),
-            What::Append(b"new".to_vec()),
+            RequestKind::Append(b"new".to_vec()),
         ),
     ];
-    for (path, body, what) in table {
+    for (path, body, kind) in table {
         let said = ask(&server, &path, body).unwrap();
         assert_eq!(
             String::from_utf8(said).unwrap(),
-            format!("{what:?}"),
+            format!("{kind:?}"),
             "{path}"
         );
     }
@@ -155,9 +159,9 @@ fn a_node_that_does_not_answer_is_a_503_and_not_a_hang() {
 #[test]
 fn a_growing_track_is_sent_as_it_grows_until_it_is_complete() {
     let mut asked = 0;
-    let server = serve(SHORT, move |what| {
-        let What::Frames { from, .. } = what else {
-            panic!("{what:?}")
+    let server = serve(SHORT, move |kind| {
+        let RequestKind::Frames { from, .. } = kind else {
+            panic!("{kind:?}")
         };
         asked += 1;
         // Every second time there is nothing new.
@@ -181,8 +185,8 @@ fn a_growing_track_is_sent_as_it_grows_until_it_is_complete() {
 
 #[test]
 fn more_than_was_asked_for_is_not_taken() {
-    let server = serve(Limits::default(), |what| match what {
-        What::Frames { from, .. } => Some(Answer::Frames {
+    let server = serve(Limits::default(), |kind| match kind {
+        RequestKind::Frames { from, .. } => Some(Answer::Frames {
             bytes: vec![1; 1_000],
             next: from + 1,
             complete: false,
@@ -266,8 +270,8 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         people: 64,
         ..SHORT
     };
-    let server = serve(limits, |what| match what {
-        What::Programme => None,
+    let server = serve(limits, |kind| match kind {
+        RequestKind::Programme => None,
         _ => says("fine"),
     });
     let long = "a".repeat(70_000);
@@ -360,15 +364,15 @@ fn a_head_without_end_is_refused() {
 fn who_asks_by_ipv4_is_known_by_that_address_where_ipv6_listens() {
     let waiter = Waiter::new().unwrap();
     let any = "[::]:0".parse().unwrap();
-    let (node, questions) = NodeHandle::new(waiter.waker());
+    let (node, requests) = NodeHandle::new(waiter.waker());
     let server = HttpServer::start(&EventLoop::start().unwrap(), any, node, SHORT).unwrap();
     let at = SocketAddr::from(([127, 0, 0, 1], server.local_addr().port()));
     let mut stream = TcpStream::connect(at).unwrap();
     stream
         .write_all(b"GET /status HTTP/1.1\r\nhost: x\r\n\r\n")
         .unwrap();
-    let question = questions.recv().unwrap();
-    assert_eq!(question.from, stream.local_addr().unwrap());
+    let request = requests.recv().unwrap();
+    assert_eq!(request.from, stream.local_addr().unwrap());
 }
 
 #[test]
@@ -463,20 +467,20 @@ fn a_page_of_a_web_site_reads_and_changes_nothing() {
 fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
     use VolumeChange::To;
     let (turned, rooms) = crossbeam_channel::unbounded();
-    let server = serve(Limits::default(), move |what| match what {
-        What::PlanVolumes {
+    let server = serve(Limits::default(), move |kind| match kind {
+        RequestKind::PlanVolumes {
             number: 0xab,
             change: To(40),
         } => Some(Answer::Volumes(vec![
             (NodeId(1), 7, To(40)),
             (NodeId(2), 8, To(10)),
         ])),
-        What::PlanVolumes { .. } => Some(Answer::Volumes(Vec::new())),
-        What::Volume { number, change, .. } => {
+        RequestKind::PlanVolumes { .. } => Some(Answer::Volumes(Vec::new())),
+        RequestKind::Volume { number, change, .. } => {
             turned.send((*number, *change)).unwrap();
             match number {
                 7 => says("done"),
-                _ => Some(Answer::Refused(503, "no answer".into())),
+                _ => Some(Answer::Refused(RequestError::Timeout)),
             }
         }
         _ => None,
@@ -592,8 +596,8 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
         artist: String::new(),
         duration_ms: None,
     };
-    let server = serve(Limits::default(), move |what| {
-        if let What::Upload(upload) = what {
+    let server = serve(Limits::default(), move |kind| {
+        if let RequestKind::Upload(upload) = kind {
             let bytes = std::fs::read(upload.file.path()).unwrap();
             if bytes != [7; 1_000_000] {
                 let error = format!("{} bytes", bytes.len());
@@ -634,8 +638,8 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
         people: 64,
         ..SHORT
     };
-    let server = serve(limits, move |what| {
-        if let What::Upload(_) = what {
+    let server = serve(limits, move |kind| {
+        if let RequestKind::Upload(_) = kind {
             given.send(()).unwrap();
         }
         says("taken")
@@ -674,9 +678,9 @@ fn who_sends_too_much_or_nothing_more_is_told_and_leaves_his_place() {
 
 #[test]
 fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
-    let server = serve(SHORT, |what| {
-        let What::Frames { from, .. } = what else {
-            panic!("{what:?}")
+    let server = serve(SHORT, |kind| {
+        let RequestKind::Frames { from, .. } = kind else {
+            panic!("{kind:?}")
         };
         let new = if *from == 0 { 10 } else { 0 };
         Some(Answer::Frames {
@@ -696,13 +700,13 @@ fn a_track_that_stops_growing_is_broken_off_and_does_not_look_whole() {
 fn a_file_is_put_together_from_pieces_and_a_lost_piece_breaks_it_off() {
     let track = TrackId([3; 16]);
     for lost_at in [u64::MAX, 60] {
-        let server = serve(SHORT, move |what| match what {
-            What::File(_) => Some(Answer::File {
+        let server = serve(SHORT, move |kind| match kind {
+            RequestKind::File(_) => Some(Answer::File {
                 title: "a title".into(),
                 artist: String::new(),
                 parts: vec![0..90, 90..120],
             }),
-            What::Frames { from, .. } => {
+            RequestKind::Frames { from, .. } => {
                 let until = 120.min(from + 20);
                 let mut bytes = Vec::new();
                 let packets = (*from..until).map(|_| &[0xfcu8, 1, 2][..]).collect();

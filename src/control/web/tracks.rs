@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use axum::response::Response;
 
-use super::{Answer, BLOCKS, Client, GROW, What, content, refused};
+use super::{Answer, BLOCKS, Client, GROW, RequestKind, content, failed, refused};
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
@@ -15,13 +15,13 @@ use lanradio_wire::block::Block;
 impl Client {
     /// A track as a file. It is put together here: an hour of music would keep the node from its deadlines.
     pub(super) async fn file(self, track: TrackId) -> Response {
-        let (title, artist, parts) = match self.ask(What::File(track)).await {
+        let (title, artist, parts) = match self.ask(RequestKind::File(track)).await {
             Answer::File {
                 title,
                 artist,
                 parts,
             } => (title, artist, parts),
-            Answer::Refused(status, why) => return refused(status, &why),
+            Answer::Refused(error) => return failed(&error),
             _ => return refused(500, "internal error: expected a file"),
         };
         let frames = parts.iter().map(|part| part.end - part.start).sum();
@@ -33,7 +33,8 @@ impl Client {
                     return Ok(None);
                 };
                 let from = part.start;
-                let Answer::Frames { bytes, .. } = client.ask(What::Frames { track, from }).await
+                let Answer::Frames { bytes, .. } =
+                    client.ask(RequestKind::Frames { track, from }).await
                 else {
                     return Err(std::io::Error::from(std::io::ErrorKind::TimedOut));
                 };
@@ -57,13 +58,13 @@ impl Client {
 
     /// Frames as they are there, or as they come.
     pub(super) async fn frames(self, track: TrackId, from: u64, once: bool) -> Response {
-        let (first, next, complete) = match self.ask(What::Frames { track, from }).await {
+        let (first, next, complete) = match self.ask(RequestKind::Frames { track, from }).await {
             Answer::Frames {
                 bytes,
                 next,
                 complete,
             } => (bytes, next, complete),
-            Answer::Refused(status, why) => return refused(status, &why),
+            Answer::Refused(error) => return failed(&error),
             Answer::Content { kind, bytes } => return content(kind, bytes),
             Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) | Answer::Volumes(_) => {
                 return refused(500, "internal error: expected frames");
@@ -91,7 +92,7 @@ impl Client {
     async fn next_piece(self, track: TrackId, from: u64) -> Next {
         let mut waited = Duration::ZERO;
         loop {
-            match self.ask(What::Frames { track, from }).await {
+            match self.ask(RequestKind::Frames { track, from }).await {
                 Answer::Frames { bytes, next, .. } if !bytes.is_empty() => {
                     return Next::Piece(self, bytes, next);
                 }

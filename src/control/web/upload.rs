@@ -16,7 +16,7 @@ use serde::Deserialize;
 use tokio::sync::mpsc::Receiver;
 
 use super::guard::is_form;
-use super::{Answer, Client, JSON, Limits, What, content, refused, track_id};
+use super::{Answer, Client, JSON, Limits, RequestKind, content, refused, track_id};
 use crate::sources::upload::spool::{Spool, SpoolError};
 use crate::sources::upload::uploads::{Place, Told, Upload};
 use lanradio_sys::terminal::sanitize;
@@ -153,9 +153,9 @@ impl Client {
         }
         let may_upload = self
             .ask(if matches!(place, Place::Over { .. }) {
-                What::MayAnnounce
+                RequestKind::MayAnnounce
             } else {
-                What::MayUpload
+                RequestKind::MayUpload
             })
             .await;
         let uploads = Arc::clone(&self.shared.uploads);
@@ -163,8 +163,8 @@ impl Client {
             let why = "too many uploads are in progress; try again when one has finished";
             return Err((503, why.into()));
         };
-        if let Answer::Refused(status, why) = may_upload {
-            return Err((status, why));
+        if let Answer::Refused(error) = may_upload {
+            return Err((error.http_status(), error.to_string()));
         }
         let length = headers.get(header::CONTENT_LENGTH);
         let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
@@ -173,8 +173,8 @@ impl Client {
         let file =
             file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
         let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
-        match self.ask(What::Upload(upload.into())).await {
-            Answer::Refused(status, why) => Err((status, why)),
+        match self.ask(RequestKind::Upload(upload.into())).await {
+            Answer::Refused(error) => Err((error.http_status(), error.to_string())),
             _ => Ok(told),
         }
     }

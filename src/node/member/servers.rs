@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use super::{Member, MemberConfig, news};
+use super::{Member, MemberConfig};
 use crate::console::Console;
 use crate::control::mpd::{MpdError, MpdServer};
+use crate::control::publisher;
 use crate::control::remotes::ServerAt;
 use crate::control::request::NodeHandle;
 use crate::control::web::{HttpError, HttpServer, Limits};
@@ -75,6 +76,14 @@ fn seen_from_outside(at: SocketAddr, own: SocketAddr) -> SocketAddr {
 }
 
 impl Member {
+    /// Closes the ports of the web page and MPD on a sender that was stopped, before `lanradio stop` gets its answer. The sender exits a
+    /// moment later, and the next `lanradio send` may start before that.
+    pub(super) fn release_ports(&mut self) {
+        if self.engine.node.config().sends {
+            (self.page, self.mpd) = (None, None);
+        }
+    }
+
     /// Where people find the page of this computer, whose own address is `own`.
     pub fn page_at(&self, own: SocketAddr) -> SocketAddr {
         let page = self.page.as_ref().unwrap_or(&self.server);
@@ -83,7 +92,7 @@ impl Member {
 
     /// Tells people where that is, unless they want none, and what to tell their apps.
     pub fn tell_page(&self, wanted: ServerAt, own: SocketAddr, console: &mut dyn Console) {
-        let page = news::page(self.page_at(own)).filter(|_| wanted != ServerAt::Off);
+        let page = publisher::page(self.page_at(own)).filter(|_| wanted != ServerAt::Off);
         if let Some(page) = page {
             console.note(&format!(
                 "to control the music: {}",

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::Participant;
 use crate::console::{Console, title_of};
-use crate::node::member::covers::cover_path;
+use crate::control::artwork::cover_path;
 use crate::node::waiting::off_air;
 use lanradio_core::engine::Output;
 use lanradio_core::playout::player::Output as Decision;
@@ -124,7 +124,7 @@ impl Participant {
         let Some(song) = song.and_then(|song| programme.listed(song.track)) else {
             return [None, None];
         };
-        let (album, _) = self.member.labels(&song.hints);
+        let (album, _) = self.member.artwork.labels(&song.hints);
         [album, song.hints.cover.map(|_| cover_path(song.id))]
     }
 

@@ -8,10 +8,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Member;
-use super::covers::Covers;
-use crate::control::news::{News, Queue, Role, Room, Rooms, Song, SongState, ms_of};
-use crate::node::session::Session;
+use super::artwork::Artwork;
+use super::news::{News, NewsBoard, Queue, Role, Room, Rooms, Song, SongState, ms_of};
+use super::view::NodeView;
 use lanradio_core::station::Node;
 use lanradio_core::station::mix::LIVE;
 use lanradio_sys::terminal::sanitize;
@@ -23,9 +22,9 @@ use lanradio_wire::{FrameIndex, NodeId, PlanDigest, TrackId, at_port};
 /// How soon a change of the rooms is seen.
 const ROOMS_EVERY: Duration = Duration::from_millis(100);
 
-/// What those who watch know.
+/// Publishes the queue and the rooms on a [`NewsBoard`] when they change.
 #[derive(Debug, Default)]
-pub(super) struct Told {
+pub(crate) struct Publisher {
     queue: Option<Edition>,
     rooms_at: Instant,
 }
@@ -35,52 +34,51 @@ pub(super) struct Told {
 struct Edition {
     is_on_air: bool,
     plan: PlanDigest,
-    covers: Arc<Covers>,
+    artwork: Artwork,
     /// What plays, and where it began.
     playing: Option<(TrackId, FrameIndex)>,
 }
 
 impl Edition {
-    fn of(member: &Member) -> Edition {
-        let node = &member.engine.node;
+    fn of(view: &NodeView<'_>) -> Edition {
+        let node = &view.engine.node;
         let began = |(song, frames)| (song, node.play_position().minus(frames));
         Edition {
             is_on_air: node.followed_term().is_some(),
             plan: node.programme().digest(),
-            covers: Arc::clone(&member.covers),
+            artwork: view.artwork.clone(),
             playing: node.current_song().map(began),
         }
     }
 }
 
-impl Member {
-    /// Tells those who watch what has come of a command, before it is answered: whoever gave it looks at once.
-    pub(super) fn tell_result(&mut self, session: &Session) {
-        self.told_news.rooms_at = Instant::default();
-        self.tell_news(session);
+impl Publisher {
+    /// Publishes the effect of a command. Call it before answering the command, so that the client sees its own change.
+    pub(crate) fn publish_now(&mut self, view: &mut NodeView<'_>, board: &NewsBoard) {
+        self.rooms_at = Instant::default();
+        self.publish(view, board);
     }
 
-    /// Tells those who watch what has changed.
-    pub(super) fn tell_news(&mut self, session: &Session) {
-        let board = &self.handle.news;
+    /// Publishes what has changed. Call it on every turn.
+    pub(crate) fn publish(&mut self, view: &mut NodeView<'_>, board: &NewsBoard) {
         let known = board.latest();
-        self.engine.node.set_watched(board.is_watched());
+        view.engine.node.set_watched(board.is_watched());
         if !board.is_watched() {
             return;
         }
-        let now = session.clock.now();
-        let edition = Some(Edition::of(self));
+        let now = view.now;
+        let edition = Some(Edition::of(view));
         let queue = match &known {
-            Some(known) if self.told_news.queue == edition => Arc::clone(&known.queue),
-            _ => Arc::new(queue(self, now)),
+            Some(known) if self.queue == edition => Arc::clone(&known.queue),
+            _ => Arc::new(queue(view)),
         };
-        let is_time = now.since(self.told_news.rooms_at) >= ROOMS_EVERY;
+        let is_time = now.since(self.rooms_at) >= ROOMS_EVERY;
         let rooms = match &known {
             Some(known) if !is_time => Arc::clone(&known.rooms),
             _ => {
-                self.told_news.rooms_at = now;
-                let page = self.page_at(session.sockets.local_addr());
-                let rooms = rooms(&self.engine.node, page);
+                self.rooms_at = now;
+                let page = view.page;
+                let rooms = rooms(&view.engine.node, page);
                 let same = known.as_ref().filter(|known| **known.rooms == rooms);
                 same.map_or_else(|| Arc::new(rooms.into()), |same| Arc::clone(&same.rooms))
             }
@@ -88,15 +86,16 @@ impl Member {
         let is_known =
             |known: &News| Arc::ptr_eq(&known.queue, &queue) && Arc::ptr_eq(&known.rooms, &rooms);
         if !known.as_ref().is_some_and(is_known) {
-            self.told_news.queue = edition;
+            self.queue = edition;
             board.write(News { queue, rooms });
         }
     }
 }
 
 /// The songs in their order, with those that were played and can be played again; none while nothing is on air.
-pub(crate) fn queue(member: &Member, now: Instant) -> Queue {
-    let node = &member.engine.node;
+pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
+    let now = view.now;
+    let node = &view.engine.node;
     if node.followed_term().is_none() {
         return Queue {
             at: now,
@@ -130,7 +129,7 @@ pub(crate) fn queue(member: &Member, now: Instant) -> Queue {
         state: SongState::Playing,
     });
     let songs = songs.map(|track| {
-        let (album, cover) = member.labels(&track.hints);
+        let (album, cover) = view.artwork.labels(&track.hints);
         Song {
             id: track.id,
             title: sanitize(&track.title),
@@ -197,7 +196,7 @@ pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
 }
 
 /// The address of the page at a node; none if it has no port for others, or one that only means something on this machine.
-pub(super) fn page(at: SocketAddr) -> Option<String> {
+pub(crate) fn page(at: SocketAddr) -> Option<String> {
     let is_local = matches!(at, SocketAddr::V6(at) if at.scope_id() != 0);
     (at.port() != 0 && !is_local).then(|| format!("http://{at}/"))
 }

@@ -1,4 +1,4 @@
-//! A node's responses to HTTP API requests.
+//! A node's answers to the requests that need no other node.
 //!
 //! The HTTP server defines the routes; this module runs on the node's thread.
 
@@ -6,14 +6,15 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
-use super::{Member, news};
+use super::error::RequestError;
+use super::publisher;
+use super::view::NodeView;
 use crate::control::news::ms_of;
-use crate::control::request::{Answer, Question, What};
+use crate::control::request::{Answer, RequestKind};
+use crate::monitor::absences;
 use crate::monitor::listener_health::report_json;
-use crate::monitor::{absences, metrics};
 use lanradio_core::station::Frames;
 use lanradio_core::station::hints::Hints;
-use lanradio_core::station::node::SubmissionError;
 use lanradio_core::station::playlist::{ListedTrack, MAX_TRACKS};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
@@ -21,34 +22,31 @@ use lanradio_wire::apart::{BEGINNING, ENDING, pieces_of};
 use lanradio_wire::control::EndReason;
 use lanradio_wire::report::Report;
 use lanradio_wire::room::Volume;
-use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
 
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
-pub const PIECE_BYTES: usize = 256 << 10;
+pub(crate) const PIECE_BYTES: usize = 256 << 10;
 const JSON: &str = "application/json";
-const NO_LEADER: &str =
-    "this node is not the leader; send the request to the leader (see lanradio status)";
 
-/// Answers one question.
-pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: Instant) -> Answer {
-    match &question.what {
-        What::Status => status(member, own, now),
-        What::Metrics => Answer::Content {
-            kind: metrics::KIND,
-            bytes: metrics::text(&member.engine, member.statistics().rejected, now).into_bytes(),
-        },
-        What::Dismiss(name) => dismiss(member, name.as_deref()),
-        What::Programme => content(programme(member)),
-        What::Queue => queue(member, now),
-        What::Rooms => content(json!(news::rooms(&member.engine.node, member.page_at(own)))),
-        What::Cover(song) => cover(member, *song),
-        // Whoever leads answers: see `Member::take_command`.
-        What::Change { .. } | What::Volume { .. } => {
-            Answer::Refused(500, "internal error: the command was not dispatched".into())
+/// Answers a request that the client is allowed to make.
+pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
+    let now = view.now;
+    match kind {
+        RequestKind::Status => status(view),
+        RequestKind::Dismiss(name) => dismiss(view, name.as_deref()),
+        RequestKind::Programme => content(programme(view)),
+        RequestKind::Queue => queue(view),
+        RequestKind::Rooms => content(json!(publisher::rooms(&view.engine.node, view.page))),
+        RequestKind::Cover(song) => cover(view, *song),
+        RequestKind::Change { .. }
+        | RequestKind::Volume { .. }
+        | RequestKind::Upload(_)
+        | RequestKind::OnAir(_)
+        | RequestKind::Metrics => {
+            Answer::Refused(RequestError::Internal("the request was not dispatched"))
         }
-        What::PlanVolumes { number, change } => {
-            let commands = member
+        RequestKind::PlanVolumes { number, change } => {
+            let commands = view
                 .engine
                 .node
                 .plan_all_rooms(*number, *change)
@@ -59,58 +57,46 @@ pub fn answer(member: &mut Member, question: &Question, own: SocketAddr, now: In
                     .collect(),
             )
         }
-        What::MayUpload => may_upload(member),
-        What::MayAnnounce => content(json!({})),
-        What::OnAir(wanted) => Answer::OnAir(member.on_air(*wanted, now)),
-        What::Upload(_) => {
-            Answer::Refused(500, "internal error: the upload was not dispatched".into())
-        }
-        What::Plan(digest) => match member.engine.node.plan_bytes(*digest) {
+        RequestKind::MayUpload => may_upload(view),
+        RequestKind::MayAnnounce => content(json!({})),
+        RequestKind::Plan(digest) => match view.engine.node.plan_bytes(*digest) {
             Some(bytes) => Answer::Content {
                 kind: "application/octet-stream",
                 bytes,
             },
-            None => Answer::Refused(
-                404,
-                format!("this node does not have plan {:06x}", digest.0),
-            ),
+            None => Answer::Refused(RequestError::NoSuchPlan(*digest)),
         },
-        What::Frames { track, from } => frames(member, *track, *from),
-        What::File(track) => file(member, *track),
-        What::Stop => {
-            if member.engine.node.handle_stop(EndReason::Stopped, now) {
+        RequestKind::Frames { track, from } => frames(view, *track, *from),
+        RequestKind::File(track) => file(view, *track),
+        RequestKind::Stop => {
+            if view.engine.node.handle_stop(EndReason::Stopped, now) {
                 content(json!({ "stopped": true }))
             } else {
-                Answer::Refused(409, NO_LEADER.into())
+                Answer::Refused(RequestError::NotLeader)
             }
         }
-        What::Append(bytes) => match member.engine.node.handle_submission(bytes, now) {
+        RequestKind::Append(bytes) => match view.engine.node.handle_submission(bytes, now) {
             Ok(()) => content(json!({ "accepted": true })),
-            Err(error @ SubmissionError::Malformed(_)) => Answer::Refused(400, error.to_string()),
-            Err(error) => Answer::Refused(409, error.to_string()),
+            Err(error) => Answer::Refused(error.into()),
         },
     }
 }
 
-fn dismiss(member: &mut Member, name: Option<&str>) -> Answer {
-    if member.engine.node.term().is_none() {
-        return Answer::Refused(409, NO_LEADER.into());
+fn dismiss(view: &mut NodeView<'_>, name: Option<&str>) -> Answer {
+    if view.engine.node.term().is_none() {
+        return Answer::Refused(RequestError::NotLeader);
     }
-    match member.engine.attendance.dismiss(name) {
-        names if names.is_empty() && name.is_some() => Answer::Refused(
-            404,
-            "no listener with that name is missing; see lanradio status".into(),
-        ),
+    match view.engine.attendance.dismiss(name) {
+        names if names.is_empty() && name.is_some() => Answer::Refused(RequestError::NotMissing),
         names => content(json!({ "dismissed": names })),
     }
 }
 
 /// Before somebody sends all of a song.
-fn may_upload(member: &Member) -> Answer {
-    let songs = member.engine.node.programme().list().tracks().len();
+fn may_upload(view: &NodeView<'_>) -> Answer {
+    let songs = view.engine.node.programme().list().tracks().len();
     if songs >= MAX_TRACKS {
-        let why = format!("the queue is full ({MAX_TRACKS} songs); remove some songs first");
-        Answer::Refused(409, why)
+        Answer::Refused(RequestError::QueueFull(MAX_TRACKS))
     } else {
         content(json!({}))
     }
@@ -123,11 +109,11 @@ pub(crate) fn content(value: Value) -> Answer {
     }
 }
 
-fn frames(member: &Member, track: TrackId, from: u64) -> Answer {
-    let library = &member.library;
-    let listed = member.engine.node.programme().listed(track);
+fn frames(view: &NodeView<'_>, track: TrackId, from: u64) -> Answer {
+    let library = view.library;
+    let listed = view.engine.node.programme().listed(track);
     if listed.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
-        return Answer::Refused(404, format!("track {track} is not in the queue"));
+        return Answer::Refused(RequestError::NoSuchTrack(track));
     }
     // A track as a file has its pieces, too.
     let held = match listed {
@@ -143,19 +129,16 @@ fn frames(member: &Member, track: TrackId, from: u64) -> Answer {
     }
 }
 
-fn file(member: &Member, track: TrackId) -> Answer {
-    let Some(listed) = member.engine.node.programme().listed(track) else {
-        return Answer::Refused(404, format!("track {track} is not in the queue"));
+fn file(view: &NodeView<'_>, track: TrackId) -> Answer {
+    let Some(listed) = view.engine.node.programme().listed(track) else {
+        return Answer::Refused(RequestError::NoSuchTrack(track));
     };
-    let held = member.library.held_from(track, 0);
+    let held = view.library.held_from(track, 0);
     let Some(frames) = listed.frames.filter(|frames| held >= *frames) else {
-        return Answer::Refused(
-            409,
-            format!("this node has only the first {held} frames of track {track}; try again later"),
-        );
+        return Answer::Refused(RequestError::Incomplete { track, held });
     };
     // As it sounds alone.
-    let alone = |from| from..from + member.library.held_from(pieces_of(track), from);
+    let alone = |from| from..from + view.library.held_from(pieces_of(track), from);
     let (beginning, ending) = (alone(BEGINNING), alone(ENDING));
     let replaced = (beginning.end - beginning.start).min(frames);
     let parts = [beginning, replaced..frames, ending].into_iter();
@@ -167,9 +150,9 @@ fn file(member: &Member, track: TrackId) -> Answer {
 }
 
 /// `GET /programme`.
-fn programme(member: &Member) -> Value {
-    let programme = member.engine.node.programme();
-    let played = member.engine.node.play_position();
+fn programme(view: &NodeView<'_>) -> Value {
+    let programme = view.engine.node.programme();
+    let played = view.engine.node.play_position();
     let entries = programme.songs_from(played).map(|entry| {
         json!({
             "track": entry.track.to_string(), "title": entry.title, "artist": entry.artist,
@@ -188,40 +171,38 @@ fn programme(member: &Member) -> Value {
     })
 }
 
-fn cover(member: &Member, song: TrackId) -> Answer {
-    let listed = member.engine.node.programme().listed(song);
+fn cover(view: &NodeView<'_>, song: TrackId) -> Answer {
+    let listed = view.engine.node.programme().listed(song);
     let cover = listed.and_then(|song| song.hints.cover);
-    match cover.and_then(|cover| member.library.picture(cover)) {
+    match cover.and_then(|cover| view.library.picture(cover)) {
         Some(picture) => Answer::Picture(picture),
-        None => Answer::Refused(404, format!("this node has no artwork for song {song}")),
+        None => Answer::Refused(RequestError::NoArtwork(song)),
     }
 }
 
 /// `GET /api/v1/queue`: the songs in their order, with those that were played and can be played again.
-fn queue(member: &Member, now: Instant) -> Answer {
-    let node = &member.engine.node;
+fn queue(view: &NodeView<'_>) -> Answer {
+    let node = &view.engine.node;
     if node.followed_term().is_none() {
-        return Answer::Refused(404, "this node is not receiving a station".into());
+        return Answer::Refused(RequestError::NoStation);
     }
     if node.term().is_none() && !node.config().standby {
-        return Answer::Refused(
-            409,
-            "this node keeps no copy of the queue; ask another node (see GET /status)".into(),
-        );
+        return Answer::Refused(RequestError::NoQueueCopy);
     }
-    content(json!(news::queue(member, now)))
+    content(json!(publisher::queue(view)))
 }
 
 /// `GET /status`, which `status --json` prints as it is: what is on air, and how each node fares.
-fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
-    let node = &member.engine.node;
+fn status(view: &NodeView<'_>) -> Answer {
+    let (own, now) = (view.addr, view.now);
+    let node = &view.engine.node;
     let station = (
         node.followed_term(),
         node.station_quorum(),
         node.station_buffer(),
     );
     let (Some(term), Some(quorum), Some(buffer)) = station else {
-        return Answer::Refused(404, "this node is not receiving a station".into());
+        return Answer::Refused(RequestError::NoStation);
     };
     let position = node.play_position();
     let programme = node.programme();
@@ -253,12 +234,13 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
             "title": sanitize(title), "artist": sanitize(artist),
             "position_ms": ms_of(frames), "duration_ms": length.map(ms_of),
         });
-        member.label(listed.map(|(track, _)| &track.hints), song)
+        view.artwork
+            .label(listed.map(|(track, _)| &track.hints), song)
     });
     let coming = |hints: Option<&Hints>, title: &str, artist: &str, frames: Option<u64>| {
         let duration = frames.map(ms_of);
         let song = json!({ "title": sanitize(title), "artist": sanitize(artist), "duration_ms": duration });
-        member.label(hints, song)
+        view.artwork.label(hints, song)
     };
     let planned = planned.map(|entry| {
         let listed = programme.listed(entry.track);
@@ -327,7 +309,7 @@ fn status(member: &Member, own: SocketAddr, now: Instant) -> Answer {
         let value = describe((id, &peer.name, peer.addr), peer.standing.standby, report);
         with_volume(value, peer.volume)
     });
-    let missing = member
+    let missing = view
         .engine
         .attendance
         .missing(now)

@@ -1,0 +1,51 @@
+//! Index of the artwork that this node holds, and album names.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use lanradio_core::station::Node;
+use lanradio_core::station::hints::Hints;
+use lanradio_media::library::Library;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::TrackId;
+
+/// Maps each picture to the first song that has it, so that a client fetches one picture for a whole album. Clones are cheap.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Artwork(Arc<BTreeMap<TrackId, TrackId>>);
+
+impl Artwork {
+    /// Indexes the pictures that have arrived, and drops those that no song needs. Call it once a second.
+    pub(crate) fn refresh(&mut self, node: &Node, library: &mut Library) {
+        let (mut needed, mut songs) = (BTreeSet::new(), BTreeMap::new());
+        for (song, cover) in node.covers() {
+            if library.has(song) && needed.insert(cover.id) {
+                songs.extend(library.picture(cover).map(|_| (cover.id, song)));
+            }
+        }
+        library.retain_pictures(|id| needed.contains(&id));
+        if songs != *self.0 {
+            self.0 = songs.into();
+        }
+    }
+
+    /// A song's album, and the path of its artwork if this node holds the picture.
+    pub(crate) fn labels(&self, hints: &Hints) -> (Option<String>, Option<String>) {
+        let album = Some(sanitize(&hints.album)).filter(|album| !album.is_empty());
+        let song = hints.cover.and_then(|cover| self.0.get(&cover.id));
+        (album, song.copied().map(cover_path))
+    }
+
+    /// Adds the labels to a song's JSON.
+    pub(crate) fn label(&self, hints: Option<&Hints>, mut song: Value) -> Value {
+        let (album, cover) = hints.map(|hints| self.labels(hints)).unwrap_or_default();
+        (song["album"], song["cover"]) = (json!(album), json!(cover));
+        song
+    }
+}
+
+/// The path of a song's artwork in the HTTP API.
+pub(crate) fn cover_path(song: TrackId) -> String {
+    format!("/api/v1/songs/{song}/cover")
+}

@@ -1,0 +1,113 @@
+//! The reasons why a node refuses a request.
+//!
+//! HTTP derives its status and MPD its ACK code from the [`ErrorClass`].
+
+use lanradio_core::station::node::SubmissionError;
+use lanradio_wire::command::Refusal;
+use lanradio_wire::{PlanDigest, TrackId};
+
+/// Why a request was refused. The message includes the remedy.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the variants")]
+pub enum RequestError {
+    #[error("{0}")]
+    Forbidden(&'static str),
+    #[error("this node is not receiving a station")]
+    NoStation,
+    #[error("nothing is on air; start some music with lanradio send")]
+    NothingOnAir,
+    #[error("this node is not the leader; send the request to the leader (see lanradio status)")]
+    NotLeader,
+    #[error("this node keeps no copy of the queue; ask another node (see GET /status)")]
+    NoQueueCopy,
+    #[error("the queue is full ({0} songs); remove some songs first")]
+    QueueFull(usize),
+    #[error("no listener with that name is missing; see lanradio status")]
+    NotMissing,
+    #[error("this node does not have plan {:06x}", .0.0)]
+    NoSuchPlan(PlanDigest),
+    #[error("track {0} is not in the queue")]
+    NoSuchTrack(TrackId),
+    #[error("this node has only the first {held} frames of track {track}; try again later")]
+    Incomplete { track: TrackId, held: u64 },
+    #[error("this node has no artwork for song {0}")]
+    NoArtwork(TrackId),
+    #[error("the station has no computer with that name; GET /status lists the names")]
+    NoSuchRoom,
+    #[error("no room is listening; run lanradio listen in a room first")]
+    NoRooms,
+    #[error(transparent)]
+    Submission(#[from] SubmissionError),
+    #[error(transparent)]
+    Command(#[from] Refusal),
+    #[error("too many pending requests; try again")]
+    TooManyRequests,
+    #[error("too many commands at once; try again")]
+    TooManyCommands,
+    #[error("the node did not respond in time; try again")]
+    Timeout,
+    /// The operating system refused a resource.
+    #[error("{0}")]
+    System(String),
+    #[error("internal error: {0}")]
+    Internal(&'static str),
+}
+
+/// The kinds of error that clients tell apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorClass {
+    /// The request can never succeed.
+    Invalid,
+    /// This client lacks permission.
+    Forbidden,
+    /// The request names something that does not exist.
+    NotFound,
+    /// The station's current state does not allow it.
+    Conflict,
+    /// A retry may succeed.
+    Unavailable,
+    /// A bug.
+    Internal,
+}
+
+impl RequestError {
+    /// The kind of error.
+    pub fn class(&self) -> ErrorClass {
+        match self {
+            Self::Submission(SubmissionError::Malformed(_)) => ErrorClass::Invalid,
+            Self::Forbidden(_) => ErrorClass::Forbidden,
+            Self::NoStation
+            | Self::NothingOnAir
+            | Self::NotMissing
+            | Self::NoSuchPlan(_)
+            | Self::NoSuchTrack(_)
+            | Self::NoArtwork(_)
+            | Self::NoSuchRoom => ErrorClass::NotFound,
+            Self::Command(Refusal::NoAnswer)
+            | Self::TooManyRequests
+            | Self::TooManyCommands
+            | Self::Timeout
+            | Self::System(_) => ErrorClass::Unavailable,
+            Self::NotLeader
+            | Self::NoQueueCopy
+            | Self::QueueFull(_)
+            | Self::Incomplete { .. }
+            | Self::NoRooms
+            | Self::Submission(_)
+            | Self::Command(_) => ErrorClass::Conflict,
+            Self::Internal(_) => ErrorClass::Internal,
+        }
+    }
+
+    /// The status of the HTTP response.
+    pub fn http_status(&self) -> u16 {
+        match self.class() {
+            ErrorClass::Invalid => 400,
+            ErrorClass::Forbidden => 403,
+            ErrorClass::NotFound => 404,
+            ErrorClass::Conflict => 409,
+            ErrorClass::Internal => 500,
+            ErrorClass::Unavailable => 503,
+        }
+    }
+}
