@@ -15,14 +15,20 @@
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: what was lost on the way, asked for and answered
 //! * [`relays`]: who sends the station to a server; [`outlet`]: what a bridge is to the other network
+//! * `election`: candidacy and votes; `reporting`: when health reports are sent; `room`: volume
+//! * `plausibility`: checks on a leader's messages; `rejections`: counters and warnings for rejected ones
+//! * `budget`: a rate limit; `flaws`: deliberate faults for the simulator
 //! * [`node`]: one node: founding, following, covering, claiming, leading, the end
 //!
 //! Nothing here knows a socket, thread, clock, file or random source: `now` is an argument, actions are return values.
 
 pub mod arrival_clock;
 pub mod attendance;
+mod budget;
 pub mod clock;
 pub mod directory;
+mod election;
+mod flaws;
 pub mod frame_history;
 pub mod frames;
 pub mod hints;
@@ -31,11 +37,15 @@ pub mod multicast_health;
 pub mod node;
 pub mod outlet;
 pub mod pacing;
+mod plausibility;
 pub mod playlist;
 pub mod programme;
 pub mod random;
+mod rejections;
 pub mod relays;
 pub mod repair;
+mod reporting;
+mod room;
 pub mod roster;
 pub mod wishes;
 

@@ -10,8 +10,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::budget::Budget;
 use super::clock::StationClock;
-use super::node::{Budget, MAX_ANSWERS_PER_SECOND, Output, StreamPacket};
+use super::node::{MAX_ANSWERS_PER_SECOND, Output, StreamPacket};
 use super::programme::KEPT_FRAMES;
 use super::repair::{Requester, Retransmitter};
 use super::roster::Roster;

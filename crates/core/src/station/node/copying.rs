@@ -156,7 +156,7 @@ impl Node {
         #[cfg(not(debug_assertions))]
         let plan = Programme::from_bytes(bytes, digest);
         let plan = plan.inspect_err(|error| self.count_rejected(error.reason()))?;
-        self.copying.plan = None;
+        self.session.copying.plan = None;
         self.take_plan(plan);
         Ok(())
     }
@@ -164,7 +164,7 @@ impl Node {
     /// Frames that were asked for have come and are held now, or will not come.
     pub fn handle_frames(&mut self, came: bool, now: Instant) {
         self.latest = self.latest.max(now);
-        self.copying.frames_answered(came, self.latest);
+        self.session.copying.frames_answered(came, self.latest);
         self.timers.is_due = true;
     }
 
@@ -176,7 +176,7 @@ impl Node {
             Role::Leading(_) => {}
             _ => return None,
         }
-        if let Some((from, digest)) = self.copying.candidate_plan.take() {
+        if let Some((from, digest)) = self.session.copying.candidate_plan.take() {
             self.outputs
                 .push_back(super::Output::Fetch(Fetch::Plan { from, digest }));
         }
@@ -191,18 +191,19 @@ impl Node {
             return None;
         };
         let digest = following.named_plan()?;
-        if digest == self.programme.digest() {
+        if digest == self.session.programme.digest() {
             return None;
         }
         let from = following.http?;
         let failed = self
+            .session
             .copying
             .plan
             .filter(|asked| (asked.from, asked.digest) == (from, digest));
         if let Some(at) = failed.map(PlanRequests::again_at).filter(|at| now < *at) {
             return Some(at);
         }
-        self.copying.plan = Some(PlanRequests {
+        self.session.copying.plan = Some(PlanRequests {
             from,
             digest,
             count: failed.map_or(1, |failed| failed.count.saturating_add(1)),
@@ -210,26 +211,26 @@ impl Node {
         });
         self.outputs
             .push_back(super::Output::Fetch(Fetch::Plan { from, digest }));
-        self.copying.plan.map(PlanRequests::again_at)
+        self.session.copying.plan.map(PlanRequests::again_at)
     }
 
     fn copy_frames(&mut self, frames: &dyn Frames) -> Option<Instant> {
         let now = self.latest;
-        if let Some(asked) = self.copying.frames {
+        if let Some(asked) = self.session.copying.frames {
             if now < asked.at + FETCH_TIMEOUT {
                 return Some(asked.at + FETCH_TIMEOUT);
             }
-            self.copying.frames_answered(false, now);
+            self.session.copying.frames_answered(false, now);
         }
-        if let Some(at) = self.copying.frames_at.filter(|at| now < *at) {
+        if let Some(at) = self.session.copying.frames_at.filter(|at| now < *at) {
             return Some(at);
         }
-        if self.copying.whole_until.is_some_and(|at| now < at) {
+        if self.session.copying.whole_until.is_some_and(|at| now < at) {
             return None;
         }
         // What nobody seems to have must not keep what comes after it from being copied.
         let can_be_had = |(track, _, owner): &(TrackId, u64, NodeId)| {
-            self.roster.is_alive(*owner, now) || self.may_be_had(*track, *owner)
+            self.session.roster.is_alive(*owner, now) || self.may_be_had(*track, *owner)
         };
         let wanted = {
             let mut missing = self
@@ -240,9 +241,9 @@ impl Node {
             let first = missing.next();
             let gives_way = first.filter(|(track, ..)| self.gives_way(*track, frames));
             let other = gives_way.and_then(|(first, ..)| {
-                let is_voice = self.programme.overlay().voice(first).is_some();
+                let is_voice = self.session.programme.overlay().voice(first).is_some();
                 missing.find(|(track, ..)| match is_voice {
-                    true => self.programme.overlay().voice(*track).is_none(),
+                    true => self.session.programme.overlay().voice(*track).is_none(),
                     false => !self.grows(*track),
                 })
             });
@@ -251,19 +252,19 @@ impl Node {
         let ahead = wanted.or_else(|| self.first_missing(frames));
         let ahead = self.missing_cover(frames).or(ahead);
         let Some((track, first, owner)) = ahead.or_else(|| self.missing_behind(frames)) else {
-            self.copying.whole_until = Some(now + ASK_AGAIN * self.list_weight());
+            self.session.copying.whole_until = Some(now + ASK_AGAIN * self.list_weight());
             return None;
         };
         let Some(from) = self.holder(track, owner) else {
             return Some(now + ASK_AGAIN);
         };
-        self.copying.frames = Some(Asked {
+        self.session.copying.frames = Some(Asked {
             from,
             at: now,
             track,
             first,
         });
-        (self.copying.frames_at, self.copying.last) = (None, Some(track));
+        (self.session.copying.frames_at, self.session.copying.last) = (None, Some(track));
         self.outputs
             .push_back(super::Output::Fetch(Fetch::Frames { from, track, first }));
         Some(now + FETCH_TIMEOUT)
@@ -271,18 +272,19 @@ impl Node {
 
     /// Whether a track lets a later one be copied. One that grows always lacks something, so it takes turns once the next seconds are here.
     fn gives_way(&self, track: TrackId, frames: &dyn Frames) -> bool {
-        if self.programme.overlay().voice(track).is_some() {
-            return self.copying.last == Some(track);
+        if self.session.programme.overlay().voice(track).is_some() {
+            return self.session.copying.last == Some(track);
         }
         let next = self.play_position();
-        self.copying.last == Some(track)
+        self.session.copying.last == Some(track)
             && self.grows(track)
-            && (self.programme.wishes().paused
+            && (self.session.programme.wishes().paused
                 || self.ready_end(next, ELIGIBLE_FRAMES, frames) >= next.plus(ELIGIBLE_FRAMES))
     }
 
     fn grows(&self, track: TrackId) -> bool {
-        self.programme
+        self.session
+            .programme
             .listed_entry(track)
             .is_some_and(|track| track.frames.is_none())
     }
@@ -299,28 +301,34 @@ impl Node {
     ) -> impl Iterator<Item = (TrackId, u64, NodeId)> + 'a {
         let next = self.copied_from();
         let until = self.copied_to();
-        let planned = self.programme.tracks_from(next).filter_map(move |entry| {
-            let listed = self.programme.listed_entry(entry.track)?;
-            let from = entry.from + next.max(entry.first).since(entry.first);
-            // Frame numbers of the track: those beyond are for others.
-            let to = until.map(|until| entry.from + until.since(entry.first));
-            let length = match entry.from {
-                ENDING.. => entry.frames.map(|frames| entry.from + frames),
-                _ => listed.frames,
-            };
-            Some((listed.owner, (entry.track, from, length), to))
-        });
-        let later = self.programme.list().to_come();
+        let planned = self
+            .session
+            .programme
+            .tracks_from(next)
+            .filter_map(move |entry| {
+                let listed = self.session.programme.listed_entry(entry.track)?;
+                let from = entry.from + next.max(entry.first).since(entry.first);
+                // Frame numbers of the track: those beyond are for others.
+                let to = until.map(|until| entry.from + until.since(entry.first));
+                let length = match entry.from {
+                    ENDING.. => entry.frames.map(|frames| entry.from + frames),
+                    _ => listed.frames,
+                };
+                Some((listed.owner, (entry.track, from, length), to))
+            });
+        let later = self.session.programme.list().to_come();
         let later = later.filter(move |track| until.is_none() && !track.hints.is_unencoded);
         let whole = later.flat_map(|track| parts(track).map(move |part| (track.owner, part, None)));
         // What was played of a radio may be gone.
         let wanted = self
+            .session
             .programme
             .wishes()
             .next
             .filter(|_| until.is_none())
             .and_then(|(id, from)| {
                 let listed = self
+                    .session
                     .programme
                     .listed(id)
                     .filter(|listed| !listed.hints.is_unencoded)?;
@@ -347,11 +355,20 @@ impl Node {
         if self.copied_to().is_some() {
             return None;
         }
-        let planned = self.programme.tracks_from(next).filter_map(|entry| {
-            let from = entry.from + next.max(entry.first).since(entry.first);
-            Some((self.programme.listed(entry.track)?, from))
-        });
-        let later = self.programme.list().to_come().map(|song| (song, 0));
+        let planned = self
+            .session
+            .programme
+            .tracks_from(next)
+            .filter_map(|entry| {
+                let from = entry.from + next.max(entry.first).since(entry.first);
+                Some((self.session.programme.listed(entry.track)?, from))
+            });
+        let later = self
+            .session
+            .programme
+            .list()
+            .to_come()
+            .map(|song| (song, 0));
         let can_begin = |(song, from): &(&ListedTrack, u64)| {
             let held = frames.held_from(song.id, *from);
             let is_whole = song.frames.is_some_and(|frames| from + held >= frames);
@@ -374,8 +391,8 @@ impl Node {
         if self.copied_to().is_some() {
             return None;
         }
-        self.programme.tracks_from(next).find_map(|entry| {
-            let listed = self.programme.listed(entry.track)?;
+        self.session.programme.tracks_from(next).find_map(|entry| {
+            let listed = self.session.programme.listed(entry.track)?;
             let first = frames.held_from(entry.track, 0);
             let missing = first < listed.frames? && listed.owner != self.config.node;
             missing.then_some((entry.track, first, listed.owner))
@@ -384,13 +401,13 @@ impl Node {
 
     /// How much more seldom than a short list a long one is looked through.
     pub(super) fn list_weight(&self) -> u32 {
-        1 + self.programme.list().tracks().len() as u32 / 256
+        1 + self.session.programme.list().tracks().len() as u32 / 256
     }
 
     /// Whom to ask for a track: who was asked in vain least often, first the leader, then whoever encodes it.
     fn holder(&self, track: TrackId, owner: NodeId) -> Option<SocketAddr> {
         let holders = self.holders(track, owner);
-        let times = |holder: &SocketAddr| self.copying.times_in_vain(track, *holder);
+        let times = |holder: &SocketAddr| self.session.copying.times_in_vain(track, *holder);
         holders.into_iter().min_by_key(times) // the first of those that are equal
     }
 
@@ -398,21 +415,21 @@ impl Node {
     pub(super) fn may_be_had(&self, track: TrackId, owner: NodeId) -> bool {
         let holders = self.holders(track, owner).into_iter();
         holders
-            .map(|holder| self.copying.times_in_vain(track, holder))
+            .map(|holder| self.session.copying.times_in_vain(track, holder))
             .any(|times| times < IN_VAIN)
     }
 
     /// Whether the one who encoded a track is heard, but does not hand it over.
     pub(super) fn is_mute(&self, track: TrackId, owner: NodeId) -> bool {
         self.reach(owner)
-            .is_none_or(|owner| self.copying.times_in_vain(track, owner) >= OWNER_IN_VAIN)
+            .is_none_or(|owner| self.session.copying.times_in_vain(track, owner) >= OWNER_IN_VAIN)
     }
 
     /// The node API of a node that is here.
     fn reach(&self, id: NodeId) -> Option<SocketAddr> {
-        let peer = self.roster.get(id)?;
+        let peer = self.session.roster.get(id)?;
         let port = Some(peer.standing.http_port).filter(|port| *port != 0)?;
-        let alive = self.roster.is_alive(id, self.latest) && !peer.fell_silent;
+        let alive = self.session.roster.is_alive(id, self.latest) && !peer.fell_silent;
         alive.then(|| at_port(peer.addr, port))
     }
 
@@ -424,18 +441,18 @@ impl Node {
             _ => None,
         };
         let reach = |id| self.reach(id);
-        let listed = self.programme.listed_entry(track);
+        let listed = self.session.programme.listed_entry(track);
         let finished = listed.filter(|track| track.frames.is_some());
-        let tracks = self.programme.list().tracks();
+        let tracks = self.session.programme.list().tracks();
         let place = |id: TrackId| tracks.iter().rposition(|listed| listed.id == id);
         let at = finished.and_then(|track| place(track.id));
         let has_it = |peer: &crate::station::roster::Peer| {
             at.is_some() && (peer.standing.complete || peer.held_to.and_then(place) >= at)
         };
-        let complete = (self.roster.peers())
+        let complete = (self.session.roster.peers())
             .filter(|(_, peer)| has_it(peer))
             .filter_map(|(id, _)| reach(id));
-        let heirs = self.roster.heirs().iter();
+        let heirs = self.session.roster.heirs().iter();
         let heirs = heirs.filter(|_| reach(owner).is_none());
         let heirs = heirs.filter_map(|heir| reach(*heir));
         let mut holders: Vec<SocketAddr> = Vec::new();
@@ -450,14 +467,15 @@ impl Node {
 
     /// The plan of this name, for others; none if this node holds another one.
     pub fn plan_bytes(&self, digest: PlanDigest) -> Option<Vec<u8>> {
-        (digest == self.programme.digest()).then(|| self.programme.to_bytes())
+        (digest == self.session.programme.digest()).then(|| self.session.programme.to_bytes())
     }
 
     /// Where a packet of this station belongs, if its sender follows the plan that this node holds: such a packet can be kept.
     pub fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
         let element = packet.element;
-        let index = self.numbering.index(element.index_high, packet.seq);
-        let ours = packet.station == self.config.station && element.plan == self.programme.digest();
-        (ours && !element.flags.has(Flags::MIXED)).then(|| self.programme.place(index))?
+        let index = self.session.numbering.index(element.index_high, packet.seq);
+        let ours = packet.station == self.config.station
+            && element.plan == self.session.programme.digest();
+        (ours && !element.flags.has(Flags::MIXED)).then(|| self.session.programme.place(index))?
     }
 }

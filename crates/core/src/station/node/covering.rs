@@ -14,12 +14,13 @@
 
 use std::time::Duration;
 
-use super::flaws::Flaw;
 use super::follower::{CoverRun, CoverState};
 use super::live::COVERED_AFTER;
 use super::payloads::Use;
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node};
+use crate::station::election::RANK_STEP;
+use crate::station::flaws::Flaw;
 use lanradio_wire::media::Flags;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
@@ -28,12 +29,10 @@ use lanradio_wire::{FRAME, FrameIndex};
 const COVERERS: usize = 3;
 /// How much later than on the leader's grid a frame has to be before it is missing.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
-/// How much longer each heir waits than the one before it.
-pub(super) const RANK_STEP: Duration = Duration::from_millis(5);
 
 impl Node {
     /// One wake of a follower; answers when to come back.
-    pub(super) fn attend(&mut self, frames: &dyn Frames) -> Option<Instant> {
+    pub(super) fn tick_follower(&mut self, frames: &dyn Frames) -> Option<Instant> {
         if !matches!(self.role, Role::Following(_)) {
             return None;
         }
@@ -41,7 +40,7 @@ impl Node {
             return Some(self.timers.listen_until);
         }
         self.assess(frames);
-        let claim = self.claim(frames);
+        let claim = self.tick_election(frames);
         let cover = self.cover(frames);
         let succeed = self.succeed_by_offer();
         [claim, cover, succeed].into_iter().flatten().min()
@@ -55,10 +54,14 @@ impl Node {
         let late = match following.cover_state {
             // Nobody is heard who could be repeated; and when the leader is heard again, nothing is to be missing in between.
             CoverState::Solo(_) => GUARD,
-            CoverState::Listening if self.programme.is_live_at(index) => COVERED_AFTER + GUARD,
+            CoverState::Listening if self.session.programme.is_live_at(index) => {
+                COVERED_AFTER + GUARD
+            }
             _ => FRAME + GUARD,
         };
-        let due = following.clock()?.local(self.programme.slot(index)?);
+        let due = following
+            .clock()?
+            .local(self.session.programme.slot(index)?);
         Some(due + late + RANK_STEP * self.rank() as u32)
     }
 
@@ -73,7 +76,7 @@ impl Node {
         match &following.cover_state {
             CoverState::Listening => {
                 let (base, plan) = following.base?;
-                if self.rank() >= COVERERS || plan != self.programme.digest() {
+                if self.rank() >= COVERERS || plan != self.session.programme.digest() {
                     return None;
                 }
                 let first = self.two_missing(base)?;
@@ -84,7 +87,7 @@ impl Node {
                 let after_live = self.plan_after_live(frames);
                 if self
                     .payload_by(
-                        after_live.as_ref().unwrap_or(&self.programme),
+                        after_live.as_ref().unwrap_or(&self.session.programme),
                         first,
                         Use::Cover,
                         frames,
@@ -113,7 +116,10 @@ impl Node {
     fn two_missing(&self, base: FrameIndex) -> Option<FrameIndex> {
         (base.0 + 1..base.0 + CUSHION_FRAMES)
             .map(FrameIndex)
-            .find(|index| !self.history.contains(*index) && !self.history.contains(index.plus(1)))
+            .find(|index| {
+                !self.session.history.contains(*index)
+                    && !self.session.history.contains(index.plus(1))
+            })
     }
 
     fn begin_covering(&mut self, first: FrameIndex) {
@@ -133,7 +139,7 @@ impl Node {
         let heard = following
             .base
             .map(|(index, _)| index)
-            .max(self.history.top());
+            .max(self.session.history.top());
         let first = heard.map_or(FrameIndex(0), |index| index.plus(1));
         self.stop_covering();
         tracing::debug!(%first, "solo");
@@ -190,8 +196,8 @@ impl Node {
                 return Some(at);
             }
             let in_time = self.latest < at + buffer;
-            let plan = after_live.as_ref().unwrap_or(&self.programme);
-            let sends = in_time && !self.history.contains(index);
+            let plan = after_live.as_ref().unwrap_or(&self.session.programme);
+            let sends = in_time && !self.session.history.contains(index);
             if sends
                 && let Some(run) = plan.run_at(index)
                 && let Some(payload) = self.payload_by(plan, index, Use::Cover, frames)

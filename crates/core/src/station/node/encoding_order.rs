@@ -79,7 +79,7 @@ impl Node {
 
     /// Whether the list begins again, after this last track of it, with one of this node's own that is held: which?
     pub fn begins_again(&self, last: TrackId, frames: &dyn Frames) -> Option<TrackId> {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         let lap = list.tracks().iter();
         let mut lap = lap.filter(|track| track.is_shown() && track.hints.turns.is_repeated());
         let first = lap.next()?;
@@ -115,10 +115,10 @@ impl Node {
         is_file: impl Fn(TrackId) -> bool,
     ) -> Vec<TrackId> {
         let lately = self.play_position().minus(KEPT_FRAMES);
-        let planned = self.programme.tracks_from(lately);
+        let planned = self.session.programme.tracks_from(lately);
         let planned = planned.flat_map(|entry| [entry.track, pieces_of(entry.track)]);
         let planned: BTreeSet<TrackId> = planned.collect();
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         let comes: BTreeSet<TrackId> = list.to_come().map(|track| track.id).collect();
         let is_whole =
             |track: &&ListedTrack| track.frames.is_some() && !planned.contains(&track.id);
@@ -146,7 +146,12 @@ impl Node {
         let Some((missing, ..)) = self.first_missing(frames) else {
             return Vec::new();
         };
-        let to_come = self.programme.list().to_come().map(|track| track.id);
+        let to_come = self
+            .session
+            .programme
+            .list()
+            .to_come()
+            .map(|track| track.id);
         let later = to_come.skip_while(|track| *track != missing).skip(1);
         let mut later: Vec<TrackId> = later.filter(|track| *track != missing).collect();
         later.reverse();
@@ -159,17 +164,21 @@ impl Node {
         frames: &'a dyn Frames,
     ) -> impl Iterator<Item = (&'a ListedTrack, u64)> + 'a {
         let (next, me) = (self.play_position(), self.config.node);
-        let planned = self.programme.tracks_from(next).filter_map(move |entry| {
-            let track = self.programme.listed_entry(entry.track)?;
-            let held = || frames.end(entry.track).saturating_sub(entry.from);
-            let played = next.since(entry.first);
-            Some((
-                track,
-                entry.frames.unwrap_or_else(held).saturating_sub(played),
-            ))
-        });
+        let planned = self
+            .session
+            .programme
+            .tracks_from(next)
+            .filter_map(move |entry| {
+                let track = self.session.programme.listed_entry(entry.track)?;
+                let held = || frames.end(entry.track).saturating_sub(entry.from);
+                let played = next.since(entry.first);
+                Some((
+                    track,
+                    entry.frames.unwrap_or_else(held).saturating_sub(played),
+                ))
+            });
         let ready = |track: &ListedTrack| track.frames.unwrap_or(frames.end(track.id));
-        let waiting = self.programme.list().to_come();
+        let waiting = self.session.programme.list().to_come();
         let waiting = waiting.map(move |track| (track, ready(track)));
         // A leader has not heard of these yet.
         let unheard = self
@@ -178,7 +187,7 @@ impl Node {
             .iter()
             .filter(|own| own.is_sent() && own.planned.is_none());
         let unheard = unheard.map(|own| &own.track);
-        let unheard = unheard.filter(|track| self.programme.listed(track.id).is_none());
+        let unheard = unheard.filter(|track| self.session.programme.listed(track.id).is_none());
         let unheard = unheard.map(move |track| (track, ready(track)));
         let own = planned
             .chain(waiting)

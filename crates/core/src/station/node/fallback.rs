@@ -12,6 +12,7 @@ impl Node {
     /// Lets the fallback give way, or step in.
     pub(super) fn plan_fallback(&mut self, frames: &dyn Frames) {
         let Some((song, frame)) = self
+            .session
             .programme
             .list()
             .next_fallback()
@@ -20,21 +21,25 @@ impl Node {
             return;
         };
         let (from, is_there) = (self.changes_from(), frames.end(song) > frame);
-        if self.programme.ends_in_fallback() && self.programme.can_queue_play(frames) {
+        if self.session.programme.ends_in_fallback()
+            && self.session.programme.can_queue_play(frames)
+        {
             let first = self
+                .session
                 .programme
                 .tracks_from(from)
-                .find(|entry| self.programme.is_fallback(entry));
+                .find(|entry| self.session.programme.is_fallback(entry));
             if let Some(from) = first.map(|entry| entry.first.max(from)) {
-                self.programme.interrupt(from, self.fade_from(from));
+                self.session.programme.interrupt(from, self.fade_from(from));
                 self.mend_run(from);
             }
         } else if !is_there && !self.may_grow(song) {
-            self.programme
+            self.session
+                .programme
                 .change_list(|list| list.retire_fallback(|track| track == song));
         } else if is_there && self.has_stalled(frames) {
-            self.programme.interrupt(from, 0);
-            self.programme.append_fallback(frames);
+            self.session.programme.interrupt(from, 0);
+            self.session.programme.append_fallback(frames);
         }
     }
 
@@ -42,14 +47,18 @@ impl Node {
         let (Some(leader), next) = (self.role.leader(), self.next()) else {
             return false;
         };
-        let silent_since = self.programme.slot(next.minus(1)).unwrap_or(Slot(next.0));
-        let can_play = match self.programme.track_at(next) {
+        let silent_since = self
+            .session
+            .programme
+            .slot(next.minus(1))
+            .unwrap_or(Slot(next.0));
+        let can_play = match self.session.programme.track_at(next) {
             Some(entry) => {
-                self.programme.is_fallback(entry)
+                self.session.programme.is_fallback(entry)
                     || self.ready_end(next, super::PLANNED_FRAMES, frames)
                         >= next.plus(super::PLANNED_FRAMES)
             }
-            None => self.programme.can_queue_play(frames),
+            None => self.session.programme.can_queue_play(frames),
         };
         leader.is_idle()
             && !can_play

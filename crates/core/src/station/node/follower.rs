@@ -1,43 +1,32 @@
 //! A follower's state: its leader, rival leaders, the frames that it covers, and its own candidacy.
 
-use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::station::arrival_clock::ArrivalClock;
 use crate::station::clock::StationClock;
+use crate::station::election::{Election, Followed};
+use crate::station::plausibility::Plausibility;
 use crate::station::programme::Programme;
-use lanradio_wire::election::{CLAIM_AFTER, Offer, Round};
+use lanradio_wire::election::{CLAIM_AFTER, Offer};
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, NodeId, Term};
+use lanradio_wire::{FrameIndex, Term};
 
-/// A silence after which a leader may be replaced while the station is idle and only heartbeats are sent, ten a second.
+/// The claim time of an idle station, whose leader sends only ten heartbeats a second.
 pub(super) const CLAIM_AFTER_IDLE: Duration = Duration::from_millis(500);
-/// The same beyond a bridge, where nobody has anything to go on with: longer than listeners wait for the source.
+/// The claim time behind a bridge, where nobody holds the music. It is longer than listeners wait for the source.
 const CLAIM_AFTER_BRIDGED: Duration = Duration::from_secs(6);
-/// How long answers are waited for.
-const ROUND: Duration = Duration::from_millis(30);
-/// The same where a quorum has to agree and nobody has refused: each vote may be the one that is needed.
-pub(super) const LONG_ROUND: Duration = Duration::from_millis(100);
 
 /// What a follower knows of its leader.
 #[derive(Debug)]
 pub(super) struct Follower {
-    /// The term that is followed. Of a leader that was only heard on the media port, the low half of the id is not known yet.
+    /// The followed term. Media packets carry only the high half of the leader's id, so the rest is 0 until a heartbeat arrives.
     pub(super) term: Term,
-    /// The newest heartbeat's number, and when it came; none was heard before the first.
-    pub(super) number: Option<u64>,
-    pub(super) numbered_at: Instant,
-    /// The last heartbeat, if it was not believed.
-    pub(super) odd: Option<Odd>,
-    /// The last frame of the leader's, if it came too early to be believed.
-    pub(super) early: Option<FrameIndex>,
-    /// The last frame of a heartbeat that was further ahead than can be.
-    pub(super) far: Option<FrameIndex>,
-    /// When this node joined, on one heartbeat.
+    pub(super) plausibility: Plausibility,
+    /// When the heartbeat arrived with which this node joined the station.
     pub(super) joined_at: Option<Instant>,
-    /// The leader before it was heard beside it, and has not fallen silent.
+    /// This leader replaced one that was still on air.
     pub(super) has_deposed: bool,
     /// Where the leader is reached.
     pub(super) addr: Option<SocketAddr>,
@@ -67,14 +56,14 @@ pub(super) struct Follower {
     pub(super) has_accepted: bool,
     pub(super) quorum: u16,
     pub(super) buffer: Duration,
-    /// That nobody leads, for want of nodes, was said.
+    /// The warning that there are too few nodes for a quorum has been given.
     pub(super) told_too_few: bool,
     pub(super) rival: Option<Rival>,
     pub(super) told_stale_at: Option<Instant>,
     /// When a call of the leader was last answered.
     pub(super) called_at: Option<Instant>,
     pub(super) cover_state: CoverState,
-    pub(super) claim: Claim,
+    pub(super) election: Election,
     /// A newer plan of this term, fetched while standing for election: it is not for covering (trace 7).
     pub(super) candidate_plan: Option<Programme>,
 }
@@ -83,13 +72,9 @@ impl Follower {
     pub(super) fn new(term: Term, now: Instant) -> Follower {
         Follower {
             term,
-            number: None,
-            numbered_at: now,
+            plausibility: Plausibility::default(),
             joined_at: None,
             has_deposed: false,
-            odd: None,
-            early: None,
-            far: None,
             addr: None,
             http: None,
             heard_at: now,
@@ -111,7 +96,7 @@ impl Follower {
             told_stale_at: None,
             called_at: None,
             cover_state: CoverState::Listening,
-            claim: Claim::default(),
+            election: Election::default(),
             candidate_plan: None,
         }
     }
@@ -136,7 +121,7 @@ impl Follower {
         self.buffer = buffer;
     }
 
-    /// The term is this node's own, and it is not to speak: it holds this plan, and goes on on the same clock if it is elected.
+    /// The term is this node's own, but it must not send. If it is elected, it continues with this plan and this clock.
     pub(super) fn lead_oneself(
         &mut self,
         clock: StationClock,
@@ -148,7 +133,7 @@ impl Follower {
         self.keep_clock(clock, newest.0);
     }
 
-    /// This node led until now: should it go on alone, it is on the same clock.
+    /// This node led until now. It keeps the clock in case it has to continue alone.
     pub(super) fn keep_clock(&mut self, clock: StationClock, highest: FrameIndex) {
         self.highest = Some(highest);
         let known_at = self.heard_at;
@@ -174,7 +159,19 @@ impl Follower {
             .is_some_and(|offer| offer.successor.short() == leader)
     }
 
-    /// How long a silence has to be before somebody claims.
+    /// What an election may know of the leader.
+    pub(super) fn followed(&self) -> Followed {
+        Followed {
+            term: self.term,
+            quorum: self.quorum,
+            heard_at: self.heard_at,
+            claim_after: self.claim_after(),
+            is_idle: self.is_idle,
+            has_plan: self.base.is_some(),
+        }
+    }
+
+    /// How long the leader must be silent before anybody stands for election.
     pub(super) fn claim_after(&self) -> Duration {
         if self.is_bridged {
             CLAIM_AFTER_BRIDGED
@@ -192,84 +189,6 @@ pub(super) struct Rival {
     pub(super) term: ShortTerm,
     pub(super) since: Instant,
     pub(super) leader_itself: bool,
-}
-
-/// A heartbeat that was not believed, because it did not fit the one before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Odd {
-    pub(super) number: u64,
-    pub(super) from: SocketAddr,
-}
-
-/// How far a node is on its way to lead.
-#[derive(Debug, Default)]
-pub(super) enum Claim {
-    /// Not at all, or not again before `not_before`.
-    #[default]
-    None,
-    /// It has been refused, or not been heard.
-    Resting {
-        /// When to try again.
-        not_before: Instant,
-        /// The highest counter that it was told of.
-        told: u32,
-    },
-    /// It waits for answers.
-    Asking(Asking),
-}
-
-/// A question that was asked, and its answers.
-#[derive(Debug)]
-pub(super) struct Asking {
-    pub(super) round: Round,
-    pub(super) attempt: u32,
-    pub(super) asked_at: Instant,
-    /// Copies sent so far.
-    pub(super) copies: usize,
-    pub(super) granted: BTreeSet<NodeId>,
-    pub(super) refused: bool,
-    /// The highest counter that it was told of.
-    pub(super) told: u32,
-}
-
-impl Asking {
-    /// How long answers are waited for.
-    pub(super) fn waits(&self, quorum: u16) -> Duration {
-        let is_needed = self.granted.len() + 1 < usize::from(quorum);
-        if is_needed && !self.refused {
-            LONG_ROUND
-        } else {
-            ROUND
-        }
-    }
-}
-
-impl Claim {
-    pub(super) fn is_asking(&self) -> bool {
-        matches!(self, Claim::Asking(_))
-    }
-
-    pub(super) fn is_pre_voting(&self) -> bool {
-        matches!(self, Claim::Asking(asking) if asking.round == Round::PreVote)
-    }
-
-    /// Forgets a question that was asked long ago, and its answers.
-    pub(super) fn abandon(&mut self) {
-        if let Claim::Asking(Asking { asked_at, told, .. }) = *self {
-            *self = Claim::Resting {
-                not_before: asked_at,
-                told,
-            };
-        }
-    }
-
-    pub(super) fn told(&self) -> u32 {
-        match self {
-            Claim::None => 0,
-            Claim::Resting { told, .. } => *told,
-            Claim::Asking(asking) => asking.told,
-        }
-    }
 }
 
 /// What a follower sends.

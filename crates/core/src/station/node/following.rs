@@ -6,13 +6,13 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::flaws::Flaw;
-use super::follower::Claim;
-use super::plausibility::{Doubt, News};
 use super::roles::Role;
 use super::succession::Relation;
 use super::{Event, Node, Output, Verdict};
+use crate::station::election::Election;
+use crate::station::flaws::Flaw;
 use crate::station::programme::Programme;
+use crate::station::rejections::Doubt;
 use lanradio_wire::control::{Heartbeat, Message, State};
 use lanradio_wire::election::{CLAIM_AFTER, GRACE, MAX_HEIRS, Offer};
 use lanradio_wire::ids::Slot;
@@ -29,22 +29,26 @@ const SOLO: Verdict = Verdict::Refused("solo");
 impl Node {
     /// This node's place among the heirs of the leader that it follows; [`MAX_HEIRS`] if it has none.
     pub(super) fn rank(&self) -> usize {
-        let heirs = self.roster.heirs();
+        let heirs = self.session.roster.heirs();
         let rank = heirs.iter().position(|heir| *heir == self.config.node);
         rank.unwrap_or(MAX_HEIRS)
     }
 
     /// A packet of this station was heard by a follower or a leader.
-    pub(super) fn hear_media(&mut self, packet: &MediaPacket<'_>, arrived: Instant) -> Verdict {
+    pub(super) fn handle_station_media(
+        &mut self,
+        packet: &MediaPacket<'_>,
+        arrived: Instant,
+    ) -> Verdict {
         let element = packet.element;
-        let index = self.numbering.index(element.index_high, packet.seq);
+        let index = self.session.numbering.index(element.index_high, packet.seq);
         let solo = element.flags.has(Flags::SOLO);
         let cover = element.flags.has(Flags::COVER);
         let unbelieved = self.compare(element.term, element.plan);
         match &self.role {
             Role::Following(_) => {}
             Role::Leading(_) => {
-                self.hear_media_as_leader(element.term, index, solo || cover);
+                self.handle_media_as_leader(element.term, index, solo || cover);
                 return if solo { SOLO } else { unbelieved };
             }
             _ => return Verdict::Unknown,
@@ -64,14 +68,14 @@ impl Node {
             if arrived.since(following.heard_at) < CLAIM_AFTER {
                 return SOLO;
             }
-            self.history.count(index, packet.payload.len());
+            self.session.history.count(index, packet.payload.len());
             return Verdict::Followed;
         }
-        match self.weigh(element.term, !cover, arrived) {
+        match self.classify_term(element.term, !cover, arrived) {
             Relation::Stale => return unbelieved,
             Relation::Rival => {
                 if !self.is_cover_early(index, arrived) {
-                    self.history.count(index, packet.payload.len());
+                    self.session.history.count(index, packet.payload.len());
                 }
                 return unbelieved;
             }
@@ -83,7 +87,7 @@ impl Node {
             Relation::Followed => {}
         }
         if cover {
-            self.history.count(index, packet.payload.len());
+            self.session.history.count(index, packet.payload.len());
             if self.has(Flaw::CoverIsLife) {
                 self.sign_of_life(arrived);
             }
@@ -93,14 +97,17 @@ impl Node {
             return Verdict::Unknown;
         };
         let idle = following.idle_frames;
-        let slot = (self.numbering.slot(Slot(index.0 + idle), packet.timestamp))
-            .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
-        let digest = self.programme.digest();
+        let slot = (self
+            .session
+            .numbering
+            .slot(Slot(index.0 + idle), packet.timestamp))
+        .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
+        let digest = self.session.programme.digest();
         if slot.is_some_and(|slot| self.is_early(index, slot, arrived)) {
             self.refuse(Doubt::Frame, None);
             return Verdict::Unknown;
         }
-        self.history.count(index, packet.payload.len());
+        self.session.history.count(index, packet.payload.len());
         let Role::Following(following) = &mut self.role else {
             return Verdict::Unknown;
         };
@@ -121,7 +128,7 @@ impl Node {
     }
 
     /// A heartbeat of this station was heard by a follower. Answers whether it is the newest of the leader that is followed.
-    pub(super) fn hear_beat(
+    pub(super) fn handle_heartbeat_as_follower(
         &mut self,
         from: SocketAddr,
         beat: &Heartbeat,
@@ -141,7 +148,7 @@ impl Node {
             self.abandon_leader();
             return false;
         }
-        match self.weigh(beat.term.short(), true, arrived) {
+        match self.classify_term(beat.term.short(), true, arrived) {
             Relation::Stale => {
                 self.tell_stale(from, beat, arrived);
                 self.abandon_leader();
@@ -152,11 +159,11 @@ impl Node {
             Relation::Followed => {}
         }
         let (digest, me, eligible) = (
-            self.programme.digest(),
+            self.session.programme.digest(),
             self.config.node,
-            self.standing.eligible,
+            self.session.standing.eligible,
         );
-        if self.weigh_number(from, beat, arrived) != Some(News::Newest) {
+        if !self.check_heartbeat(from, beat, arrived) {
             return false; // trace 6
         }
         let Role::Following(following) = &mut self.role else {
@@ -165,7 +172,6 @@ impl Node {
         following.term = beat.term;
         let succession = &beat.succession;
         let http_port = Some(succession.http_port).filter(|port| *port != 0);
-        following.number = Some(beat.number);
         following.addr = Some(from);
         following.http = http_port.map(|port| at_port(from, port));
         let what = |offer: Option<Offer>| offer.map(|offer| (offer.successor, offer.first));
@@ -206,14 +212,14 @@ impl Node {
         {
             *plan = beat.plan; // the plan has changed since that packet
         }
-        self.roster.set_heirs(&succession.heirs);
-        self.roster.handle_leader(beat, from, self.latest);
+        self.session.roster.set_heirs(&succession.heirs);
+        self.session.roster.handle_leader(beat, from, self.latest);
         if let Some(last) = last {
-            self.history.insert(last);
+            self.session.history.insert(last);
         }
         if let State::Over(reason) = beat.state {
             self.tell(Event::OffAir { reason });
-            self.outlive(beat.station, reason);
+            self.handle_station_end(reason);
             return true;
         }
         if progress || beat.state == State::Idle {
@@ -230,7 +236,7 @@ impl Node {
             return;
         };
         following.heard_at = following.heard_at.max(arrived);
-        following.claim = Claim::default();
+        following.election = Election::default();
         following.candidate_plan = None;
         following
             .rival
@@ -245,16 +251,18 @@ impl Node {
         let digest = plan.digest();
         if following.named_plan() == Some(digest) {
             following.base = following.newest;
-            let is_edited = plan.wishes().is_newer_than(self.programme.wishes())
-                || plan.list().is_reordered(&self.programme.list().places());
-            let unencoded = self.programme.list().unencoded();
-            self.programme = plan;
+            let is_edited = plan.wishes().is_newer_than(self.session.programme.wishes())
+                || plan
+                    .list()
+                    .is_reordered(&self.session.programme.list().places());
+            let unencoded = self.session.programme.list().unencoded();
+            self.session.programme = plan;
             self.notice_begun(&unencoded);
             self.timers.is_due = true;
             if is_edited {
                 self.forget_copies();
             }
-        } else if !matches!(following.claim, Claim::None) {
+        } else if following.election.has_begun() {
             following.candidate_plan = Some(plan);
         }
     }

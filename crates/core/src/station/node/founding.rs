@@ -45,8 +45,8 @@ impl Node {
                     self.tell(Event::Busy { station });
                     self.become_gone();
                 }
-                _ if !self.stays && self.programme.is_exhausted() => self.become_gone(),
-                _ if self.config.quorum > 1 => self.become_candidate_founder(),
+                _ if !self.stays && self.session.programme.is_exhausted() => self.become_gone(),
+                _ if self.session.quorum > 1 => self.become_candidate_founder(),
                 _ => self.become_leading(),
             }
         }
@@ -67,14 +67,14 @@ impl Node {
                 self.become_founding(self.latest);
             }
             Role::Leading(leader) => {
-                (leader.is_founder, leader.founded_at, leader.elder) = (true, self.latest, None);
+                (leader.is_founder, leader.founded_at, leader.sighting) = (true, self.latest, None);
             }
             _ => {}
         }
     }
 
     /// Somebody else asks: if it is about to found with a lower id, its first heartbeat comes [`LISTEN`] from now at the latest.
-    pub(super) fn hear_founder(&mut self, hello: &Hello) {
+    pub(super) fn handle_founder_hello(&mut self, hello: &Hello) {
         if let Role::Founding {
             until,
             until_at_most,
@@ -88,7 +88,7 @@ impl Node {
     }
 
     /// Another leader was heard: who stays?
-    pub(super) fn hear_leader(
+    pub(super) fn handle_heartbeat(
         &mut self,
         from: SocketAddr,
         beat: &Heartbeat,
@@ -105,13 +105,13 @@ impl Node {
                 self.become_following(from, beat, arrived);
             }
             Role::Following(_) if beat.station == self.config.station => {
-                return self.hear_beat(from, beat, arrived);
+                return self.handle_heartbeat_as_follower(from, beat, arrived);
             }
             Role::Following(_) if !over && founds => {
                 self.give_way(from, beat, arrived);
             }
             Role::Leading(_) if beat.station == self.config.station => {
-                self.hear_other_leader(from, beat, arrived);
+                self.handle_heartbeat_as_leader(from, beat, arrived);
                 return true;
             }
             Role::Leading(leader) if !over => {

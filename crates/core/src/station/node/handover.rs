@@ -60,13 +60,14 @@ impl Node {
 
     /// Whether somebody is here who would take over.
     fn has_standby(&self) -> bool {
-        (self.roster.peers())
-            .any(|(id, peer)| peer.standing.standby && self.roster.is_alive(id, self.latest))
+        (self.session.roster.peers()).any(|(id, peer)| {
+            peer.standing.standby && self.session.roster.is_alive(id, self.latest)
+        })
     }
 
     /// Whether another node holds all that is listed. (Others may still add to the list.)
     pub(super) fn could_go_on(&self, peer: &Peer) -> bool {
-        let mut encoded = self.programme.list().tracks().iter();
+        let mut encoded = self.session.programme.list().tracks().iter();
         let last = encoded.rfind(|track| !track.hints.is_unencoded);
         let last = last.map(|track| track.id);
         let holds_all = peer.standing.complete || last.is_some() && peer.held_to == last;
@@ -74,7 +75,7 @@ impl Node {
         let predecessor = self
             .role
             .leader()
-            .and_then(|leader| self.roster.get(leader.predecessor?));
+            .and_then(|leader| self.session.roster.get(leader.predecessor?));
         let has_led = self.own.tracks.is_empty()
             && predecessor.is_some_and(|before| before.addr == peer.addr);
         peer.standing.eligible && (holds_all || has_led)
@@ -104,7 +105,7 @@ impl Node {
     /// Whether the successor has said that it leads from there on.
     fn is_accepted(&self, offer: Offer, at: Instant) -> bool {
         let term = self.role.leader().map(|leader| leader.term);
-        let peer = self.roster.get(offer.successor);
+        let peer = self.session.roster.get(offer.successor);
         let last = peer.and_then(|peer| peer.confirmed);
         last.is_some_and(|last| last.accepts && Some(last.term) == term && last.at >= at)
     }
@@ -119,8 +120,8 @@ impl Node {
     /// it is not to be sent by this node.
     pub(super) fn keep_leaving(&mut self, next: FrameIndex) -> bool {
         let now = self.latest;
-        let heirs: Vec<NodeId> = self.roster.heirs().to_vec();
-        let plan = self.programme.digest();
+        let heirs: Vec<NodeId> = self.session.roster.heirs().to_vec();
+        let plan = self.session.programme.digest();
         let source_open = self.own.is_open || self.has_to_encode();
         let Role::Leading(leader) = &self.role else {
             return true;
@@ -139,7 +140,8 @@ impl Node {
                         last.is_some_and(|last| now.since(last.at) < Duration::from_millis(500))
                             && self.could_go_on(peer)
                     };
-                    !leaving.tried.contains(id) && self.roster.get(*id).is_some_and(confirmed)
+                    !leaving.tried.contains(id)
+                        && self.session.roster.get(*id).is_some_and(confirmed)
                 };
                 let successor = heirs.iter().copied().find(able).filter(|_| !source_open);
                 let successor = leaving.makes_way_for.or(successor);
@@ -212,14 +214,14 @@ impl Node {
         let mut following = Follower::new(leader.term, now);
         following.relieve(
             leader.clock,
-            (last, self.programme.digest()),
+            (last, self.session.programme.digest()),
             offer,
-            self.config.buffer,
+            self.session.buffer,
         );
-        following.quorum = self.config.quorum;
+        following.quorum = self.session.quorum;
         self.role = Role::Following(Box::new(following));
         // The promises to this node are the successor's now, and its own is one of them.
-        self.voter.confirmed_at = Some(now);
+        self.voter.handle_confirmed(now);
         if !leaves {
             self.timers.hello_at = now;
         }
@@ -227,7 +229,7 @@ impl Node {
             offer,
             until: now + STAY,
         });
-        self.roster.set_heirs(&[self.config.node]);
+        self.session.roster.set_heirs(&[self.config.node]);
         self.tell(Event::HandedOver {
             to: offer.successor,
             frame: offer.first,
@@ -261,7 +263,7 @@ impl Node {
             return None;
         };
         let offer = following.offer.filter(|offer| offer.successor == me)?;
-        if !self.standing.eligible || !following.has_accepted {
+        if !self.session.standing.eligible || !following.has_accepted {
             return None;
         }
         let counter = following.term.counter.saturating_add(1);
@@ -271,7 +273,7 @@ impl Node {
             (_, Some(until_us)) => following.clock()?.local_us(until_us),
             (_, None) => return None,
         };
-        let due = match self.programme.slot(offer.first) {
+        let due = match self.session.programme.slot(offer.first) {
             Some(slot) => following.clock()?.local(slot),
             // Idle: when the old leader goes.
             None => following.offered_at? + FRAME * NOTICE_FRAMES as u32,

@@ -20,9 +20,10 @@ impl Node {
         let (Some(state), Some(next)) = (self.state(), self.role.next()) else {
             return;
         };
-        let is_known = to.is_some_and(|to| self.roster.peers().any(|(_, peer)| peer.addr == to));
+        let is_known =
+            to.is_some_and(|to| self.session.roster.peers().any(|(_, peer)| peer.addr == to));
         let hurried = self.is_hurried();
-        let heirs = self.roster.heirs().to_vec();
+        let heirs = self.session.roster.heirs().to_vec();
         let (offer, over) = (self.offer(), self.contested());
         let supporters = self.supporters();
         let (Role::Leading(leader) | Role::Over { leader, .. }) = &mut self.role else {
@@ -42,7 +43,7 @@ impl Node {
             let beats = leader.clock.slot(self.latest).0 / every;
             leader.beat_due = Slot((beats + 1) * every);
         }
-        let mut songs = self.programme.songs_from(next);
+        let mut songs = self.session.programme.songs_from(next);
         let beat = Heartbeat {
             station: self.config.station,
             term: leader.term,
@@ -51,23 +52,23 @@ impl Node {
             young: leader.is_young(self.latest),
             state,
             next,
-            buffer_ms: u32::try_from(self.config.buffer.as_millis())
+            buffer_ms: u32::try_from(self.session.buffer.as_millis())
                 .unwrap_or(u32::MAX)
                 .clamp(*BUFFER_MS.start(), *BUFFER_MS.end()),
-            plan: self.programme.digest(),
-            run: self.programme.last_run(),
+            plan: self.session.programme.digest(),
+            run: self.session.programme.last_run(),
             tracks: [songs.next(), songs.next()].map(|song| song.map(|song| song.info())),
             name: self.config.name.clone(),
             succession: Succession {
                 first: leader.first,
-                version: self.programme.version(),
+                version: self.session.programme.version(),
                 heirs,
                 offer,
-                quorum: self.config.quorum,
+                quorum: self.session.quorum,
                 supporters,
                 over,
                 http_port: self.config.http_port,
-                held_to: self.held_to,
+                held_to: self.session.held_to,
             },
         };
         self.outputs.push_back(Output::Control {
@@ -83,8 +84,8 @@ impl Node {
 
     /// Ties the timestamp of a slot to the station clock, for standard players.
     pub(super) fn report_as_sender(&mut self, slot: Slot) {
-        let (packets, octets) = self.history.sent();
-        let timestamp = self.numbering.timestamp(slot);
+        let (packets, octets) = self.session.history.sent();
+        let timestamp = self.session.numbering.timestamp(slot);
         let station = self.config.station;
         let bytes = rtcp::sender_report(
             station,
@@ -103,7 +104,7 @@ impl Node {
             && following.addr == Some(from)
             && sent.source == self.config.station
         {
-            self.history.learn(sent.packets, sent.octets);
+            self.session.history.learn(sent.packets, sent.octets);
         }
     }
 }

@@ -15,7 +15,7 @@ use lanradio_wire::{FrameIndex, NodeId, Slot, StationId, Term};
 /// Two heartbeats that are at least this far apart say that a station is there: 100 ms, less what delays may differ by.
 const TWICE_WITHIN: Duration = Duration::from_millis(80);
 /// A station that was heard once, and then not again for so long, is not there.
-const ELDER_FORGOTTEN: Duration = Duration::from_millis(500);
+const SIGHTING_FORGOTTEN: Duration = Duration::from_millis(500);
 /// For how long a station is young.
 const YOUNG: Duration = Duration::from_secs(2);
 /// For how long a leader may speak on one round of confirmations.
@@ -56,7 +56,7 @@ pub(super) struct Leader {
     /// Another leader of this station was heard.
     pub(super) contact: Option<Contact>,
     /// Another station to which this one would yield, if it is heard once more.
-    pub(super) elder: Option<Elder>,
+    pub(super) sighting: Option<Sighting>,
     /// A cover that was ahead of what is due, and when it came.
     pub(super) covered_ahead: Option<(FrameIndex, Instant)>,
     /// When it last went on in a higher term.
@@ -132,8 +132,9 @@ impl Leader {
 
     /// Whether another station was heard twice, nearly a heartbeat's time apart: then it is there.
     pub(super) fn is_there(&mut self, beat: &Heartbeat, arrived: Instant) -> bool {
-        let known = (self.elder).filter(|elder| arrived.since(elder.heard_at) <= ELDER_FORGOTTEN);
-        let first = *self.elder.insert(known.unwrap_or(Elder {
+        let known = (self.sighting)
+            .filter(|sighting| arrived.since(sighting.heard_at) <= SIGHTING_FORGOTTEN);
+        let first = *self.sighting.insert(known.unwrap_or(Sighting {
             station: beat.station,
             number: beat.number,
             heard_at: arrived,
@@ -145,8 +146,8 @@ impl Leader {
 
     /// Whether this station is young, or has heard another one while it was.
     pub(super) fn may_yield(&self, now: Instant) -> bool {
-        let heard = self.elder.map(|elder| elder.heard_at);
-        self.is_young(now) || heard.is_some_and(|at| now.since(at) <= ELDER_FORGOTTEN)
+        let heard = self.sighting.map(|sighting| sighting.heard_at);
+        self.is_young(now) || heard.is_some_and(|at| now.since(at) <= SIGHTING_FORGOTTEN)
     }
 
     /// A term that begins now, with frame `first`.
@@ -175,7 +176,7 @@ impl Leader {
             replaced_by: None,
             again_from: None,
             contact: None,
-            elder: None,
+            sighting: None,
             covered_ahead: None,
             raised_at: None,
             commands: Commands::default(),
@@ -193,7 +194,7 @@ impl Leader {
 /// A station that was heard once while this one was young. One heartbeat is soon forged, or comes from a leader that was just
 /// killed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Elder {
+pub(super) struct Sighting {
     pub(super) station: StationId,
     pub(super) number: u64,
     pub(super) heard_at: Instant,

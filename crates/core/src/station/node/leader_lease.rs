@@ -13,12 +13,12 @@
 
 use std::time::Duration;
 
-use super::flaws::Flaw;
 use super::follower::Follower;
 use super::leader::LEASE;
 use super::roles::Role;
 use super::{Event, Node};
 use crate::station::clock::StationClock;
+use crate::station::flaws::Flaw;
 use lanradio_wire::election::Offer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, Term};
@@ -30,7 +30,7 @@ impl Node {
     /// Until when this leader may speak; none if it does not lead, or needs nobody's leave.
     pub fn lease_until(&self) -> Option<Instant> {
         match &self.role {
-            Role::Leading(leader) if self.config.quorum > 1 => Some(leader.lease.until),
+            Role::Leading(leader) if self.session.quorum > 1 => Some(leader.lease.until),
             _ => None,
         }
     }
@@ -51,11 +51,15 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let Some(others) = usize::from(self.config.quorum).checked_sub(2) else {
+        let Some(others) = usize::from(self.session.quorum).checked_sub(2) else {
             return;
         };
         let term = leader.term;
-        let confirmed = self.roster.peers().filter_map(|(_, peer)| peer.confirmed);
+        let confirmed = self
+            .session
+            .roster
+            .peers()
+            .filter_map(|(_, peer)| peer.confirmed);
         let mut numbers: Vec<u64> = confirmed
             .filter(|confirmed| confirmed.term == term)
             .map(|confirmed| confirmed.number)
@@ -73,7 +77,7 @@ impl Node {
     /// What the followers learn of an offer that was accepted: the promise goes with it.
     pub(super) fn offer_lease(&self, offer: Offer) -> Offer {
         let lease_until_us = match &self.role {
-            Role::Leading(leader) if self.config.quorum > 1 => {
+            Role::Leading(leader) if self.session.quorum > 1 => {
                 Some(leader.clock.station_us(leader.lease.until))
             }
             _ => None,
@@ -105,7 +109,7 @@ impl Node {
         let clock = StationClock::new(self.latest, lanradio_wire::Slot(first.0).due_us());
         self.become_own_follower(term, clock, first, true);
         tracing::debug!(
-            quorum = self.config.quorum,
+            quorum = self.session.quorum,
             "standing for election: founding"
         );
     }
@@ -118,7 +122,7 @@ impl Node {
         let (term, clock, leaves) = (leader.term, leader.clock, leader.leaves());
         let (next, is_idle) = (leader.next(), leader.is_idle());
         tracing::debug!(%term, "the lease is over");
-        self.back_off_again();
+        self.back_off.handle_step_down(self.latest);
         self.become_own_follower(term, clock, next, is_idle);
         let reason = "too few nodes confirm it (quorum)";
         self.tell(Event::SteppedDown { reason });
@@ -135,11 +139,15 @@ impl Node {
         idle: bool,
     ) {
         let mut following = Follower::new(term, self.latest);
-        (following.quorum, following.buffer) = (self.config.quorum, self.config.buffer);
-        following.lead_oneself(clock, (next.minus(1), self.programme.digest()), idle);
+        (following.quorum, following.buffer) = (self.session.quorum, self.session.buffer);
+        following.lead_oneself(
+            clock,
+            (next.minus(1), self.session.programme.digest()),
+            idle,
+        );
         self.role = Role::Following(Box::new(following));
         self.timers.hello_at = self.latest;
-        self.timers.assessed_at = None;
+        self.session.assessed_at = None;
     }
 
     /// Says that there are too few nodes, once for each silence.

@@ -76,7 +76,7 @@ impl Node {
     /// Asks the leader to hand over; answers when to ask again.
     pub(super) fn ask_for_lead(&mut self) -> Option<Instant> {
         let (now, live) = (self.latest, self.live.as_mut()?);
-        live.warn_at.take_if(|_| self.programme.is_live());
+        live.warn_at.take_if(|_| self.session.programme.is_live());
         let Role::Following(following) = &self.role else {
             return None;
         };
@@ -88,10 +88,10 @@ impl Node {
         let request = LeadRequest {
             station: self.config.station,
             node: self.config.node,
-            plan: self.programme.digest(),
+            plan: self.session.programme.digest(),
             live_for_ms: now.since(live.since).as_millis() as u64,
         };
-        if self.standing.eligible && following.addr.is_some() {
+        if self.session.standing.eligible && following.addr.is_some() {
             self.send_control(following.addr, Message::Lead(request));
         }
         if warns {
@@ -105,6 +105,7 @@ impl Node {
     /// Another node has live sound.
     pub(super) fn hear_lead_request(&mut self, from: SocketAddr, request: &LeadRequest) {
         let is_known = self
+            .session
             .roster
             .get(request.node)
             .is_some_and(|peer| peer.addr == from);
@@ -114,8 +115,8 @@ impl Node {
             .live
             .as_ref()
             .is_none_or(|live| theirs < self.latest.since(live.since));
-        let can_go_on =
-            (request.station, request.plan) == (self.config.station, self.programme.digest());
+        let can_go_on = (request.station, request.plan)
+            == (self.config.station, self.session.programme.digest());
         if let Role::Leading(leader) = &mut self.role
             && leader.leaving.is_none()
             && is_known
@@ -133,13 +134,15 @@ impl Node {
     /// Begins or ends live sound in the plan, as it does here.
     pub(super) fn plan_live(&mut self) {
         let from = self.changes_from();
-        match (&self.live, self.programme.is_live()) {
+        match (&self.live, self.session.programme.is_live()) {
             (Some(live), false) => {
-                self.programme.interrupt(from, self.fade_from(from));
-                self.programme.append_live(&live.title, &self.config.name);
+                self.session.programme.interrupt(from, self.fade_from(from));
+                self.session
+                    .programme
+                    .append_live(&live.title, &self.config.name);
                 self.mend_run(from);
             }
-            (None, true) => self.programme.end_live(from),
+            (None, true) => self.session.programme.end_live(from),
             _ => {}
         }
     }
@@ -147,7 +150,7 @@ impl Node {
     /// How many frames from `from` on are in the run, to fade out in.
     pub(super) fn fade_from(&self, from: FrameIndex) -> u64 {
         (0..FADE)
-            .take_while(|k| self.programme.run_at(from.plus(*k)).is_some())
+            .take_while(|k| self.session.programme.run_at(from.plus(*k)).is_some())
             .count() as u64
     }
 
@@ -161,14 +164,18 @@ impl Node {
 
     /// The leader before this one has sent live sound up to `end`, and the term begins with `first`. What lies between was covered.
     pub(super) fn inherit_live(&mut self, end: FrameIndex, first: FrameIndex) {
-        if !self.programme.is_live() {
+        if !self.session.programme.is_live() {
             return;
         }
-        self.programme
+        self.session
+            .programme
             .end_live(if self.live.is_some() { first } else { end });
         match &self.live {
-            Some(live) => self.programme.append_live(&live.title, &self.config.name),
-            None if self.programme.is_exhausted() => self.lose(),
+            Some(live) => self
+                .session
+                .programme
+                .append_live(&live.title, &self.config.name),
+            None if self.session.programme.is_exhausted() => self.lose(),
             None => {}
         }
     }
@@ -180,9 +187,9 @@ impl Node {
         };
         let end = following
             .highest
-            .filter(|_| self.programme.is_live())?
+            .filter(|_| self.session.programme.is_live())?
             .plus(1);
-        let mut plan = self.programme.clone();
+        let mut plan = self.session.programme.clone();
         plan.end_live(end);
         let is_short = |plan: &Programme| {
             plan.planned_end()
@@ -204,7 +211,7 @@ impl Node {
             .live_awaited
             .take()
             .map_or(self.latest, |(since, _)| since);
-        let waits = self.programme.is_live_at(index)
+        let waits = self.session.programme.is_live_at(index)
             && frames.is_live_late()
             && self.latest.since(since) < WAITS;
         leader.live_awaited = waits.then_some((since, self.latest + LOOK_AGAIN));

@@ -17,13 +17,13 @@ use lanradio_wire::{FrameIndex, NodeId, TrackId};
 impl Node {
     /// Whether a track may still get longer, or come here at all: somebody encodes it, or may have more of it.
     pub(super) fn may_grow(&self, track: TrackId) -> bool {
-        let Some(listed) = self.programme.listed_entry(track) else {
+        let Some(listed) = self.session.programme.listed_entry(track) else {
             return false;
         };
         if listed.owner == self.config.node {
             return listed.frames.is_none();
         }
-        let is_here = self.roster.is_alive(listed.owner, self.latest);
+        let is_here = self.session.roster.is_alive(listed.owner, self.latest);
         if listed.hints.is_unencoded {
             return is_here; // nobody else can have anything of it
         }
@@ -36,8 +36,9 @@ impl Node {
     /// sends it again. What was taken out of the list is remembered for them, as long as there is enough room.
     pub(super) fn give_up_lost_owners(&mut self, frames: &dyn Frames) {
         let me = self.config.node;
-        let is_gone = |owner: NodeId| owner != me && !self.roster.is_alive(owner, self.latest);
-        let list = self.programme.list();
+        let is_gone =
+            |owner: NodeId| owner != me && !self.session.roster.is_alive(owner, self.latest);
+        let list = self.session.programme.list();
         let open = list.open_owners().iter().copied();
         let gone: Vec<NodeId> = open.filter(|owner| is_gone(*owner)).collect();
         let is_crowded = list.tracks().len() > MAX_TRACKS / 2;
@@ -60,8 +61,8 @@ impl Node {
             self.lose();
         }
         self.tell_lost(&lost);
-        let was_chosen = self.programme.wishes().next.is_some();
-        self.programme.change_list(|list| {
+        let was_chosen = self.session.programme.wishes().next.is_some();
+        self.session.programme.change_list(|list| {
             let closed = gone.iter().filter(|owner| list.close(**owner)).count() > 0;
             list.forget(|track| left.contains(&track)) || closed
         });
@@ -72,20 +73,25 @@ impl Node {
 
     /// Passes over the next track of the list if nobody has anything of it, nor ever will.
     pub(super) fn pass_over_lost(&mut self, frames: &dyn Frames) -> bool {
-        let next = self.programme.list().waiting().next();
+        let next = self.session.programme.list().waiting().next();
         let Some((track, owner, is_known)) =
             next.map(|track| (track.id, track.owner, track.is_lost()))
         else {
             return false;
         };
-        let from = self.programme.wishes().next.map_or(0, |(_, from)| from);
+        let from = self
+            .session
+            .programme
+            .wishes()
+            .next
+            .map_or(0, |(_, from)| from);
         // A loop asks nobody again in each lap: what somebody brings meanwhile is here then.
-        let is_given_up = is_known && !self.roster.is_alive(owner, self.latest);
+        let is_given_up = is_known && !self.session.roster.is_alive(owner, self.latest);
         let lost = frames.end(track) <= from && (is_given_up || !self.may_grow(track));
         if lost {
             self.lose();
-            let was_chosen = self.programme.wishes().next.is_some();
-            self.programme.change_list(PlayList::pass_over);
+            let was_chosen = self.session.programme.wishes().next.is_some();
+            self.session.programme.change_list(PlayList::pass_over);
             if was_chosen {
                 self.resume_interrupted(frames);
             }
@@ -99,10 +105,12 @@ impl Node {
     /// Somebody has jumped over all that is held, to a song that is lost now. What played before goes on, rather than nothing.
     fn resume_interrupted(&mut self, frames: &dyn Frames) {
         let end = self.known_end();
-        if let Some((song, last)) = end.and_then(|end| self.programme.song_at(end.minus(1)))
+        if let Some((song, last)) = end.and_then(|end| self.session.programme.song_at(end.minus(1)))
             && frames.held_from(song, last + 1) > 0
         {
-            self.programme.change_list(|list| list.want(song, last + 1));
+            self.session
+                .programme
+                .change_list(|list| list.want(song, last + 1));
         }
     }
 
@@ -128,14 +136,14 @@ impl Node {
             let held = first + frames.held_from(*name, *first);
             end.is_none_or(|end| held < end) && !self.may_grow(*name)
         };
-        let lost = self.programme.list().to_come().flat_map(|track| {
+        let lost = self.session.programme.list().to_come().flat_map(|track| {
             let lost = parts(track).filter(is_lost);
             lost.map(move |(name, ..)| (track.id, name == track.id))
         });
         let mut shortened = Vec::new();
         for (track, is_rest) in lost.collect::<Vec<_>>() {
             let held = frames.held_from(track, 0);
-            let changed = self.programme.change_list(|list| match is_rest {
+            let changed = self.session.programme.change_list(|list| match is_rest {
                 true => list.shorten_track(track, held),
                 false => list.forget_pieces(track),
             });
@@ -168,7 +176,8 @@ impl Node {
             return None;
         }
         self.lose();
-        self.programme
+        self.session
+            .programme
             .change_list(|list| list.shorten_track(track, length));
         self.tell_lost(&[track]);
         Some(length)
@@ -177,8 +186,12 @@ impl Node {
     /// Cuts planned tracks whose rest would soon be due and is nowhere.
     pub(super) fn cut_lost(&mut self, next: FrameIndex, frames: &dyn Frames) {
         while let Some(end) = self.end_of_lost(next, frames) {
-            let track = self.programme.track_at(end).map(|entry| entry.track);
-            self.programme.shorten(end);
+            let track = self
+                .session
+                .programme
+                .track_at(end)
+                .map(|entry| entry.track);
+            self.session.programme.shorten(end);
             self.lose();
             self.mend_run(end);
             self.tell_lost(track.as_slice());
@@ -187,7 +200,7 @@ impl Node {
 
     /// Whether nobody has frame `next`, but others of its track are here: it is left out, as it would be within a run.
     pub(super) fn is_hole(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
-        self.programme.track_at(next).is_some_and(|entry| {
+        self.session.programme.track_at(next).is_some_and(|entry| {
             let k = entry.from + next.since(entry.first);
             let is_missing = frames.held_from(entry.track, k) == 0;
             is_missing && frames.end(entry.track) > k && !self.may_grow(entry.track)
@@ -196,11 +209,11 @@ impl Node {
 
     /// The plan has changed from `index` on: a run that was to end after it ends with the plan.
     pub(super) fn mend_run(&mut self, index: FrameIndex) {
-        let run_end = self.programme.last_run().and_then(|run| run.end);
+        let run_end = self.session.programme.last_run().and_then(|run| run.end);
         if run_end.is_some_and(|run_end| run_end > index) {
             match self.known_end() {
-                Some(known) => self.programme.end_run(known),
-                None => self.programme.reopen_run(),
+                Some(known) => self.session.programme.end_run(known),
+                None => self.session.programme.reopen_run(),
             }
         }
     }
@@ -209,17 +222,17 @@ impl Node {
     fn end_of_lost(&self, next: FrameIndex, frames: &dyn Frames) -> Option<FrameIndex> {
         let ahead = self.gives_up_ahead();
         let ready = self.ready_end(next, ahead, frames);
-        let entry = self.programme.track_at(ready)?;
+        let entry = self.session.programme.track_at(ready)?;
         let end = entry.end()?; // unknown: see `length_of_lost`
         let is_own = |listed: &ListedTrack| listed.owner == self.config.node;
-        let listed = self.programme.listed_entry(entry.track);
+        let listed = self.session.programme.listed_entry(entry.track);
         if ready >= next.plus(ahead) || listed.is_some_and(is_own) {
             return None;
         }
         // Past a hole there may be more.
         let held = frames.end(entry.track).saturating_sub(entry.from);
         let held = entry.first.plus(held).max(ready);
-        let run = self.programme.last_run();
+        let run = self.session.programme.last_run();
         // Of a plan that nobody has heard of in this term nothing was announced.
         let is_told = matches!(
             &self.role,
@@ -233,7 +246,9 @@ impl Node {
 
     /// Tells that nobody has these tracks, or their rest.
     pub(super) fn tell_lost(&mut self, tracks: &[TrackId]) {
-        let mut listed = tracks.iter().filter_map(|id| self.programme.listed(*id));
+        let mut listed = tracks
+            .iter()
+            .filter_map(|id| self.session.programme.listed(*id));
         let Some(first) = listed.next() else {
             return;
         };

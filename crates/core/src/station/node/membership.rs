@@ -6,10 +6,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::plausibility::Doubt;
 use super::roles::Role;
 use super::split_brain::CONTEST;
 use super::{Frames, Node};
+use crate::station::rejections::Doubt;
 use crate::station::roster::Heard;
 use lanradio_wire::control::{Heartbeat, Hello, Message};
 use lanradio_wire::election::{Confirm, TakeoverReadiness};
@@ -49,13 +49,13 @@ impl Node {
             name: self.config.name.clone(),
             founding,
             station,
-            standing: self.standing,
-            held_to: self.held_to,
+            standing: self.session.standing,
+            held_to: self.session.held_to,
         }
     }
 
     /// Another node is here.
-    pub(super) fn hear_hello(&mut self, from: SocketAddr, hello: &Hello) {
+    pub(super) fn handle_hello(&mut self, from: SocketAddr, hello: &Hello) {
         if hello.station.is_none() {
             // Its own leader asks, too, when it has heard nobody for a while: that one leads.
             let leader = self.followed_term().map(|term| term.leader.short());
@@ -63,9 +63,9 @@ impl Node {
                 self.lead_if_alone();
             }
             self.answer(from, hello.node);
-            self.hear_founder(hello);
+            self.handle_founder_hello(hello);
         } else if hello.station == Some(self.config.station) && !self.answer_call(from, hello) {
-            match self.roster.handle_hello(hello, from, self.latest) {
+            match self.session.roster.handle_hello(hello, from, self.latest) {
                 // Who is new must be able to take over soon, and a standing that has changed matters at once if there are few.
                 Heard::New if matches!(self.role, Role::Leading(_)) => self.order_heirs(),
                 Heard::Full => self.refuse(Doubt::Crowd, Some(from)),
@@ -78,7 +78,7 @@ impl Node {
         if self.role.leader().is_none() || self.is_listening() {
             return;
         }
-        let known = self.roster.get(asker);
+        let known = self.session.roster.get(asker);
         let budget = match known.is_some_and(|known| known.addr.ip() == to.ip()) {
             true => &mut self.rate_limits.answers_to_known,
             false => &mut self.rate_limits.answers,
@@ -93,41 +93,42 @@ impl Node {
     pub(super) fn confirm(&mut self, to: SocketAddr, beat: &Heartbeat) {
         let me = self.config.node;
         let offer = beat.succession.offer.filter(|offer| offer.successor == me);
-        if !self.may_confirm(beat.term, beat.succession.quorum, offer.is_some()) {
+        let (view, leader) = (self.election_view(), (beat.term, beat.succession.quorum));
+        if !(self.voter).may_confirm(&view, leader, offer.is_some(), self.latest) {
             return;
         }
         if !self.rate_limits.confirms.spend(self.latest) {
             return self.refuse(Doubt::Flood, Some(to));
         }
-        self.voter.confirmed_at = Some(self.latest);
+        self.voter.handle_confirmed(self.latest);
         let confirm = Confirm {
             station: beat.station,
             node: me,
             term: beat.term,
             number: beat.number,
-            plan: self.programme.digest(),
-            standing: self.standing,
+            plan: self.session.programme.digest(),
+            standing: self.session.standing,
             accepts: offer
-                .filter(|_| self.standing.eligible)
+                .filter(|_| self.session.standing.eligible)
                 .map(|offer| offer.first),
         };
         self.send_control(Some(to), Message::Confirm(confirm));
     }
 
     /// An heir hears this leader; `false` if it is none, or another leader.
-    pub(super) fn hear_confirm(&mut self, from: SocketAddr, confirm: &Confirm) -> bool {
+    pub(super) fn handle_confirm(&mut self, from: SocketAddr, confirm: &Confirm) -> bool {
         if let Role::Leading(leader) = &self.role
             && confirm.station == self.config.station
             && confirm.term == leader.term
             && confirm.number <= leader.number
         {
-            let strangers = self.config.quorum > 1;
-            let known = (self.roster).handle_confirm(confirm, from, strangers, self.latest);
+            let strangers = self.session.quorum > 1;
+            let known = (self.session.roster).handle_confirm(confirm, from, strangers, self.latest);
             if !known {
-                self.refuse(Doubt::Stranger, Some(from));
+                self.refuse(Doubt::UnknownConfirmer, Some(from));
                 return false;
             }
-            if confirm.plan == self.programme.digest() {
+            if confirm.plan == self.session.programme.digest() {
                 self.note_copied();
             }
             self.renew_lease();
@@ -142,10 +143,10 @@ impl Node {
             let term = leader.term;
             // A leader says no hellos; at their pace it forgets who is gone.
             if self.latest >= self.timers.hello_at {
-                self.roster.forget(self.latest);
-                self.timers.hello_at = self.latest + self.roster.hello_every();
+                self.session.roster.forget(self.latest);
+                self.timers.hello_at = self.latest + self.session.roster.hello_every();
             }
-            self.roster.order_heirs(term, self.latest);
+            self.session.roster.order_heirs(term, self.latest);
         }
     }
 
@@ -159,7 +160,7 @@ impl Node {
             Some(contact) => contact.since.max(self.latest - CONTEST),
             None => self.latest - Duration::from_secs(1),
         };
-        let count = self.roster.supporters(leader.term, since);
+        let count = self.session.roster.supporters(leader.term, since);
         u16::try_from(count).unwrap_or(u16::MAX)
     }
 
@@ -189,9 +190,9 @@ impl Node {
         if self.latest >= self.timers.hello_at {
             // A deaf node hears nobody's hellos: that says nothing, and the heirs are asked who leads.
             if !self.deaf {
-                self.roster.forget(self.latest);
+                self.session.roster.forget(self.latest);
             }
-            self.timers.hello_at = self.latest + self.roster.hello_every();
+            self.timers.hello_at = self.latest + self.session.roster.hello_every();
             self.say_hello();
         }
         Some(self.timers.hello_at)
@@ -215,15 +216,15 @@ impl Node {
     /// Looks at what this node holds.
     pub(super) fn assess(&mut self, frames: &dyn Frames) {
         let is_time = self
-            .timers
+            .session
             .assessed_at
             .is_none_or(|at| self.latest.since(at) >= ASSESS_EVERY * self.list_weight());
         if !is_time {
             return;
         }
-        self.timers.assessed_at = Some(self.latest);
+        self.session.assessed_at = Some(self.latest);
         let next = self.first_to_lead();
-        let before = self.standing;
+        let before = self.session.standing;
         // A list of its own, from before it followed, says nothing of the leader's.
         let knows_list = match &self.role {
             Role::Following(following) => following.base.is_some(),
@@ -234,20 +235,23 @@ impl Node {
         } else {
             (None, false)
         };
-        self.held_to = held_to;
-        self.standing = TakeoverReadiness {
+        self.session.held_to = held_to;
+        self.session.standing = TakeoverReadiness {
             standby: self.config.standby,
             eligible: self.config.standby
                 && !self.deaf
-                && self.has_learned_clock()
+                && self.session.clock.is_learned(self.latest)
                 && self.holds_next(next, frames),
             complete: holds_all,
             priority: self.config.priority,
             age_s: u32::try_from(self.latest.since(self.born).as_secs()).unwrap_or(u32::MAX),
             http_port: self.config.http_port,
         };
-        let news =
-            (before.eligible, before.complete) != (self.standing.eligible, self.standing.complete);
+        let news = (before.eligible, before.complete)
+            != (
+                self.session.standing.eligible,
+                self.session.standing.complete,
+            );
         if news && matches!(self.role, Role::Following(_)) {
             // Soon, but no storm: everybody's standing changes at the same time.
             let soon = self.latest + self.random.wait_ms(0..=100);
@@ -258,14 +262,16 @@ impl Node {
     /// Whether it holds what plays in the next 5 s, or to the end.
     fn holds_next(&mut self, next: FrameIndex, frames: &dyn Frames) -> bool {
         let has_plan = match &self.role {
-            Role::Following(following) => following.named_plan() == Some(self.programme.digest()),
+            Role::Following(following) => {
+                following.named_plan() == Some(self.session.programme.digest())
+            }
             _ => true,
         };
         let ready = self.ready_end(next, ELIGIBLE_FRAMES, frames);
         let mut held = ready.since(next);
-        if self.programme.planned_end() == Some(ready) {
+        if self.session.programme.planned_end() == Some(ready) {
             // What comes next is in the list, and not in the plan yet.
-            for track in self.programme.list().to_come() {
+            for track in self.session.programme.list().to_come() {
                 let more = frames.held_from(track.id, 0);
                 held += more;
                 if held >= ELIGIBLE_FRAMES || track.frames.is_none_or(|frames| more < frames) {
@@ -284,8 +290,13 @@ impl Node {
 
     /// The tracks that play or are still to come; some of them more than once.
     pub(super) fn not_over(&self) -> impl Iterator<Item = TrackId> {
-        let planned = self.programme.tracks_from(self.first_to_lead());
-        let to_come = self.programme.list().to_come().map(|track| track.id);
+        let planned = self.session.programme.tracks_from(self.first_to_lead());
+        let to_come = self
+            .session
+            .programme
+            .list()
+            .to_come()
+            .map(|track| track.id);
         planned.map(|entry| entry.track).chain(to_come)
     }
 }

@@ -11,24 +11,22 @@
 //! * `queries`: what can be read from it
 //! * `interface`: what it is told, what it wants done, what it has to tell
 //! * `roles`: what a node can be; `leader`, `follower`, `own_track`: what it remembers then; `transitions`: how roles follow each other
+//! * `session`: the state that ends with a station
 //! * `timers`: when it wakes; `rate_limits`: how much it answers
 //! * `founding`: is a station there already?
 //! * `transmit`: what a leader does at each wake: plan, send, starve; `heartbeat`: how it says that it is there
-//! * `flaws`: rules that can be left out, to see that the simulator notices
 //! * `following`: what a follower learns from its leader; `succession`: when it changes to another one
-//! * `plausibility`: what it does not believe, and who learns of it
+//! * `plausibility`: checks on incoming messages
 //! * `covering`: sending what the leader should have sent
-//! * `election`: becoming the leader, by the votes of the others
-//! * `voting`: whom this node votes for, and whom it confirms
+//! * `election`, `clock_sync`, `repairing`, `reporting`, `rooms`: dispatch to the types of these subjects in `station`
 //! * `leader_lease`: with a quorum: how long a leader may speak
-//! * `membership`: hellos, heirs, confirmations; `reporting`: how each node fares
+//! * `membership`: hellos, heirs, confirmations
 //! * `handover`: leaving without being missed
 //! * `split_brain`: two leaders of one station
 //! * `multicast_outage`: what it should hear, and what it does not do while it does not hear it
 //! * `copying`: the plan and the frames that are not here yet; `lost_tracks`: those that nobody has
 //! * `sources`: what this node itself came to send; `returning`: what of it goes on from before it was restarted
-//! * `repairing`: frames that were lost on the way, here and elsewhere
-//! * `queue_control`: what people want to hear next; `queue_changes`: what that does to the plan; `rooms`: how loud
+//! * `queue_control`: what people want to hear next; `queue_changes`: what that does to the plan
 //! * `voices`, `live`, `fallback`: what comes before the queue, and after it; `payloads`: frames that have to be mixed
 //! * `track_submission`: one's own tracks in the programme of another; `replication_status`: which of them would outlive this node
 
@@ -38,7 +36,6 @@ mod covering;
 mod election;
 mod encoding_order;
 mod fallback;
-mod flaws;
 mod follower;
 mod following;
 mod founding;
@@ -64,6 +61,7 @@ mod reporting;
 mod returning;
 mod roles;
 mod rooms;
+mod session;
 mod sources;
 mod split_brain;
 mod succession;
@@ -74,45 +72,40 @@ mod track_submission;
 mod transitions;
 mod transmit;
 mod voices;
-mod voting;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::ops::Range;
 use std::time::Duration;
 
-use super::frame_history::FrameHistory;
+use super::election::{BackOff, Voter};
+use super::flaws::{self, Flaws};
 use super::playlist::ListedTrack;
-use super::programme::Programme;
 use super::random::Random;
-use super::roster::Roster;
-use copying::Copying;
+use super::rejections::{Doubt, Rejections};
+pub use super::repair::Repaired;
+pub use super::reporting::REPORT_EVERY;
+use super::reporting::Reporter;
+use super::room::Room;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
-pub use flaws::Flaw;
+pub use crate::station::flaws::Flaw;
 pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
 use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, MAX_TEXT_BYTES, Message};
-use lanradio_wire::election::TakeoverReadiness;
 pub use lanradio_wire::frames::Frames;
-use lanradio_wire::ids::Numbering;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, StationId, TrackId, clip};
+use lanradio_wire::{StationId, TrackId, clip};
 use own_track::OwnTracks;
-use plausibility::Doubt;
-pub(super) use rate_limits::Budget;
 use rate_limits::RateLimits;
 pub use rate_limits::{
     MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
     MAX_REPLIES_PER_SECOND,
 };
-pub use repairing::Repaired;
-pub use reporting::REPORT_EVERY;
 use roles::Role;
+use session::Session;
 use timers::Timers;
 pub use track_submission::{Submission, SubmissionError};
-use voting::Voter;
 
 /// How many frames must be ready before a run starts: the cover horizon.
 pub const CUSHION_FRAMES: u64 = 25;
@@ -130,19 +123,10 @@ const MAX_WARNED_OF: usize = 16;
 #[derive(Debug)]
 pub struct Node {
     config: Config,
-    /// The buffer and the quorum of a station that this node founds. Those in `config` become the station's when it takes over.
-    own_buffer: Duration,
-    own_quorum: u16,
-    numbering: Numbering,
     role: Role,
-    /// The plan: the leader's own, or a follower's copy of it.
-    programme: Programme,
-    roster: Roster,
-    /// What was on air lately.
-    history: FrameHistory,
+    /// Everything that ends with the station. The other fields last as long as the process.
+    session: Session,
     voter: Voter,
-    copying: Copying,
-    repairing: repairing::Repairing,
     random: Random,
     timers: Timers,
     rate_limits: RateLimits,
@@ -150,14 +134,8 @@ pub struct Node {
     told: Told,
     /// When this node started.
     born: Instant,
-    /// It stepped down a moment ago: for how long it lets others claim first.
-    back_off: split_brain::BackOff,
-    /// How it fares, and when its leader is told.
-    reporting: reporting::Reporting,
-    /// What time it is on the station.
-    clock_sync: clock_sync::ClockSyncState,
-    /// How far it could take over.
-    standing: TakeoverReadiness,
+    back_off: BackOff,
+    reporter: Reporter,
     /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
     relieved: Option<handover::Relieved>,
     /// What it does about lists that go on without their sender.
@@ -168,13 +146,7 @@ pub struct Node {
     live: Option<live::Live>,
     /// Live sound or an announcement may still come from here.
     stays: bool,
-    mixed: payloads::Mixed,
-    /// The loudspeaker here.
-    room: rooms::Room,
-    /// Frames that are not to be heard, as something else is wanted.
-    hushed: Range<FrameIndex>,
-    /// The last track of the list up to which this node holds all that is still to be played, as others are told.
-    held_to: Option<TrackId>,
+    room: Room,
     /// It leaves as soon as what it came to send is safe, or its programme is over; it may be elected in between.
     departs: bool,
     /// The station's frames do not reach it. This is true of the computer, whoever leads.
@@ -183,13 +155,11 @@ pub struct Node {
     fetches: bool,
     /// Somebody looks at the queue here.
     watched: bool,
-    #[cfg(debug_assertions)]
-    flaw: Option<flaws::Flaw>,
+    flaws: Flaws,
     outputs: VecDeque<Output>,
     /// The latest time that was heard of: time that goes back is ignored.
     latest: Instant,
-    /// What was not believed.
-    refused: plausibility::Refused,
+    rejections: Rejections,
     frames_sent: u64,
     skipped: u64,
 }
@@ -197,8 +167,6 @@ pub struct Node {
 /// What the node's owner knows already: each event is told once.
 #[derive(Debug, Default)]
 struct Told {
-    /// The first frame of the track that began last.
-    track: Option<FrameIndex>,
     /// The track of which a frame was missing.
     missing: Option<TrackId>,
     /// Other stations on the group, `MAX_WARNED_OF` at most.
@@ -213,20 +181,13 @@ impl Node {
             ..config
         };
         let mut node = Node {
-            own_buffer: config.buffer,
-            own_quorum: config.quorum,
-            numbering: Numbering::of(config.station),
             role: if config.sends {
                 Role::founding(now)
             } else {
                 Role::waiting(None, now)
             },
-            programme: Programme::new(config.first_frame),
-            roster: Roster::default(),
-            history: FrameHistory::default(),
-            voter: Voter::default(),
-            copying: Copying::default(),
-            repairing: repairing::Repairing::default(),
+            session: Session::new(&config, config.first_frame, Flaws::default()),
+            voter: Voter::new(now),
             random: Random::new(config.seed),
             timers: Timers::new(now, !config.sends),
             rate_limits: RateLimits::default(),
@@ -236,28 +197,22 @@ impl Node {
             },
             told: Told::default(),
             born: now,
-            back_off: split_brain::BackOff::default(),
-            reporting: reporting::Reporting::default(),
-            clock_sync: clock_sync::ClockSyncState::default(),
-            standing: TakeoverReadiness::default(),
+            back_off: BackOff::default(),
+            reporter: Reporter::default(),
             relieved: None,
             returning: returning::Returning::default(),
             queue_control: queue_control::QueueControl::default(),
             live: None,
             stays: false,
-            mixed: payloads::Mixed::default(),
-            room: rooms::Room::default(),
-            hushed: FrameIndex(0)..FrameIndex(0),
-            held_to: None,
+            room: Room::new(config.node),
             departs: false,
             deaf: false,
             fetches: false,
             watched: false,
-            #[cfg(debug_assertions)]
-            flaw: None,
+            flaws: Flaws::default(),
             outputs: VecDeque::new(),
             latest: now,
-            refused: plausibility::Refused::default(),
+            rejections: Rejections::default(),
             frames_sent: 0,
             skipped: 0,
             config,
@@ -295,36 +250,38 @@ impl Node {
     ) -> bool {
         self.latest = self.latest.max(now);
         self.notice_absence();
-        self.repairing.hear(self.latest);
+        self.session.repair.handle_traffic(self.latest);
         if self.doubts(from, message) {
             return false;
         }
         let me = self.config.node;
         match message {
-            Message::Hello(hello) if hello.node != me => self.hear_hello(from, hello),
+            Message::Hello(hello) if hello.node != me => self.handle_hello(from, hello),
             Message::Heartbeat(beat) if beat.term.leader != me => {
-                return self.hear_leader(from, beat, arrived.min(self.latest));
+                return self.handle_heartbeat(from, beat, arrived.min(self.latest));
             }
             Message::Confirm(confirm) if confirm.node != me => {
-                return self.hear_confirm(from, confirm);
+                return self.handle_confirm(from, confirm);
             }
-            Message::Ask(ask) if ask.node != me => self.hear_candidate(from, ask),
-            Message::Reply(reply) if reply.candidate == me => self.hear_voter(from, reply),
-            Message::Stale(stale) if stale.node != me => self.hear_stale(stale),
-            Message::Nack(nack) => self.hear_nack(from, *nack),
-            Message::Report(told) if told.node != me => self.hear_report(from, told),
+            Message::Ask(ask) if ask.node != me => self.handle_vote_request(from, ask),
+            Message::Reply(reply) if reply.candidate == me => {
+                self.handle_vote_response(from, reply)
+            }
+            Message::Stale(stale) if stale.node != me => self.handle_stale(stale),
+            Message::Nack(nack) => self.handle_nack(from, *nack),
+            Message::Report(told) if told.node != me => self.handle_node_report(from, told),
             Message::Probe(probe) if probe.node != me => {
-                self.hear_probe(from, probe, arrived.min(self.latest));
+                self.handle_probe(from, probe, arrived.min(self.latest));
             }
-            Message::Time(time) => self.hear_time(from, time, arrived.min(self.latest)),
+            Message::Time(time) => self.handle_time(from, time, arrived.min(self.latest)),
             Message::Command(command) if command.node != me => self.hear_command(from, command),
             Message::Lead(request) => self.hear_lead_request(from, request),
             Message::Done(done) => self.hear_done(done),
             Message::Hush(hush) => return self.hear_hush(from, hush),
-            Message::SetVolume(asked) if asked.node != me => self.hear_volume(from, asked),
-            Message::Loudness(told) if told.node != me => self.hear_loudness(from, told),
+            Message::SetVolume(asked) if asked.node != me => self.handle_set_volume(from, asked),
+            Message::Loudness(told) if told.node != me => self.handle_loudness(from, told),
             Message::Held(held) if held.station == self.config.station => {
-                self.roster.handle_held(held, from, self.latest)
+                self.session.roster.handle_held(held, from, self.latest)
             }
             // Our own, looped back by the kernel, or for others.
             _ => return false,
@@ -341,7 +298,7 @@ impl Node {
     ) -> Verdict {
         self.latest = self.latest.max(now);
         self.notice_absence();
-        self.repairing.hear(self.latest);
+        self.session.repair.handle_traffic(self.latest);
         match &mut self.role {
             Role::Founding { media_heard, .. } => {
                 *media_heard = Some((packet.station, self.latest));
@@ -351,7 +308,7 @@ impl Node {
                     self.refuse(Doubt::TermLeap, None);
                     return Verdict::Refused(Doubt::TermLeap.reason());
                 }
-                return self.hear_media(packet, arrived.min(self.latest));
+                return self.handle_station_media(packet, arrived.min(self.latest));
             }
             _ => {}
         }
@@ -360,8 +317,8 @@ impl Node {
 
     /// How this node fares, for its leader and for those that ask; what is out of range is cut.
     pub fn set_report(&mut self, report: Report) {
-        let before = self.reporting.report.replace(report.bounded());
-        self.timers.is_due |= before.is_none(); // it may have been waited for
+        // Without a report the timer was not running.
+        self.timers.is_due |= self.reporter.handle_report(report);
     }
 
     /// Does what is due.
@@ -374,7 +331,7 @@ impl Node {
         self.timers.is_due = false;
         self.say_what_is_due();
         self.go_on_founding();
-        let attended = self.attend(frames);
+        let follower = self.tick_follower(frames);
         if self.awaits_leader() {
             self.lead_if_alone();
         }
@@ -382,16 +339,16 @@ impl Node {
         self.lead(frames);
         self.wind_up();
         let member = self.keep_membership(frames);
-        let reports = self.keep_reporting();
-        let probes = self.keep_time();
+        let reports = self.tick_reporting();
+        let probes = self.tick_clock();
         let copying = self.copy(frames);
         let submits = self.submit();
         let commands = self.keep_commands();
         let asks = self.ask_for_lead();
-        let repairs = self.repair(frames);
+        let repairs = self.tick_repair(frames);
         self.keep_safe(frames);
         self.timers.wake_at = [
-            attended, relieved, member, reports, probes, copying, submits, commands, asks, repairs,
+            follower, relieved, member, reports, probes, copying, submits, commands, asks, repairs,
         ]
         .into_iter()
         .flatten()
@@ -438,6 +395,17 @@ impl Node {
     /// When to call [`Node::handle_timeout`] next; `None` when the node is done, or only waits to be told of a station.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.timers.next(&self.role, self.latest)
+    }
+
+    /// Makes this node break a rule.
+    #[cfg(debug_assertions)]
+    pub fn break_on_purpose(&mut self, flaw: Flaw) {
+        self.flaws = Flaws::only(flaw);
+        self.session.apply_flaws(self.flaws);
+    }
+
+    fn has(&self, flaw: flaws::Flaw) -> bool {
+        self.flaws.has(flaw)
     }
 
     fn tell(&mut self, event: Event) {

@@ -32,7 +32,7 @@ const COPIED_FRAMES: u64 = 1_500;
 impl Node {
     /// What should be heard from others now.
     pub fn expected(&self) -> Expected {
-        let nodes = self.roster.len();
+        let nodes = self.session.roster.len();
         let station = Some(self.config.station);
         match &self.role {
             Role::Following(following) if !self.follows_itself() => Expected {
@@ -45,7 +45,7 @@ impl Node {
             },
             Role::Leading(_) => {
                 // As often as each of them says it: they may all do so at the same time.
-                let every = self.roster.hello_every();
+                let every = self.session.roster.hello_every();
                 Expected {
                     station,
                     hellos: (nodes > 0).then(|| every + every / HELLO_LATE),
@@ -80,11 +80,11 @@ impl Node {
         }
         tracing::debug!(deaf, "reception");
         // Others are told at once.
-        (self.timers.assessed_at, self.timers.is_due) = (None, true);
+        (self.session.assessed_at, self.timers.is_due) = (None, true);
         if deaf {
             self.stop_covering();
             if let Role::Following(following) = &mut self.role {
-                following.claim.abandon();
+                following.election.abandon_round();
             }
         }
     }
@@ -107,11 +107,11 @@ impl Node {
         if self.config.standby {
             return;
         }
-        (self.copying, self.timers.is_due) = (Copying::default(), true);
+        (self.session.copying, self.timers.is_due) = (Copying::default(), true);
         let is_needed = self.fetches || self.watched;
         if !is_needed && let Role::Following(following) = &mut self.role {
             following.base = None;
-            self.programme = Programme::new(FrameIndex(0));
+            self.session.programme = Programme::new(FrameIndex(0));
         }
     }
 
@@ -122,9 +122,9 @@ impl Node {
             return;
         }
         let heirs = || {
-            let heirs = self.roster.heirs().iter();
+            let heirs = self.session.roster.heirs().iter();
             let heirs = heirs.filter(|heir| **heir != self.config.node);
-            heirs.filter_map(|heir| self.roster.get(*heir))
+            heirs.filter_map(|heir| self.session.roster.get(*heir))
         };
         let to: BTreeSet<SocketAddr> = match &self.role {
             Role::Following(following) => {
@@ -133,7 +133,7 @@ impl Node {
             }
             Role::Leading(_) => {
                 // Those that do not confirm any more are no heirs any more.
-                let others = self.roster.peers().map(|(_, peer)| peer);
+                let others = self.session.roster.peers().map(|(_, peer)| peer);
                 let standbys = others.filter(|peer| peer.standing.standby);
                 standbys.take(MAX_HEIRS).map(|peer| peer.addr).collect()
             }
@@ -151,7 +151,7 @@ impl Node {
             return;
         }
         let call = Message::Hello(self.hello(true, Some(self.config.station)));
-        let mut others: Vec<_> = self.roster.peers().map(|(_, peer)| peer).collect();
+        let mut others: Vec<_> = self.session.roster.peers().map(|(_, peer)| peer).collect();
         others.sort_by_key(|peer| std::cmp::Reverse(peer.heard_at));
         let others: Vec<_> = (others.iter().take(MAX_CALLED))
             .map(|peer| peer.addr)
@@ -186,7 +186,7 @@ impl Node {
     /// The API has another port: others hear of it at once.
     pub fn set_http_port(&mut self, port: u16) {
         self.config.http_port = port;
-        (self.timers.assessed_at, self.timers.is_due) = (None, true);
+        (self.session.assessed_at, self.timers.is_due) = (None, true);
         self.timers.hello_at = self.latest;
     }
 

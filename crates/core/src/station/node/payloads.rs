@@ -57,7 +57,10 @@ impl Node {
     /// A packet of the leader's was heard, or repaired.
     pub fn keep_mixed(&mut self, packet: &MediaPacket<'_>) {
         let flags = packet.element.flags;
-        let index = self.numbering.index(packet.element.index_high, packet.seq);
+        let index = self
+            .session
+            .numbering
+            .index(packet.element.index_high, packet.seq);
         let is_leaders = packet.station == self.config.station
             && !flags.stands_in()
             && index < self.play_position();
@@ -65,15 +68,17 @@ impl Node {
             && is_leaders
             && self.is_of_leader(packet.element.term, packet.element.plan)
         {
-            self.mixed.keep(index, None, packet.payload.to_vec());
+            self.session
+                .mixed
+                .keep(index, None, packet.payload.to_vec());
         }
     }
 
     /// The payload of a frame that was on air, or is planned. What has to be mixed is there a cover horizon ahead at most.
     pub fn payload<'a>(&self, index: FrameIndex, frames: &'a dyn Frames) -> Option<Cow<'a, [u8]>> {
         let is_near = index < self.play_position().plus(CUSHION_FRAMES);
-        (is_near || self.programme.recipe(index).is_plain())
-            .then(|| self.payload_by(&self.programme, index, Use::Copy, frames))?
+        (is_near || self.session.programme.recipe(index).is_plain())
+            .then(|| self.payload_by(&self.session.programme, index, Use::Copy, frames))?
     }
 
     /// The payload of frame `index` of a plan, if it can be had here.
@@ -89,7 +94,7 @@ impl Node {
         if recipe.is_plain() {
             return frames.packet(track, k).map(Cow::Borrowed);
         }
-        if let Some(kept) = self.mixed.get(index, recipe) {
+        if let Some(kept) = self.session.mixed.get(index, recipe) {
             return Some(kept.into());
         }
         let is_held = |(track, k)| track == SILENCE || frames.packet(track, k).is_some();
@@ -100,7 +105,9 @@ impl Node {
             Use::Cover | Use::Copy => return None,
         };
         let payload = frames.mix(index, &|index| plan.recipe(index), live_due)?;
-        self.mixed.keep(index, Some(recipe), payload.clone());
+        self.session
+            .mixed
+            .keep(index, Some(recipe), payload.clone());
         Some(payload.into())
     }
 }

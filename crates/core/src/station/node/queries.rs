@@ -12,19 +12,19 @@ use lanradio_wire::report::Report;
 use lanradio_wire::{FrameIndex, Term, TrackId};
 
 impl Node {
-    /// What this node was told when it started, with what the station has taught it since.
+    /// The configuration. Its `station` is the one that this node takes part in.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
     /// The others.
     pub fn roster(&self) -> &Roster {
-        &self.roster
+        &self.session.roster
     }
 
     /// How this node fares, as its owner said last.
     pub fn report(&self) -> Report {
-        self.reporting.report.unwrap_or_default()
+        self.reporter.report()
     }
 
     /// The term that is followed, or in which this node leads.
@@ -55,7 +55,7 @@ impl Node {
     pub fn station_quorum(&self) -> Option<u16> {
         match &self.role {
             Role::Following(following) => following.addr.map(|_| following.quorum),
-            role => role.leader().map(|_| self.config.quorum),
+            role => role.leader().map(|_| self.session.quorum),
         }
     }
 
@@ -63,14 +63,14 @@ impl Node {
     pub fn station_buffer(&self) -> Option<Duration> {
         match &self.role {
             Role::Following(following) => following.addr.map(|_| following.buffer),
-            role => role.leader().map(|_| self.config.buffer),
+            role => role.leader().map(|_| self.session.buffer),
         }
     }
 
     /// What the leader is called.
     pub fn leader_name(&self) -> &str {
         let leader = self.followed_term().map(|term| term.leader);
-        match leader.and_then(|leader| self.roster.get(leader)) {
+        match leader.and_then(|leader| self.session.roster.get(leader)) {
             Some(peer) => &peer.name,
             None if self.term().is_some() => &self.config.name,
             None => "",
@@ -93,12 +93,12 @@ impl Node {
     /// The song that goes on air now or as soon as it can, or with which a pause ends, and how many of its frames are over.
     pub fn current_song(&self) -> Option<(TrackId, u64)> {
         self.wanted()
-            .or_else(|| self.programme.shown_at(self.play_position()))
+            .or_else(|| self.session.programme.shown_at(self.play_position()))
     }
 
     /// What plays as soon as it can, or when a pause ends; none if something else plays in its place.
     pub(super) fn wanted(&self) -> Option<(TrackId, u64)> {
-        let (plan, wishes) = (&self.programme, self.programme.wishes());
+        let (plan, wishes) = (&self.session.programme, self.session.programme.wishes());
         let fallback = || {
             plan.list()
                 .next_fallback()
@@ -150,7 +150,7 @@ impl Node {
 
     /// The plan.
     pub fn programme(&self) -> &Programme {
-        &self.programme
+        &self.session.programme
     }
 
     /// The track that the frame last on air belongs to.
@@ -160,11 +160,15 @@ impl Node {
             role => role.next().filter(|_| self.frames_sent > 0)?,
         };
         let last = next.minus(1);
-        let song = self.programme.songs_from(last).next()?;
-        let played = (self.programme.song_at(last)).map(|(_, frames)| frames + 1);
+        let song = self.session.programme.songs_from(last).next()?;
+        let played = (self.session.programme.song_at(last)).map(|(_, frames)| frames + 1);
         let played = played.unwrap_or(next.since(song.first));
         let expected = || {
-            let frames = self.programme.listed(song.track)?.expected_frames()?;
+            let frames = self
+                .session
+                .programme
+                .listed(song.track)?
+                .expected_frames()?;
             Some(Duration::from_micros(frames * FRAME_MICROS))
         };
         Some(Playing {
@@ -177,16 +181,19 @@ impl Node {
 
     /// The title of what plays after that track; none if nothing is known to.
     pub fn next_title(&self) -> Option<&str> {
-        let planned = self.programme.tracks_from(self.play_position().minus(1));
+        let planned = self
+            .session
+            .programme
+            .tracks_from(self.play_position().minus(1));
         let planned = planned.skip(1).find(|entry| entry.is_beginning());
         let planned = planned.map(|entry| entry.title.as_str());
-        let to_come = || self.programme.list().to_come().next();
+        let to_come = || self.session.programme.list().to_come().next();
         planned.or_else(|| to_come().map(|track| track.title.as_str()))
     }
 
     /// Whether a frame is not to be heard, as somebody wants something else.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
-        self.hushed.contains(&index)
+        self.session.hushed.contains(&index)
     }
 
     /// Its place among those that take something over: 0 is the leader's. None if it is no standby, or knows no station.

@@ -32,15 +32,15 @@ impl Node {
             return next;
         }
         let from = next.plus(CUSHION_FRAMES);
-        let run_end = self.programme.last_run().and_then(|run| run.end);
+        let run_end = self.session.programme.last_run().and_then(|run| run.end);
         run_end.map_or(from, |end| end.min(from)).max(next)
     }
 
     /// The frame that people hear.
     fn heard(&self) -> FrameIndex {
-        let buffer = self.station_buffer().unwrap_or(self.config.buffer);
+        let buffer = self.station_buffer().unwrap_or(self.session.buffer);
         let frames = buffer.as_micros() / FRAME.as_micros();
-        let first = self.programme.tracks_from(FrameIndex(0)).next();
+        let first = self.session.programme.tracks_from(FrameIndex(0)).next();
         let first = first.map_or(FrameIndex(0), |entry| entry.first);
         self.play_position().minus(frames as u64 + 1).max(first)
     }
@@ -48,30 +48,35 @@ impl Node {
     /// The first frame that can still be kept from being heard; where others are already, the first one after these.
     fn heard_next(&self) -> FrameIndex {
         let next = self.heard().plus(HUSHES_AFTER);
-        match self.hushed.contains(&next) {
-            true => self.hushed.end,
+        match self.session.hushed.contains(&next) {
+            true => self.session.hushed.end,
             false => next,
         }
     }
 
     /// The song that they hear, and how many of its frames are over; in a pause, the one with which it ends.
     pub(super) fn heard_song(&self) -> Option<(TrackId, u64)> {
-        if self.programme.is_live() {
+        if self.session.programme.is_live() {
             return Some((LIVE, 0));
         }
         let wanted = self.wanted();
         // Who has just asked for another one speaks of that, though it is not heard yet.
         let heard = self.heard();
-        let is_chosen = heard.plus(HUSHES_AFTER) >= self.hushed.start && heard < self.hushed.end;
-        let heard = if is_chosen { self.hushed.end } else { heard };
-        wanted.or_else(|| self.programme.music_at(heard))
+        let is_chosen = heard.plus(HUSHES_AFTER) >= self.session.hushed.start
+            && heard < self.session.hushed.end;
+        let heard = if is_chosen {
+            self.session.hushed.end
+        } else {
+            heard
+        };
+        wanted.or_else(|| self.session.programme.music_at(heard))
     }
 
     /// What was sent and is not heard yet is not wanted any more.
     fn hush(&mut self, until: FrameIndex) {
         // What another command has hushed is not to be heard again.
         let from = match self.heard().plus(HUSHES_AFTER) {
-            from if self.hushed.contains(&from) => self.hushed.start,
+            from if self.session.hushed.contains(&from) => self.session.hushed.start,
             from => from.min(until),
         };
         let Role::Leading(leader) = &self.role else {
@@ -79,6 +84,7 @@ impl Node {
         };
         // A voice is in the same frames.
         let speaks = self
+            .session
             .programme
             .overlay()
             .voices_from(from)
@@ -92,7 +98,7 @@ impl Node {
             from,
             until,
         });
-        self.hushed = from..until;
+        self.session.hushed = from..until;
         for n in 0..HUSHES {
             let (to, message) = (None, message.clone());
             self.say_later(HUSH_AGAIN * n, Output::Control { to, message });
@@ -110,7 +116,7 @@ impl Node {
         let latest = self.play_position().plus(2 * PLANNED_FRAMES);
         let is_leaders = is_leaders && hush.until <= latest;
         if is_leaders {
-            self.hushed = hush.from..hush.until;
+            self.session.hushed = hush.from..hush.until;
         }
         is_leaders
     }
@@ -118,7 +124,10 @@ impl Node {
     /// Does what a command says.
     pub(super) fn carry_out(&mut self, change: Change, frames: &dyn Frames) -> Outcome {
         let from = self.changes_from();
-        let (paused, is_live) = (self.programme.wishes().paused, self.programme.is_live());
+        let (paused, is_live) = (
+            self.session.programme.wishes().paused,
+            self.session.programme.is_live(),
+        );
         match change {
             Change::Announce {
                 voice,
@@ -140,7 +149,7 @@ impl Node {
             Change::Next(song) => self.skip_song(song, from, frames)?,
             Change::Previous => {
                 let (song, _) = self.heard_song().ok_or(Refusal::NothingPlays)?;
-                let before = self.programme.list().before(song).unwrap_or(song);
+                let before = self.session.programme.list().before(song).unwrap_or(song);
                 self.play(before, from, frames)?;
             }
             Change::Play(song) => self.play(song, from, frames)?,
@@ -153,7 +162,7 @@ impl Node {
             Change::Remove(song) => self.remove(song, from, frames)?,
             Change::Move { song, before } => {
                 self.unplan(from);
-                let programme = &mut self.programme;
+                let programme = &mut self.session.programme;
                 if !programme.change_list(|list| list.move_before(song, before)) {
                     return Err(Refusal::NoSuchSong);
                 }
@@ -161,7 +170,7 @@ impl Node {
             Change::Clear => {
                 self.unplan(from);
                 let kept = self.coming_song(from);
-                self.programme.change_list(|list| {
+                self.session.programme.change_list(|list| {
                     list.clear(kept);
                     true
                 });
@@ -169,7 +178,7 @@ impl Node {
             Change::Shuffle => {
                 self.unplan(from);
                 let random = &mut self.random;
-                self.programme.change_list(|list| {
+                self.session.programme.change_list(|list| {
                     list.shuffle(random);
                     true
                 });
@@ -177,7 +186,7 @@ impl Node {
             Change::Repeat(repeat) => {
                 self.unplan(from);
                 let song = self.coming_song(from);
-                self.programme.change_list(|list| {
+                self.session.programme.change_list(|list| {
                     list.wishes.repeated = song.filter(|_| repeat == Repeat::One);
                     match repeat {
                         Repeat::All if !list.is_looped() => list.repeat_all(),
@@ -189,7 +198,7 @@ impl Node {
             }
         }
         self.plan(self.next(), frames);
-        if !self.programme.wishes().paused {
+        if !self.session.programme.wishes().paused {
             self.mend_run(from);
         }
         self.timers.is_due = true;
@@ -198,30 +207,32 @@ impl Node {
 
     /// Takes back what is planned after the song that plays at `from`. The list goes on behind that one, also if its next lap had begun.
     fn unplan(&mut self, from: FrameIndex) {
-        self.programme.unplan(from);
+        self.session.programme.unplan(from);
         if let Some(song) = self.coming_song(from) {
-            self.programme.change_list(|list| list.go_on_after(song));
+            self.session
+                .programme
+                .change_list(|list| list.go_on_after(song));
         }
     }
 
     /// The song that plays at `from`, or with which a pause ends.
     fn coming_song(&self, from: FrameIndex) -> Option<TrackId> {
-        let wanted = match self.programme.is_live() {
-            true => self.programme.wishes().next,
+        let wanted = match self.session.programme.is_live() {
+            true => self.session.programme.wishes().next,
             false => self.wanted(),
         };
-        let song = wanted.or_else(|| self.programme.music_at(from));
+        let song = wanted.or_else(|| self.session.programme.music_at(from));
         song.map(|(song, _)| song)
     }
 
     /// Something else plays from there on: this song from one of its frames on, or what comes next in the list.
     fn turn_to(&mut self, song: Option<(TrackId, u64)>, from: FrameIndex) {
-        if !self.programme.is_live() {
+        if !self.session.programme.is_live() {
             self.hush(from);
-            self.programme.unplan(from);
-            self.programme.cut(from);
+            self.session.programme.unplan(from);
+            self.session.programme.cut(from);
         }
-        self.programme.change_list(|list| {
+        self.session.programme.change_list(|list| {
             list.wishes.next = None;
             let Some((song, frame)) = song else {
                 return true;
@@ -241,20 +252,21 @@ impl Node {
         let heard = self.heard_song().map(|(song, _)| song);
         let song = song.or(heard).ok_or(Refusal::NothingPlays)?;
         if self.coming_song(from) == Some(song) {
-            self.programme.unplan(from);
+            self.session.programme.unplan(from);
             if self
+                .session
                 .programme
                 .listed(song)
                 .is_some_and(ListedTrack::is_fallback)
             {
-                self.turn_to(self.programme.wishes().next, from);
-                self.programme.change_list(|list| {
+                self.turn_to(self.session.programme.wishes().next, from);
+                self.session.programme.change_list(|list| {
                     list.pass_fallback(song);
                     true
                 });
                 return Ok(());
             }
-            let list = self.programme.list();
+            let list = self.session.programme.list();
             let next = list.waiting().find(|next| next.id != song);
             // If one song is repeated, the next one is not that; and a pause has to know with which one it ends. One of which nothing is
             // there is waited for by its name, so that it can be skipped, too.
@@ -267,7 +279,7 @@ impl Node {
     }
 
     fn play(&mut self, song: TrackId, from: FrameIndex, frames: &dyn Frames) -> Outcome {
-        let listed = self.programme.listed(song);
+        let listed = self.session.programme.listed(song);
         if !listed.is_some_and(ListedTrack::is_shown) {
             return Err(Refusal::NoSuchSong);
         }
@@ -283,12 +295,13 @@ impl Node {
         from: FrameIndex,
         frames: &dyn Frames,
     ) -> Outcome {
-        let may_come = |listed: &ListedTrack| match self.roster.get(listed.owner) {
+        let may_come = |listed: &ListedTrack| match self.session.roster.get(listed.owner) {
             _ if listed.owner == self.config.node => frame >= frames.end(song),
             Some(owner) if owner.fell_silent => !listed.hints.is_unencoded,
             _ => true,
         };
-        let may_come = self.programme.listed(song).is_some_and(may_come) && self.may_grow(song);
+        let may_come =
+            self.session.programme.listed(song).is_some_and(may_come) && self.may_grow(song);
         if frames.held_from(song, frame) == 0 && !may_come {
             return Err(Refusal::NotHeld);
         }
@@ -298,7 +311,11 @@ impl Node {
 
     fn seek(&mut self, to: impl Fn(u64) -> u64, from: FrameIndex, frames: &dyn Frames) -> Outcome {
         let (song, played) = self.heard_song().ok_or(Refusal::NothingPlays)?;
-        let listed = self.programme.listed(song).ok_or(Refusal::NoSuchSong)?;
+        let listed = self
+            .session
+            .programme
+            .listed(song)
+            .ok_or(Refusal::NoSuchSong)?;
         let made = frames.end(song).saturating_sub(PLANNED_FRAMES);
         let (to, length) = match listed.expected_frames() {
             Some(length) => (to(played), listed.frames.unwrap_or(length.max(made))),
@@ -314,25 +331,28 @@ impl Node {
     }
 
     fn pause(&mut self, from: FrameIndex) {
-        if self.programme.wishes().paused {
+        if self.session.programme.wishes().paused {
             return;
         }
         // It goes on with what was not heard of it.
         let hushed = self.heard_next().min(from);
-        let song = (self.programme.wishes().next).or_else(|| self.programme.music_at(hushed));
+        let song = (self.session.programme.wishes().next)
+            .or_else(|| self.session.programme.music_at(hushed));
         if song.is_some() {
             self.turn_to(song, from);
         }
         if self.role.leader().is_some_and(|leader| !leader.is_idle()) {
-            let planned = self.programme.planned_end();
-            self.programme
+            let planned = self.session.programme.planned_end();
+            self.session
+                .programme
                 .end_run(planned.map_or(from, |end| end.min(from)));
         }
         self.set_paused(true);
     }
 
     fn set_paused(&mut self, paused: bool) {
-        self.programme
+        self.session
+            .programme
             .change_list(|list| std::mem::replace(&mut list.wishes.paused, paused) != paused);
     }
 
@@ -340,9 +360,9 @@ impl Node {
         if self.coming_song(from) == Some(song) {
             self.skip_song(Some(song), from, frames)?;
         } else {
-            self.programme.unplan(from);
+            self.session.programme.unplan(from);
         }
-        match self.programme.change_list(|list| list.remove(song)) {
+        match self.session.programme.change_list(|list| list.remove(song)) {
             true => Ok(()),
             false => Err(Refusal::NoSuchSong),
         }

@@ -10,9 +10,9 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::leader::{Commands, Owed};
-use super::plausibility::Doubt;
 use super::roles::Role;
 use super::{Event, Frames, Node};
+use crate::station::rejections::Doubt;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
 use lanradio_wire::control::Message;
@@ -118,9 +118,10 @@ impl Node {
         if command.station != self.config.station {
             return;
         }
-        let is_known = (self.roster.get(command.node)).is_some_and(|peer| peer.addr == from);
+        let is_known =
+            (self.session.roster.get(command.node)).is_some_and(|peer| peer.addr == from);
         if !is_known || leader.commands.to_do.len() >= MAX_WAITING {
-            return self.refuse(Doubt::Commander, Some(from));
+            return self.refuse(Doubt::UnknownCommander, Some(from));
         }
         let to_do = (Some(from), command.number, command.change);
         leader.commands.to_do.push_back(to_do);
@@ -146,7 +147,7 @@ impl Node {
     /// An heir holds the plan as it is now.
     pub(super) fn note_copied(&mut self) {
         if let Some(leader) = self.role.leader_mut() {
-            leader.commands.copied_version = self.programme.version();
+            leader.commands.copied_version = self.session.programme.version();
         }
     }
 
@@ -175,7 +176,7 @@ impl Node {
         for own in &mut self.queue_control.own {
             let to = match own.wish {
                 Wish::Queue(_) => leader,
-                Wish::Room(room, _) => self.roster.get(room).map(|peer| peer.addr),
+                Wish::Room(room, _) => self.session.roster.get(room).map(|peer| peer.addr),
             };
             if to.is_none() {
                 continue;
@@ -216,7 +217,7 @@ impl Node {
             copied_version,
             ..
         } = &mut self.role.leader_mut()?.commands;
-        let (copied, is_alone) = (*copied_version, self.roster.heirs().is_empty());
+        let (copied, is_alone) = (*copied_version, self.session.roster.heirs().is_empty());
         let is_safe = |owed: &mut Owed| {
             is_alone || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
         };
@@ -229,7 +230,7 @@ impl Node {
     }
 
     fn answer_command(&mut self, to: Option<SocketAddr>, number: u64) {
-        let Some(outcome) = self.programme.wishes().outcome(number) else {
+        let Some(outcome) = self.session.programme.wishes().outcome(number) else {
             return;
         };
         let station = self.config.station;
@@ -267,20 +268,20 @@ impl Node {
             if owed.iter().any(is_owed) {
                 continue; // it was sent again meanwhile
             }
-            if self.programme.wishes().outcome(number).is_some() {
+            if self.session.programme.wishes().outcome(number).is_some() {
                 self.answer_command(to, number);
                 continue;
             }
             let outcome = self.carry_out(change, frames);
             tracing::debug!(?change, ?outcome, "asked for");
-            self.programme.change_list(|list| {
+            self.session.programme.change_list(|list| {
                 list.wishes.note(number, outcome);
                 true
             });
             owed.push(Owed {
                 to,
                 number,
-                version: self.programme.version(),
+                version: self.session.programme.version(),
                 done_at: now,
             });
             has_changed = true;
@@ -296,8 +297,8 @@ impl Node {
 
     /// The queue has another order: all tell anew how far they have copied it.
     pub(super) fn forget_copies(&mut self) {
-        let at = self.roster.forget_copies(self.latest);
-        (self.timers.assessed_at, self.timers.replication_at) = (None, None);
+        let at = self.session.roster.forget_copies(self.latest);
+        (self.session.assessed_at, self.timers.replication_at) = (None, None);
         // Soon, but no storm.
         self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
     }

@@ -1,9 +1,6 @@
 //! Rate limits on the replies that other hosts can cause, each over a sliding second.
 
-use std::collections::VecDeque;
-use std::time::Duration;
-
-use lanradio_wire::time::Instant;
+use crate::station::budget::Budget;
 
 /// Answers to hellos in any one second: the bound on what others can make this node send.
 pub const MAX_ANSWERS_PER_SECOND: usize = 20;
@@ -31,34 +28,5 @@ impl Default for RateLimits {
             replies: Budget::of(MAX_REPLIES_PER_SECOND),
             confirms: Budget::of(MAX_CONFIRMS_PER_SECOND),
         }
-    }
-}
-
-/// So many answers in any one second.
-#[derive(Debug)]
-pub(in crate::station) struct Budget {
-    per_second: usize,
-    spent_at: VecDeque<Instant>,
-}
-
-impl Budget {
-    pub(in crate::station) const fn of(per_second: usize) -> Budget {
-        Budget {
-            per_second,
-            spent_at: VecDeque::new(),
-        }
-    }
-
-    /// Whether one more answer may be given now; it is, then.
-    pub(in crate::station) fn spend(&mut self, now: Instant) -> bool {
-        let second_ago = now - Duration::from_secs(1);
-        while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
-            self.spent_at.pop_front();
-        }
-        let may = self.spent_at.len() < self.per_second;
-        if may {
-            self.spent_at.push_back(now);
-        }
-        may
     }
 }

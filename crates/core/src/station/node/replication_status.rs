@@ -24,10 +24,10 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 impl Node {
     /// The tracks of which something is encoded, in order, each with whether all is here that is still to be played of it.
     fn holdings(&self, frames: &dyn Frames) -> impl Iterator<Item = (&ListedTrack, bool)> {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         let next = self.play_position();
         let mut to_play = BTreeMap::new();
-        for entry in self.programme.tracks_from(next) {
+        for entry in self.session.programme.tracks_from(next) {
             let played = next.max(entry.first).since(entry.first);
             to_play.entry(entry.track).or_insert(entry.from + played);
         }
@@ -53,7 +53,7 @@ impl Node {
 
     /// The last track of the list up to which nothing is missing here that is still to be played, and whether that is all there is.
     pub(super) fn held_to(&self, frames: &dyn Frames) -> (Option<TrackId>, bool) {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         let mut held_to = None;
         for (track, whole) in self.holdings(frames) {
             if !whole {
@@ -61,7 +61,7 @@ impl Node {
             }
             held_to = Some(track.id);
         }
-        let known = !list.tracks().is_empty() || self.programme.last_track().is_some();
+        let known = !list.tracks().is_empty() || self.session.programme.last_track().is_some();
         (held_to, known && list.is_complete())
     }
 
@@ -77,10 +77,10 @@ impl Node {
             Role::Following(_) => {} // it has just looked, see `assess`
             Role::Leading(_) => {
                 self.give_up_waiting(frames);
-                let tracks = self.programme.list().tracks();
+                let tracks = self.session.programme.list().tracks();
                 // Of its own tracks everybody knows that.
                 let is_asked = tracks.iter().any(|track| track.owner != me);
-                self.held_to = is_asked.then(|| self.held_to(frames).0).flatten();
+                self.session.held_to = is_asked.then(|| self.held_to(frames).0).flatten();
             }
             _ => return,
         }
@@ -96,17 +96,17 @@ impl Node {
         }
         let (mut lacking, mut held) = (BTreeSet::new(), BTreeMap::new());
         for (track, whole) in self.holdings(frames) {
-            let is_news = !lacking.is_empty() || self.programme.list().is_guest(track);
+            let is_news = !lacking.is_empty() || self.session.programme.list().is_guest(track);
             if !whole {
                 lacking.insert(track.owner);
             } else if is_news && !lacking.contains(&track.owner) {
                 held.insert(track.owner, track.id);
             }
         }
-        self.timers.held_at = self.latest + self.roster.hello_every();
+        self.timers.held_at = self.latest + self.session.roster.hello_every();
         let (station, node) = (self.config.station, self.config.node);
         for (owner, to) in held {
-            if let Some(owner) = self.roster.get(owner) {
+            if let Some(owner) = self.session.roster.get(owner) {
                 self.send_control(Some(owner.addr), Message::Held(Held { station, node, to }));
             }
         }
@@ -114,12 +114,13 @@ impl Node {
 
     fn count_holders(&mut self) {
         let now = self.latest;
-        if self.own.tracks.is_empty() || self.roster.is_learning(now) {
+        if self.own.tracks.is_empty() || self.session.roster.is_learning(now) {
             return;
         }
-        let list = self.programme.list().tracks();
-        let places = self.programme.list().places();
+        let list = self.session.programme.list().tracks();
+        let places = self.session.programme.list().places();
         let fresh_for = 3 * self
+            .session
             .roster
             .hello_every()
             .max(LOOK_EVERY * self.list_weight());
@@ -127,9 +128,9 @@ impl Node {
         let is_own = |track: &ListedTrack| track.owner == self.config.node;
         let has_guests = list
             .iter()
-            .any(|track| is_own(track) && self.programme.list().is_guest(track));
+            .any(|track| is_own(track) && self.session.programme.list().is_guest(track));
         let reached = |(id, peer): (NodeId, &crate::station::roster::Peer)| {
-            let is_here = self.roster.is_alive(id, now) && !peer.fell_silent;
+            let is_here = self.session.roster.is_alive(id, now) && !peer.fell_silent;
             let own = peer
                 .own_held_to
                 .filter(|(_, at)| now.since(*at) <= fresh_for);
@@ -141,7 +142,8 @@ impl Node {
                 .filter(|_| is_here)?;
             Some((*place, peer.addr.ip()))
         };
-        let mut reached: Vec<(usize, IpAddr)> = self.roster.peers().filter_map(reached).collect();
+        let mut reached: Vec<(usize, IpAddr)> =
+            self.session.roster.peers().filter_map(reached).collect();
         reached.sort_unstable();
         let mut news = Vec::new();
         for own in &mut self.own.tracks {
@@ -189,9 +191,10 @@ impl Node {
         match &self.role {
             Role::Following(_) => self.own.tracks.iter().all(|own| own.safety.nodes > 0),
             Role::Leading(_) => {
-                let mut heirs = self.roster.heirs().iter();
-                heirs
-                    .any(|heir| (self.roster.get(*heir)).is_some_and(|heir| self.could_go_on(heir)))
+                let mut heirs = self.session.roster.heirs().iter();
+                heirs.any(|heir| {
+                    (self.session.roster.get(*heir)).is_some_and(|heir| self.could_go_on(heir))
+                })
             }
             _ => false,
         }

@@ -136,7 +136,7 @@ impl Node {
 
     /// The tracks that another process has sent, and that still come or play; of a loop also those that were taken out, and stay so.
     fn twins(&self) -> Twins<'_> {
-        let tracks = self.programme.list().tracks().iter();
+        let tracks = self.session.programme.list().tracks().iter();
         let mut others = tracks
             .filter(|track| track.owner != self.config.node)
             .peekable();
@@ -144,7 +144,7 @@ impl Node {
             return Twins::new(); // nothing has to be looked up: that would cost the square of a long list
         }
         let comes: BTreeSet<TrackId> = self.not_over().collect();
-        let is_looped = self.programme.list().is_looped();
+        let is_looped = self.session.programme.list().is_looped();
         let removed = others
             .clone()
             .filter(|track| is_looped && track.is_removed());
@@ -163,7 +163,7 @@ impl Node {
     }
 
     fn is_present(&self, owner: NodeId) -> bool {
-        owner == self.config.node || self.roster.is_alive(owner, self.latest)
+        owner == self.config.node || self.session.roster.is_alive(owner, self.latest)
     }
 
     /// Whether a track goes on without its sender.
@@ -176,7 +176,7 @@ impl Node {
         if !self.returning.replaces {
             return false;
         }
-        let tracks = self.programme.list().tracks();
+        let tracks = self.session.programme.list().tracks();
         let left = |track: &&ListedTrack| self.is_left(track) && !self.is_played(track.id);
         if !tracks.iter().any(|track| left(&track)) {
             // What is left behind later was not there to be replaced.
@@ -184,7 +184,7 @@ impl Node {
             return false;
         }
         let first = self.own.tracks.first().map(|own| own.track.id);
-        if first.is_none_or(|first| self.programme.listed(first).is_none()) {
+        if first.is_none_or(|first| self.session.programme.listed(first).is_none()) {
             return false; // nothing is there yet that could take its place
         }
         let since = *self.returning.asked_since.get_or_insert(self.latest);
@@ -212,7 +212,7 @@ impl Node {
             return;
         };
         let is_ready = |track: &ListedTrack| track.owner == owner && can_begin(track, frames);
-        let tracks = self.programme.list().tracks();
+        let tracks = self.session.programme.list().tracks();
         let comes: BTreeSet<TrackId> = self.not_over().collect();
         let left = tracks.iter().filter(|track| self.is_left(track));
         let left = left.map(|track| track.id).filter(|id| comes.contains(id));
@@ -221,7 +221,7 @@ impl Node {
             self.returning.replaces &= owner != me;
             return;
         }
-        if !self.programme.list().to_come().any(is_ready) {
+        if !self.session.programme.list().to_come().any(is_ready) {
             return;
         }
         let next = self.next().max(self.first_to_lead());
@@ -241,15 +241,15 @@ impl Node {
             names.iter().any(|name| gone.contains(name))
         };
         let next = |plan: &Programme| plan.tracks_from(from).find(is_gone).cloned();
-        while let Some(entry) = next(&self.programme) {
+        while let Some(entry) = next(&self.session.programme) {
             let end = entry.first.max(from);
             if entry.frames.is_some() {
-                self.programme.shorten(end);
+                self.session.programme.shorten(end);
             } else {
-                self.programme.cut(end);
+                self.session.programme.cut(end);
             }
         }
-        (self.programme).change_list(|list| list.take_out(|track| gone.contains(&track)));
+        (self.session.programme).change_list(|list| list.take_out(|track| gone.contains(&track)));
         self.mend_run(from);
         self.timers.is_due = true;
     }
@@ -261,7 +261,7 @@ impl Node {
         if !self.own.tracks.iter().any(goes_on) {
             return;
         }
-        let tracks = self.programme.list().tracks().iter();
+        let tracks = self.session.programme.list().tracks().iter();
         let listed: BTreeMap<TrackId, &ListedTrack> =
             tracks.map(|track| (track.id, track)).collect();
         for own in &mut self.own.tracks {
@@ -272,7 +272,7 @@ impl Node {
             let is_missed = match listed.get(&track.id) {
                 Some(listed) if listed.is_removed() => false,
                 Some(listed) if listed.is_lost() => {
-                    !self.roster.is_alive(listed.owner, self.latest)
+                    !self.session.roster.is_alive(listed.owner, self.latest)
                 }
                 Some(listed) => repeats && !listed.hints.turns.comes(),
                 None => repeats || own.planned.is_none(),
@@ -287,7 +287,7 @@ impl Node {
 
     /// A song of a loop that is sent again takes the place of what its first sender left of it, also if its file has been changed since.
     pub(super) fn retire_remains(&mut self, frames: &dyn Frames) {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         if !list.is_looped() && list.fallback().next().is_none() {
             return;
         }
@@ -301,7 +301,7 @@ impl Node {
         let gone: BTreeSet<TrackId> = (left.into_iter().filter(is_sent))
             .map(|track| track.id)
             .collect();
-        (self.programme).change_list(|list| list.take_out(|track| gone.contains(&track)));
+        (self.session.programme).change_list(|list| list.take_out(|track| gone.contains(&track)));
     }
 }
 

@@ -73,7 +73,7 @@ impl Role {
         }
     }
 
-    /// When the work of a founder or a leader is due. A follower's depends on the plan and on its rank: `Node::attend` returns it.
+    /// When the work of a founder or a leader is due. A follower's depends on the plan and on its rank: `Node::tick_follower` returns it.
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         match self {
             Role::Founding { ask_at, until, .. } => Some(ask_at.unwrap_or(*until)),
@@ -86,6 +86,13 @@ impl Role {
             } => Some(*beat_at.min(until)),
             Role::Over { beat_at, .. } => Some(*beat_at),
             Role::Waiting { .. } | Role::Following(_) | Role::Gone => None,
+        }
+    }
+
+    pub(super) fn follower_mut(&mut self) -> Option<&mut Follower> {
+        match self {
+            Role::Following(following) => Some(following),
+            _ => None,
         }
     }
 

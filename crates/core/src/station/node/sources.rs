@@ -68,7 +68,7 @@ impl Node {
         if self.plans() {
             self.find_own();
             if self.own.tracks.last().is_some_and(|own| own.is_sent()) {
-                self.programme.change_list(|list| list.add(track));
+                self.session.programme.change_list(|list| list.add(track));
             }
         }
         self.timers.is_due = true;
@@ -85,7 +85,9 @@ impl Node {
             own.track.hints.label(said);
         }
         if self.plans() {
-            self.programme.change_list(|list| list.label(track, said));
+            self.session
+                .programme
+                .change_list(|list| list.label(track, said));
         }
     }
 
@@ -101,17 +103,17 @@ impl Node {
             (own.track.title, own.track.artist) = (title.to_owned(), artist.to_owned());
         }
         if self.plans()
-            && self.programme.retitle(track, title, artist)
+            && self.session.programme.retitle(track, title, artist)
             && self.current_song().is_some_and(|(song, _)| song == track)
         {
-            self.told.track = None;
+            self.session.reported_track = None;
         }
     }
 
     /// Songs that have a cover: those of the list, and those that this node is to add to it.
     pub fn covers(&self) -> impl Iterator<Item = (TrackId, Cover)> {
         let own = self.own.tracks.iter().map(|own| &own.track);
-        let all = self.programme.list().tracks().iter().chain(own);
+        let all = self.session.programme.list().tracks().iter().chain(own);
         all.filter_map(|track| Some((track.id, track.hints.cover?)))
     }
 
@@ -127,7 +129,7 @@ impl Node {
             .tracks
             .iter_mut()
             .rfind(|own| own.track.id == track);
-        match (own, self.programme.listed(track)) {
+        match (own, self.session.programme.listed(track)) {
             (Some(own), _) => own.track.hints.is_unencoded = false,
             // It was over, and somebody wants to hear it again.
             (None, Some(listed)) => {
@@ -137,7 +139,12 @@ impl Node {
             }
             (None, None) => {}
         }
-        if self.plans() && self.programme.change_list(|list| list.begin_track(track)) {
+        if self.plans()
+            && self
+                .session
+                .programme
+                .change_list(|list| list.begin_track(track))
+        {
             self.notice_begun(&[track]);
         }
         self.timers.is_due = true;
@@ -145,7 +152,7 @@ impl Node {
 
     /// Of these tracks nothing was encoded before. If one that was skipped is now, all tell anew how far they have copied the list.
     pub(super) fn notice_begun(&mut self, unencoded: &[TrackId]) {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         if unencoded.iter().any(|track| list.was_skipped(*track)) {
             self.forget_copies();
         }
@@ -166,7 +173,9 @@ impl Node {
             self.own.tracks.push(own);
         }
         if self.plans() {
-            self.programme.change_list(|list| list.drop_track(track));
+            self.session
+                .programme
+                .change_list(|list| list.drop_track(track));
         }
     }
 
@@ -186,7 +195,8 @@ impl Node {
             (own.track.frames, own.track.digest) = (Some(frames), digest);
         }
         if self.plans() {
-            self.programme
+            self.session
+                .programme
                 .change_list(|list| list.finish_track(track, frames, digest));
         }
         self.timers.is_due = true;
@@ -203,7 +213,9 @@ impl Node {
             own.track.hints.after = Some(first);
         }
         if self.plans() {
-            self.programme.change_list(|list| list.part(first, second));
+            self.session
+                .programme
+                .change_list(|list| list.part(first, second));
         }
     }
 
@@ -214,7 +226,7 @@ impl Node {
             own.track.hints.lap = NonZeroU16::new(frames).map(|frames| (first, frames));
         }
         if self.plans() {
-            (self.programme).change_list(|list| list.join_laps(last, first, frames));
+            (self.session.programme).change_list(|list| list.join_laps(last, first, frames));
         }
     }
 
@@ -223,7 +235,7 @@ impl Node {
         let owner = self.config.node;
         self.own.is_open = false;
         if self.plans() && !self.will_add() {
-            self.programme.change_list(|list| list.close(owner));
+            self.session.programme.change_list(|list| list.close(owner));
         }
         self.timers.is_due = true;
     }
@@ -240,7 +252,7 @@ impl Node {
             own.track.hints.turns = Turns::Once;
         }
         if self.plans() {
-            self.programme.change_list(|list| {
+            self.session.programme.change_list(|list| {
                 let was = list.is_looped();
                 list.set_looped(false);
                 was

@@ -8,11 +8,11 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::flaws::Flaw;
 use super::follower::Follower;
 use super::leader::{Contact, Phase};
 use super::roles::Role;
 use super::{Event, Node};
+use crate::station::flaws::Flaw;
 use lanradio_wire::control::{EndReason, Heartbeat, Message, State};
 use lanradio_wire::election::{GRACE, Stale};
 use lanradio_wire::ids::ShortTerm;
@@ -23,10 +23,6 @@ use lanradio_wire::{FRAME, FrameIndex, Term};
 pub(super) const CONTEST: Duration = Duration::from_millis(60);
 /// A contact that was not heard for this long is none.
 const FORGOTTEN: Duration = Duration::from_secs(1);
-/// After this much calm a node that stepped down is as good as any.
-const CALM: Duration = Duration::from_secs(20);
-/// The back-off doubles up to this many claim times: 5 s.
-const MAX_FACTOR: u32 = 25;
 /// How many frames a leader sends again in its new term: a packet may be under way, another is about to be.
 const AGAIN_FRAMES: u64 = 2;
 /// Covers that are further ahead of what is due than this say that the leader's own clock is behind.
@@ -40,26 +36,6 @@ const LISTEN: Duration = Duration::from_millis(45);
 /// Stale leaders are told so at most this often.
 const STALE_EVERY: Duration = Duration::from_millis(100);
 
-/// How long a node lets others claim first, after it had to step down.
-#[derive(Debug, Default)]
-pub(super) struct BackOff {
-    factor: u32,
-    since: Option<Instant>,
-}
-
-impl BackOff {
-    /// How many times the usual silence it waits for.
-    pub(super) fn factor(&self, now: Instant) -> u32 {
-        let calm = self.since.is_none_or(|since| now.since(since) >= CALM);
-        if calm { 1 } else { self.factor.max(1) }
-    }
-
-    fn again(&mut self, now: Instant) {
-        self.factor = (self.factor(now) * 2).min(MAX_FACTOR);
-        self.since = Some(now);
-    }
-}
-
 impl Node {
     /// Whether this node stood still, and what follows from it. Asked before anything is heard, too: what waited in the sockets
     /// may be as old as that, and nothing of it is to be answered.
@@ -70,7 +46,7 @@ impl Node {
         let away = promised.is_some_and(|at| now.since(at) > AWAY);
         self.timers.active_at = now;
         if away {
-            self.refused.note_return(now);
+            self.rejections.handle_stall(now);
         }
         if !away || self.has(Flaw::ResumeAtOnce) {
             return;
@@ -78,10 +54,10 @@ impl Node {
         let knows_others = match &mut self.role {
             Role::Following(following) => {
                 // Those who would have voted for it have done so long ago.
-                following.claim.abandon();
+                following.election.abandon_round();
                 true
             }
-            Role::Leading(_) | Role::Over { .. } => !self.roster.heirs().is_empty(),
+            Role::Leading(_) | Role::Over { .. } => !self.session.roster.heirs().is_empty(),
             _ => false,
         };
         if knows_others {
@@ -99,7 +75,7 @@ impl Node {
     pub(super) fn is_hurried(&self) -> bool {
         match &self.role {
             Role::Leading(leader) => {
-                leader.contact.is_some() || leader.leaving.is_some() || self.config.quorum > 1
+                leader.contact.is_some() || leader.leaving.is_some() || self.session.quorum > 1
             }
             _ => false,
         }
@@ -118,7 +94,7 @@ impl Node {
     }
 
     /// Another node leads this station, too.
-    pub(super) fn hear_other_leader(
+    pub(super) fn handle_heartbeat_as_leader(
         &mut self,
         from: SocketAddr,
         beat: &Heartbeat,
@@ -140,12 +116,12 @@ impl Node {
         if let Some(offer) = self.offer_to(beat.term.short()) {
             // Its clock is a little ahead of this one: all before its first frame has been sent or is covered from here.
             self.become_relieved(offer);
-            self.hear_beat(from, beat, arrived);
+            self.handle_heartbeat_as_follower(from, beat, arrived);
             return;
         }
         let deposed = any_term && beat.term != mine
             || beat.term > mine
-                && (self.config.quorum > 1
+                && (self.session.quorum > 1
                     || now < self.timers.listen_until
                     || beat.succession.over == Some(mine)
                     || is_over);
@@ -185,7 +161,7 @@ impl Node {
     fn contest(&mut self, heard: Option<(SocketAddr, &Heartbeat, Instant)>) {
         let now = self.latest;
         let supporters = self.supporters();
-        let version = self.programme.version();
+        let version = self.session.programme.version();
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
@@ -217,7 +193,7 @@ impl Node {
     }
 
     /// A packet of this station that is not this leader's own.
-    pub(super) fn hear_media_as_leader(
+    pub(super) fn handle_media_as_leader(
         &mut self,
         term: ShortTerm,
         index: FrameIndex,
@@ -252,7 +228,7 @@ impl Node {
         }
         // A lower term's packets count for nobody; those that stand in for this leader are what it missed.
         if term >= leader.term.short() && stand_in && near {
-            self.history.insert(index);
+            self.session.history.insert(index);
         }
     }
 
@@ -279,7 +255,7 @@ impl Node {
     }
 
     /// Somebody follows a higher term than this leader's, and does not hear its leader.
-    pub(super) fn hear_stale(&mut self, stale: &Stale) {
+    pub(super) fn handle_stale(&mut self, stale: &Stale) {
         let supporters = self.supporters();
         let Role::Leading(leader) = &self.role else {
             return;
@@ -292,7 +268,7 @@ impl Node {
         if !is_news || lately {
             return;
         }
-        if supporters == 0 || self.config.quorum > 1 {
+        if supporters == 0 || self.session.quorum > 1 {
             let mut following = Follower::new(stale.term, self.latest);
             following.keep_clock(leader.clock, self.next().minus(1));
             self.become_follower(following, "its term is over");
@@ -314,10 +290,10 @@ impl Node {
         leader.raised_at = Some(self.latest);
         let counter = leader.term.counter.max(other.counter);
         leader.term.counter = counter.saturating_add(1);
-        let top = self.history.top();
+        let top = self.session.history.top();
         (leader.number, leader.first) = (0, top.map_or(leader.first, |top| top.plus(1)));
         let term = leader.term;
-        self.roster.begin_term();
+        self.session.roster.begin_term();
         self.tell(Event::Leader {
             term,
             reason: "merged",
@@ -333,19 +309,19 @@ impl Node {
         reason: &'static str,
     ) {
         self.become_follower(Follower::new(beat.term, arrived), reason);
-        self.hear_beat(from, beat, arrived);
+        self.handle_heartbeat_as_follower(from, beat, arrived);
     }
 
     /// This node led; now it follows.
     pub(super) fn become_follower(&mut self, mut following: Follower, reason: &'static str) {
-        (following.quorum, following.buffer) = (self.config.quorum, self.config.buffer);
+        (following.quorum, following.buffer) = (self.session.quorum, self.session.buffer);
         let Role::Leading(leader) = &self.role else {
             return;
         };
         tracing::debug!(term = %leader.term, reason, "stepped down");
         let leaves = leader.leaves();
         let term = following.term;
-        self.back_off_again();
+        self.back_off.handle_step_down(self.latest);
         self.role = Role::Following(Box::new(following));
         self.timers.hello_at = self.latest;
         self.tell(Event::SteppedDown { reason });
@@ -356,11 +332,6 @@ impl Node {
         if leaves {
             self.become_gone();
         }
-    }
-
-    /// This node had to step down: it lets others go first for a while.
-    pub(super) fn back_off_again(&mut self) {
-        self.back_off.again(self.latest);
     }
 
     /// Forgets a contact that has gone.

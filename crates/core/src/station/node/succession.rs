@@ -4,10 +4,10 @@
 //! otherwise when it has been heard, from its leader itself, for a grace time: covers of a dead leader must not depose a live one
 //! (trace 9).
 
-use super::flaws::Flaw;
 use super::follower::{CLAIM_AFTER_IDLE, Follower, Rival};
 use super::roles::Role;
 use super::{Event, Node, Verdict};
+use crate::station::flaws::Flaw;
 use lanradio_wire::Term;
 use lanradio_wire::election::{GRACE, SILENT_AFTER};
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
@@ -45,7 +45,7 @@ impl Node {
     fn named_plan(&self) -> Option<PlanDigest> {
         match &self.role {
             Role::Following(following) => following.named_plan(),
-            role => role.leader().map(|_| self.programme.digest()),
+            role => role.leader().map(|_| self.session.programme.digest()),
         }
     }
 
@@ -55,7 +55,7 @@ impl Node {
     }
 
     /// What does this term say to a follower?
-    pub(super) fn weigh(
+    pub(super) fn classify_term(
         &mut self,
         term: ShortTerm,
         leader_itself: bool,
@@ -97,7 +97,7 @@ impl Node {
     /// From now on, this term is followed.
     pub(super) fn adopt(&mut self, term: Term, now: Instant) {
         self.stop_covering();
-        let synced = self.synced_clock();
+        let synced = self.session.clock.trusted(now);
         let Role::Following(following) = &mut self.role else {
             return;
         };
@@ -116,9 +116,9 @@ impl Node {
         let was_named = old.offered_to(term.leader.short());
         following.has_deposed = !was_silent && !was_named;
         if was_silent && !was_named {
-            self.roster.fall_silent(old.term.leader.short());
+            self.session.roster.fall_silent(old.term.leader.short());
         }
-        self.copying.leader_changed();
+        self.session.copying.leader_changed();
         self.tell(Event::Leader {
             term,
             reason: "followed",

@@ -27,8 +27,6 @@ pub(super) struct Timers {
     pub(super) replication_at: Option<Instant>,
     /// The same for telling owners which of their tracks are held here.
     pub(super) held_at: Instant,
-    /// When it last judged whether it could take over.
-    pub(super) assessed_at: Option<Instant>,
     /// Repetitions of messages that may get lost, the earliest first.
     delayed: VecDeque<(Instant, Output)>,
 }
@@ -44,7 +42,6 @@ impl Timers {
             held_at: now,
             submit_at: None,
             replication_at: None,
-            assessed_at: None,
             delayed: VecDeque::new(),
         }
     }

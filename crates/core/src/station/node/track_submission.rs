@@ -98,23 +98,21 @@ impl Node {
     /// The list of a station that this node founds.
     pub(super) fn begin_list(&mut self) {
         let (owner, looped) = (self.config.node, self.config.looped);
-        self.programme.change_list(|list| {
+        self.session.programme.change_list(|list| {
             list.set_looped(looped);
             list.open(owner)
         });
     }
 
     /// The followed station is over. What this node came to send and nobody has planned, it plays itself.
-    pub(super) fn outlive(&mut self, station: StationId, reason: EndReason) {
+    pub(super) fn handle_station_end(&mut self, reason: EndReason) {
         self.note_planned();
         let Role::Following(following) = &self.role else {
             return;
         };
         let played_at = self.latest + following.buffer;
         let founds = self.has_unheeded() && reason != EndReason::Stopped;
-        let farewell = self.farewell(reason, played_at);
-        self.become_waiting(Some(station));
-        self.repairing = farewell;
+        self.become_waiting_after_end(reason, played_at);
         if founds && !self.departs && self.relieved.is_none() {
             self.become_founding_again(played_at);
         }
@@ -127,7 +125,7 @@ impl Node {
         tracing::debug!("founding again: what is sent from here was in no plan");
         let station = StationId(self.random.bits() as u32);
         self.enter_station(station);
-        self.programme = Programme::new(self.config.first_frame);
+        self.session.programme = Programme::new(self.config.first_frame);
         self.begin_list();
         for own in &mut self.own.tracks {
             own.fate = Fate::default();
@@ -138,7 +136,7 @@ impl Node {
 
     /// Whether this node came to send something that no plan has: not even in its list, or passed over there.
     fn has_unheeded(&self) -> bool {
-        let list = self.programme.list();
+        let list = self.session.programme.list();
         let unheeded = |own: &OwnTrack| {
             let listed = list.track(own.listed().id);
             let is_empty = own.track.frames == Some(0);
@@ -152,7 +150,7 @@ impl Node {
     /// Whether the leader has passed over something that is here: it could not copy it.
     fn is_passed_over(&self) -> bool {
         let me = self.config.node;
-        let tracks = self.programme.list().tracks().iter();
+        let tracks = self.session.programme.list().tracks().iter();
         let mut given_up = tracks.filter(|track| track.owner == me && track.frames == Some(0));
         given_up.any(|track| {
             let is_here = |own: &OwnTrack| own.track.id == track.id && own.track.frames != Some(0);
@@ -221,7 +219,7 @@ impl Node {
         };
         self.note_planned();
         let knows_at = self.find_own();
-        let programme = &self.programme;
+        let programme = &self.session.programme;
         let unknown = |own: &&OwnTrack| match programme.listed(own.track.id) {
             // (If it is shorter there, its rest was given up while this node was away.)
             Some(listed) if own.track.hints.is_unencoded => listed.frames.is_some(),
@@ -263,7 +261,7 @@ impl Node {
     /// Notes which of this node's own tracks have a place in the plan, and forgets those that are over: whoever leads then,
     /// they are not to be played again.
     pub(super) fn note_planned(&mut self) {
-        let programme = &self.programme;
+        let programme = &self.session.programme;
         for own in &mut self.own.tracks {
             let mut entries = programme.tracks_from(FrameIndex(0));
             let id = own.listed().id;
@@ -277,7 +275,7 @@ impl Node {
             let track = own.listed();
             if track.frames == Some(0) {
                 // There was nothing in it: that is all that the list has to know.
-                let listed = self.programme.listed(track.id);
+                let listed = self.session.programme.listed(track.id);
                 return listed.is_none_or(|listed| listed.frames.is_some());
             }
             let (Some(first), Some(frames)) = (own.planned, track.frames) else {
@@ -287,7 +285,7 @@ impl Node {
             let was_heard = own.track.hints.turns == Turns::Once && next >= first.plus(frames);
             was_heard || !comes.contains(&track.id)
         };
-        let listed = self.programme.list().tracks().iter();
+        let listed = self.session.programme.list().tracks().iter();
         let removed = listed.filter(|track| track.is_removed());
         let removed: BTreeSet<TrackId> = removed.map(|track| track.id).collect();
         self.own
@@ -314,7 +312,8 @@ impl Node {
             return false;
         }
         self.note_planned();
-        let mut heirs = (self.roster.heirs().iter()).filter_map(|heir| self.roster.get(*heir));
+        let mut heirs =
+            (self.session.roster.heirs().iter()).filter_map(|heir| self.session.roster.get(*heir));
         self.own.tracks.is_empty() && heirs.any(|heir| self.could_go_on(heir))
     }
 
@@ -350,7 +349,7 @@ impl Node {
         };
         // Whoever encodes a track says how long it is, and nobody else.
         let is_others = |track: &ListedTrack| {
-            let listed = self.programme.listed(track.id);
+            let listed = self.session.programme.listed(track.id);
             listed.is_some_and(|listed| listed.owner != owner)
         };
         if tracks.len() > MAX_TRACKS
@@ -363,22 +362,22 @@ impl Node {
         if !matches!(self.role, Role::Leading(_)) || self.is_leaving() || self.is_handing_over() {
             return Err(SubmissionError::NotLeading);
         }
-        if !self.roster.is_alive(owner, self.latest) {
+        if !self.session.roster.is_alive(owner, self.latest) {
             return Err(SubmissionError::Stranger);
         }
-        let place = MAX_TRACKS - self.programme.list().tracks().len();
+        let place = MAX_TRACKS - self.session.programme.list().tracks().len();
         let new = tracks
             .iter()
-            .filter(|track| self.programme.listed(track.id).is_none());
+            .filter(|track| self.session.programme.listed(track.id).is_none());
         if new.count() > place {
             return Err(SubmissionError::Full);
         }
         for track in &tracks {
             self.retitle(track.id, &track.title, &track.artist);
         }
-        let unencoded = self.programme.list().unencoded();
-        let places = self.programme.list().places();
-        self.programme.change_list(|list| {
+        let unencoded = self.session.programme.list().unencoded();
+        let places = self.session.programme.list().places();
+        self.session.programme.change_list(|list| {
             let mut changed = append(list, tracks);
             changed |= if open {
                 list.open(owner)
@@ -393,11 +392,11 @@ impl Node {
             leader.replaced_by = replaces.then_some(owner).or(leader.replaced_by);
         }
         self.notice_begun(&unencoded);
-        if self.programme.list().is_reordered(&places) {
+        if self.session.programme.list().is_reordered(&places) {
             self.forget_copies();
         }
         self.timers.is_due = true;
-        self.copying.look_at_once();
+        self.session.copying.look_at_once();
         Ok(())
     }
 
@@ -409,7 +408,7 @@ impl Node {
         let tracks: Vec<ListedTrack> = (self.own.tracks.iter().filter(to_send))
             .map(|own| own.track.clone())
             .collect();
-        self.programme.change_list(|list| {
+        self.session.programme.change_list(|list| {
             let changed = append(list, tracks);
             changed | if open { list.open(me) } else { list.close(me) }
         });

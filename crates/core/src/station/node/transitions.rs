@@ -1,23 +1,18 @@
 //! Role transitions. Only the `become_*` functions change the role.
 
 use std::net::SocketAddr;
-use std::ops::Range;
 use std::time::Duration;
 
-use super::copying::Copying;
-use super::flaws::Flaw;
 use super::follower::Follower;
 use super::leader::{Leader, Lease, Phase};
-use super::repairing::Repairing;
 use super::roles::Role;
+use super::session::{Ended, Session};
 use super::{Event, HEARTBEAT, Node, Output};
 use crate::station::clock::StationClock;
-use crate::station::frame_history::FrameHistory;
+use crate::station::flaws::Flaw;
 use crate::station::pacing::Pacer;
 use crate::station::programme::Programme;
-use crate::station::roster::Roster;
 use lanradio_wire::control::{EndReason, Heartbeat};
-use lanradio_wire::ids::Numbering;
 use lanradio_wire::rtcp;
 use lanradio_wire::time::{Instant, is_plausible};
 use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
@@ -155,14 +150,14 @@ impl Node {
         let now = self.latest;
         let founds = self.is_candidate_founder();
         let plans = self.follows_itself();
-        let is_doubted = self.is_leader_doubted();
-        let synced = self.take_over_clock();
+        let is_doubted = self.session.clock.is_leader_doubted();
+        let synced = self.session.clock.take_over(now);
         let Role::Following(following) = &self.role else {
             debug_assert!(false, "only a follower succeeds");
             return;
         };
         let silence = now.since(following.heard_at);
-        let first_slot = self.programme.slot(first).unwrap_or(Slot(first.0));
+        let first_slot = self.session.programme.slot(first).unwrap_or(Slot(first.0));
         // The station clock goes on as this node knows it; before it knows, as its leader's packets have shown it.
         let shown = following.clock();
         let fits = |synced: &StationClock| {
@@ -177,9 +172,9 @@ impl Node {
             .or_else(|| Some(shown?.earlier_by(TRAVEL_US)))
             .filter(|_| !self.has(Flaw::OwnGrid))
             .unwrap_or(StationClock::new(now, first_slot.due_us()));
-        if self.programme.size() == (0, 0) && !plans {
+        if self.session.programme.size() == (0, 0) && !plans {
             // Its leader was gone before its plan came: what plays now begins where that one was.
-            self.programme = Programme::new(first);
+            self.session.programme = Programme::new(first);
         }
         let term = Term {
             counter,
@@ -193,16 +188,22 @@ impl Node {
             .filter(|_| reason != HANDED_OVER)
             .map_or(first, |last| last.plus(1));
         // The buffer and the quorum are the station's, not this node's.
-        (self.config.buffer, self.config.quorum) = (following.buffer, following.quorum);
-        leader.report_due = self.programme.slot(first).unwrap_or(leader.report_due);
-        if let Some(run) = self.programme.run_at(first) {
-            leader.phase = Phase::Playing(Pacer::resume(clock, run, self.config.buffer, first));
+        (self.session.buffer, self.session.quorum) = (following.buffer, following.quorum);
+        leader.report_due = self
+            .session
+            .programme
+            .slot(first)
+            .unwrap_or(leader.report_due);
+        if let Some(run) = self.session.programme.run_at(first) {
+            leader.phase = Phase::Playing(Pacer::resume(clock, run, self.session.buffer, first));
         }
         if reason != HANDED_OVER {
-            self.roster.fall_silent(following.term.leader.short());
+            self.session
+                .roster
+                .fall_silent(following.term.leader.short());
         }
-        self.roster.begin_term();
-        self.roster.forget_reports();
+        self.session.roster.begin_term();
+        self.session.roster.forget_reports();
         self.role = Role::Leading(Box::new(leader));
         tracing::debug!(station = %self.config.station, %term, %first, reason, "leading");
         let reason = if founds {
@@ -244,41 +245,42 @@ impl Node {
             reason: "joined",
         });
         self.timers.hello_at = self.latest;
-        self.hear_beat(from, beat, arrived);
+        self.handle_heartbeat_as_follower(from, beat, arrived);
     }
 
-    /// This waiting node joins or founds another station. Frame indices start afresh there, so it drops what it has kept of the last
-    /// station for playing out its end, and what it has learned from it.
+    /// This waiting node joins or founds another station. Frame indices start afresh there, so nothing of the last session is kept.
     pub(super) fn enter_station(&mut self, station: StationId) {
         debug_assert!(matches!(self.role, Role::Waiting { .. }));
         self.config.station = station;
-        self.numbering = Numbering::of(station);
-        (self.config.buffer, self.config.quorum) = (self.own_buffer, self.own_quorum);
-        self.repairing = Repairing::default();
-        self.hushed = Range::default();
-        (self.standing, self.held_to, self.timers.assessed_at) = Default::default();
+        self.session = Session::new(&self.config, FrameIndex(0), self.flaws);
     }
 
-    /// This node follows no station any more.
-    pub(super) fn become_waiting(&mut self, station: Option<StationId>) {
+    /// This node stops following, and waits for `station`. Returns the session that has ended.
+    pub(super) fn become_waiting(&mut self, station: Option<StationId>) -> Session {
         debug_assert!(!matches!(self.role, Role::Gone));
         self.stop_covering();
         self.role = Role::waiting(station, self.latest);
-        // The last buffer of a station that has ended is still being played.
-        if station != Some(self.config.station) {
-            self.hushed = Range::default();
-        }
-        // Its leader says more within 100 ms, if it has one; until then there is nobody to ask for what is lost.
+        // If the station has a leader, its next heartbeat comes before this hello.
         self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
-        (self.timers.wake_at, self.told.track) = (None, None);
-        self.programme = Programme::new(FrameIndex(0));
-        #[cfg(debug_assertions)]
-        self.name_plan();
-        self.history = FrameHistory::default();
-        self.mixed = Default::default();
-        self.roster = Roster::default();
-        self.copying = Copying::default();
-        self.repairing = Repairing::default();
+        self.timers.wake_at = None;
+        let is_playing_out = station == Some(self.config.station);
+        self.session.end(&self.config, self.flaws, is_playing_out)
+    }
+
+    /// The followed station has ended. Unless it was cut short, repair continues until its last frame is played at `played_at`.
+    pub(super) fn become_waiting_after_end(&mut self, reason: EndReason, played_at: Instant) {
+        let (view, term) = (self.repair_view(), self.followed_term());
+        let Session {
+            mut repair,
+            roster,
+            programme,
+            ..
+        } = self.become_waiting(Some(self.config.station));
+        if let (Some(term), EndReason::Ended | EndReason::SourceLost) = (term, reason) {
+            repair.handle_end((&view, &roster), played_at);
+            self.session.repair = repair;
+            self.session.ended = Some(Box::new(Ended { programme, term }));
+        }
     }
 
     /// The programme ends before `next`.
@@ -290,12 +292,12 @@ impl Node {
         };
         let (leader, next) = (leader.clone(), leader.next());
         if !leader.is_idle() {
-            self.programme.end_run(next);
+            self.session.programme.end_run(next);
         }
-        let until = match self.programme.last_run() {
+        let until = match self.session.programme.last_run() {
             Some(run) if reason == EndReason::Ended => {
                 let end = Slot(run.starts_at.0 + run.end.unwrap_or(next).since(run.first));
-                leader.clock.local(end) + self.config.buffer + PLAY_OUT_MARGIN
+                leader.clock.local(end) + self.session.buffer + PLAY_OUT_MARGIN
             }
             _ => now,
         };

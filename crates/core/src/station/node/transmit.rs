@@ -7,11 +7,11 @@
 //! run, too, is named that early. So a leader looks [`CUSHION_FRAMES`] ahead before each frame: what is not ready then, is not
 //! in this run.
 
-use super::flaws::Flaw;
 use super::leader::Phase;
 use super::payloads::{Use, flags_of};
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, Output, PLANNED_FRAMES, StreamPacket};
+use crate::station::flaws::Flaw;
 use crate::station::mix::is_interlude;
 use crate::station::pacing::Pacer;
 use lanradio_wire::control::{EndReason, RunInfo};
@@ -57,10 +57,11 @@ impl Node {
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
         // A pause is the queue's.
         let is_queue = self
+            .session
             .programme
             .track_at(next)
             .is_none_or(|entry| !is_interlude(entry.track));
-        if self.programme.wishes().paused && is_queue {
+        if self.session.programme.wishes().paused && is_queue {
             return;
         }
         self.plan(next, frames);
@@ -74,7 +75,7 @@ impl Node {
     /// Learns the length of the last track, and plans further tracks until enough lies before frame `next`.
     pub(super) fn plan(&mut self, next: FrameIndex, frames: &dyn Frames) {
         // Frozen until the successor leads, or somebody resumes.
-        if self.offer().is_some() || self.programme.wishes().paused {
+        if self.offer().is_some() || self.session.programme.wishes().paused {
             return;
         }
         self.give_up_lost_owners(frames);
@@ -84,6 +85,7 @@ impl Node {
         let mut passed = 0;
         loop {
             if let Some(open) = self
+                .session
                 .programme
                 .last_track()
                 .filter(|last| last.frames.is_none())
@@ -92,40 +94,43 @@ impl Node {
                 let played = from + next.since(first);
                 let sent = from + self.next().since(first);
                 match self.length(track, played, sent, frames) {
-                    Some(length) if length <= from => self.programme.cut(first),
-                    Some(length) => self.programme.close(length - from),
+                    Some(length) if length <= from => self.session.programme.cut(first),
+                    Some(length) => self.session.programme.close(length - from),
                     None => break,
                 }
             }
-            let far_enough = self.programme.planned_end() >= Some(next.plus(PLANNED_FRAMES));
-            if far_enough && self.programme.track_after(next).is_some() || self.programme.is_live()
+            let far_enough =
+                self.session.programme.planned_end() >= Some(next.plus(PLANNED_FRAMES));
+            if far_enough && self.session.programme.track_after(next).is_some()
+                || self.session.programme.is_live()
             {
                 break;
             }
             // A loop of which nobody has anything is passed over once, not for ever.
-            if passed < self.programme.list().tracks().len() && self.pass_over_lost(frames) {
+            if passed < self.session.programme.list().tracks().len() && self.pass_over_lost(frames)
+            {
                 passed += 1;
                 continue;
             }
             let is_there = |track| frames.end(track) > 0;
-            let waits = far_enough && self.programme.list().awaits_guest(is_there);
-            if waits || !self.programme.append_next(frames) {
+            let waits = far_enough && self.session.programme.list().awaits_guest(is_there);
+            if waits || !self.session.programme.append_next(frames) {
                 break;
             }
             // Pruning here, not at the end: a loop of tiny tracks slept through may append millions. What an incomplete
             // source still has to play must not be forgotten, though: it may not catch up with `next`.
-            let needed = if self.programme.list().is_complete() {
+            let needed = if self.session.programme.list().is_complete() {
                 next
             } else {
                 self.next()
             };
-            self.programme.prune(needed);
+            self.session.programme.prune(needed);
             appended = true;
         }
         if appended {
             self.retire_remains(frames);
             self.note_planned();
-            tracing::trace!(version = self.programme.version(), "planned");
+            tracing::trace!(version = self.session.programme.version(), "planned");
         }
     }
 
@@ -138,7 +143,7 @@ impl Node {
         sent: u64,
         frames: &dyn Frames,
     ) -> Option<u64> {
-        let listed = self.programme.listed(track)?;
+        let listed = self.session.programme.listed(track)?;
         if let Some(frames) = listed.frames {
             return Some(frames.max(sent));
         }
@@ -158,7 +163,7 @@ impl Node {
         let stop = next.plus(limit);
         let mut at = next;
         while at < stop
-            && let Some(entry) = self.programme.track_at(at)
+            && let Some(entry) = self.session.programme.track_at(at)
         {
             let held = match is_interlude(entry.track) {
                 true => u64::MAX,
@@ -178,9 +183,10 @@ impl Node {
 
     /// Where the programme ends, if that is known.
     pub(super) fn known_end(&mut self) -> Option<FrameIndex> {
-        self.programme
+        self.session
+            .programme
             .planned_end()
-            .filter(|_| !self.stays && self.programme.is_exhausted())
+            .filter(|_| !self.stays && self.session.programme.is_exhausted())
     }
 
     /// Whether nothing is left from `next` on.
@@ -192,7 +198,7 @@ impl Node {
     fn is_ready(&mut self, next: FrameIndex, frames: &dyn Frames) -> bool {
         let ready = self.ready_end(next, PLANNED_FRAMES, frames);
         let all = self.known_end().is_some_and(|end| ready >= end) || !self.is_awaited(ready);
-        let between_tracks = self.programme.track_at(ready).is_none();
+        let between_tracks = self.session.programme.track_at(ready).is_none();
         match ready.since(next) {
             0 => self.is_hole(next, frames),
             PLANNED_FRAMES.. => true,
@@ -205,9 +211,13 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let past = self.programme.last_run().map_or(Slot(first.0), |run| {
-            Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
-        });
+        let past = self
+            .session
+            .programme
+            .last_run()
+            .map_or(Slot(first.0), |run| {
+                Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
+            });
         // Frames are never ahead of the clock, whatever was heard of them.
         let starts_at = (leader.clock.next_slot(self.latest).max(past)).max(Slot(first.0));
         leader.report_due = starts_at;
@@ -216,11 +226,11 @@ impl Node {
             starts_at,
             end: None,
         };
-        leader.phase = Phase::Playing(Pacer::new(leader.clock, run, self.config.buffer));
-        self.programme.start_run(first, starts_at);
-        self.programme.prune(first);
+        leader.phase = Phase::Playing(Pacer::new(leader.clock, run, self.session.buffer));
+        self.session.programme.start_run(first, starts_at);
+        self.session.programme.prune(first);
         if let Some(end) = self.known_end() {
-            self.programme.end_run(end);
+            self.session.programme.end_run(end);
         }
         // Before the first packet: it tells how the listeners are to buffer it.
         self.send_heartbeat(None);
@@ -249,13 +259,13 @@ impl Node {
             CUSHION_FRAMES
         };
         let horizon = next.plus(notice);
-        let run_end = self.programme.last_run().and_then(|run| run.end);
+        let run_end = self.session.programme.last_run().and_then(|run| run.end);
         let known_end = self.known_end();
         match (run_end, known_end) {
             (None, Some(end))
                 if self.ready_end(next, CUSHION_FRAMES + 1, frames) >= end.min(horizon) =>
             {
-                self.programme.end_run(end);
+                self.session.programme.end_run(end);
             }
             (None, _) => _ = self.end_run_if_awaited(next, horizon, frames),
             // Its end is known, but something before it is still to be copied.
@@ -263,7 +273,7 @@ impl Node {
             (Some(end), known) if end >= horizon && known != Some(end) => {
                 // More has come in time: the run goes on.
                 if self.ready_end(end, 1, frames) > end && self.is_ahead(end) {
-                    self.programme.reopen_run();
+                    self.session.programme.reopen_run();
                 }
             }
             (Some(_), _) => {}
@@ -280,14 +290,14 @@ impl Node {
         let ready = self.ready_end(next, CUSHION_FRAMES + 1, frames);
         let ends = ready <= horizon && self.is_awaited(ready);
         if ends {
-            self.programme.end_run(ready.max(next));
+            self.session.programme.end_run(ready.max(next));
         }
         ends
     }
 
     /// Whether a frame of the last run is still to come.
     fn is_ahead(&self, index: FrameIndex) -> bool {
-        let run = self.programme.last_run();
+        let run = self.session.programme.last_run();
         let slot = run.map(|run| Slot(run.starts_at.0 + index.since(run.first)));
         (self.role.leader().zip(slot))
             .is_some_and(|(leader, slot)| leader.clock.slot(self.latest) < slot)
@@ -315,16 +325,16 @@ impl Node {
         };
         self.skip(next, resume);
         // Heirs may have covered what is ready, as part of this run: it must not come again in the next one.
-        let is_alone = self.roster.heirs().is_empty();
+        let is_alone = self.session.roster.heirs().is_empty();
         if known_end == Some(resume) || known_end.is_none() && resume < due.start && is_alone {
-            self.programme.end_run(resume);
+            self.session.programme.end_run(resume);
         }
         // No more than a horizon of it can have been covered. The rest of what a source has caught up with is a run of its own: all at
         // once, it would be a flood.
-        let covered = (self.history.top()).map_or(resume, |top| resume.max(top.plus(1)));
+        let covered = (self.session.history.top()).map_or(resume, |top| resume.max(top.plus(1)));
         let stop = covered.plus(CUSHION_FRAMES);
         if resume < due.start && stop < due.end && self.run_end().is_none_or(|end| stop < end) {
-            self.programme.end_run(stop);
+            self.session.programme.end_run(stop);
         }
         next = resume;
         while next < due.end && self.run_end().is_none_or(|end| next < end) {
@@ -338,12 +348,13 @@ impl Node {
             // What others sent in our place is on air already, but the frame now due always is sent (trace 3).
             let is_newest = next.plus(1) == due.end && !self.has(Flaw::CoveredLeaderIsSilent);
             let again = self.role.leader().and_then(|leader| leader.again_from);
-            let is_covered = self.history.contains(next) && !self.programme.is_live_at(next);
+            let is_covered =
+                self.session.history.contains(next) && !self.session.programme.is_live_at(next);
             if is_newest || !is_covered || again.is_some_and(|from| next >= from) {
                 self.send_frame(next, &pacer, frames);
             }
             next = next.plus(1);
-            if self.config.quorum > 1 {
+            if self.session.quorum > 1 {
                 break; // the lease is to be looked at before each frame, on the clock as it is then
             }
         }
@@ -363,7 +374,7 @@ impl Node {
     }
 
     fn run_end(&self) -> Option<FrameIndex> {
-        self.programme.last_run().and_then(|run| run.end)
+        self.session.programme.last_run().and_then(|run| run.end)
     }
 
     /// The source is too slow: the run is over, and indices stand still until enough is ready.
@@ -375,7 +386,7 @@ impl Node {
         self.start_if_ready(next, frames);
         if matches!(&self.role, Role::Leading(leader) if leader.is_idle()) {
             tracing::debug!(%next, "idle");
-            if !self.programme.wishes().paused {
+            if !self.session.programme.wishes().paused {
                 self.tell(Event::Idle); // the source has nothing to play
             }
             self.send_heartbeat(None);
@@ -386,7 +397,7 @@ impl Node {
         let frames = to.since(from);
         if frames > 0 {
             self.skipped += frames;
-            let buffer_ms = self.config.buffer.as_millis();
+            let buffer_ms = self.session.buffer.as_millis();
             let lost_ms = frames * FRAME_MICROS / 1_000;
             let is_new = self
                 .role
@@ -405,14 +416,14 @@ impl Node {
 
     fn send_frame(&mut self, index: FrameIndex, pacer: &Pacer, frames: &dyn Frames) {
         let (Some(song), Some((track, k))) = (
-            self.programme.songs_from(index).next(),
-            self.programme.place(index),
+            self.session.programme.songs_from(index).next(),
+            self.session.programme.place(index),
         ) else {
             debug_assert!(false, "frame {index} is due and not planned");
             return;
         };
-        if self.told.track != Some(song.first) {
-            self.told.track = Some(song.first);
+        if self.session.reported_track != Some(song.first) {
+            self.session.reported_track = Some(song.first);
             let event = Event::Track {
                 title: song.title,
                 artist: song.artist,
@@ -422,7 +433,7 @@ impl Node {
         }
         let payload = self
             .payload_by(
-                &self.programme,
+                &self.session.programme,
                 index,
                 Use::Lead(pacer.due_at(index)),
                 frames,
@@ -468,20 +479,27 @@ impl Node {
         (term, flags): (ShortTerm, Flags),
         payload: &[u8],
     ) {
-        let flags = flags.with(flags_of(&self.programme, index));
-        let identity = (term, self.programme.digest(), flags);
-        let packet = MediaPacket::place(&self.numbering, index, slot, marker, identity, payload);
-        self.history.count(index, payload.len());
+        let flags = flags.with(flags_of(&self.session.programme, index));
+        let identity = (term, self.session.programme.digest(), flags);
+        let packet = MediaPacket::place(
+            &self.session.numbering,
+            index,
+            slot,
+            marker,
+            identity,
+            payload,
+        );
+        self.session.history.count(index, payload.len());
         self.outputs
             .push_back(Output::Media(StreamPacket::of(&packet)));
     }
 
     /// Whether what is not ready at `ready` may still come: a growing track, or a list to which more will be added.
     fn is_awaited(&self, ready: FrameIndex) -> bool {
-        match self.programme.track_at(ready) {
+        match self.session.programme.track_at(ready) {
             Some(entry) => self.may_grow(entry.track),
             // Either it has not been said yet, or nothing of it has come here.
-            None => self.stays || !self.programme.is_exhausted(),
+            None => self.stays || !self.session.programme.is_exhausted(),
         }
     }
 

@@ -19,7 +19,7 @@ const CARRIES_AHEAD: u64 = CUSHION_FRAMES + 5;
 impl Node {
     /// Takes an announcement, or learns how long it is.
     pub(super) fn announce(&mut self, id: TrackId, owner: NodeId, frames: Option<u64>) -> Outcome {
-        let overlay = self.programme.overlay();
+        let overlay = self.session.programme.overlay();
         match (overlay.voice(id), frames) {
             (Some(Voice { frames: None, .. }), Some(frames)) => self.end_voice(id, frames),
             (Some(_), _) => {}
@@ -28,7 +28,7 @@ impl Node {
             }
             (None, _) => {
                 let frames = frames.map(|frames| frames.min(MAX_VOICE_FRAMES));
-                self.programme.change_overlay(|overlay| {
+                self.session.programme.change_overlay(|overlay| {
                     overlay.voices.push(Voice {
                         id,
                         owner,
@@ -37,7 +37,7 @@ impl Node {
                     });
                     true
                 });
-                self.copying.look_at_once();
+                self.session.copying.look_at_once();
             }
         }
         Ok(())
@@ -46,9 +46,10 @@ impl Node {
     /// Gives the next voice its place, and sees to it that there are frames to carry it.
     pub(super) fn plan_voices(&mut self, frames: &dyn Frames) {
         let next = self.next();
-        self.programme
+        self.session
+            .programme
             .change_overlay(|overlay| overlay.prune(next.minus(KEPT_FRAMES)));
-        let voices = &self.programme.overlay().voices;
+        let voices = &self.session.programme.overlay().voices;
         let free = voices
             .iter()
             .filter_map(Voice::end)
@@ -65,7 +66,7 @@ impl Node {
                     Some(self.changes_from().plus(ATTACK).max(next.plus(LEAD_IN))).max(free);
                 self.change_voice(id, |voice| voice.first = first);
             } else if self.is_mute(id, owner) && !self.may_be_had(id, owner) {
-                self.programme.change_overlay(|overlay| {
+                self.session.programme.change_overlay(|overlay| {
                     overlay.voices.retain(|voice| voice.id != id);
                     true
                 });
@@ -78,7 +79,8 @@ impl Node {
     fn carry_voices(&mut self, frames: &dyn Frames) {
         let next = self.next();
         let speaks = |node: &Node, index| {
-            node.programme
+            node.session
+                .programme
                 .overlay()
                 .voices_from(index)
                 .any(|voice| voice.first.is_some())
@@ -100,8 +102,10 @@ impl Node {
             frames,
         );
         if ready < next.plus(needed) && speaks(self, ready) {
-            self.programme.interrupt(ready, 0);
-            self.programme.append_silence(ready.plus(PLANNED_FRAMES));
+            self.session.programme.interrupt(ready, 0);
+            self.session
+                .programme
+                .append_silence(ready.plus(PLANNED_FRAMES));
             self.mend_run(next.plus(CUSHION_FRAMES - 1));
         }
     }
@@ -116,7 +120,7 @@ impl Node {
     }
 
     fn change_voice(&mut self, id: TrackId, change: impl FnOnce(&mut Voice)) {
-        self.programme.change_overlay(|overlay| {
+        self.session.programme.change_overlay(|overlay| {
             overlay
                 .voices
                 .iter_mut()
@@ -131,7 +135,8 @@ impl Node {
         &self,
         frames: &dyn Frames,
     ) -> impl Iterator<Item = (TrackId, u64, NodeId)> {
-        self.programme
+        self.session
+            .programme
             .overlay()
             .voices_from(self.copied_from())
             .filter_map(move |voice| {

@@ -75,7 +75,7 @@ impl House {
                 node.handle_control(addr(from), &hello, NOW, NOW);
             }
         }
-        self.nodes.iter_mut().for_each(Node::tell_all_volume);
+        self.nodes.iter_mut().for_each(Node::announce_volume);
         self.deliver();
         at
     }
@@ -179,7 +179,7 @@ fn changing_one_room_sets_a_new_balance() {
 #[test]
 fn maximum_of_a_room_does_not_shift_the_balance() {
     let mut house = House::new(&[80, 70]);
-    house.nodes[0].room.most = 80;
+    house.nodes[0].room.set_max_percent(80);
     assert_eq!(house.turn_all(0, To(100)), [80, 88]);
     assert_eq!(house.turn_all(1, By(10)), [80, 96]);
     assert_eq!(house.turn_all(1, To(80)), [80, 70]);
@@ -250,22 +250,4 @@ fn room_that_was_at_zero_on_its_own_stays_there_when_another_joins() {
     house.turn_one(0, 1, To(0));
     house.join(Some(50));
     assert_eq!(house.turn_all(0, To(45)), [45, 0, 25]);
-}
-
-#[test]
-fn quiet_room_stays_quiet_if_the_loud_one_restarts_during_the_silence() {
-    let (hall, bedroom, restarted) = (NodeId(1), NodeId(2), NodeId(3));
-    let mut weights = Weights::default();
-    weights.handle_volume(hall, 0, Some(Weight(90)));
-    weights.handle_volume(bedroom, 0, Some(Weight(10)));
-    weights.handle_volume(restarted, 0, None);
-    let silent = Volume {
-        percent: 0,
-        is_muted: false,
-    };
-    let commands = weights.plan(1, &[(bedroom, silent), (restarted, silent)], To(90));
-    assert_eq!(
-        Vec::from_iter(commands.iter().map(|command| command.change)),
-        [To(10), To(10)]
-    );
 }

@@ -382,5 +382,5 @@ fn one_node_in_many_names_is_one_witness() {
         bench.run_until(now + 20 * MS);
     }
     assert!(bench.node.term().is_some(), "it leads on");
-    assert_eq!(bench.node.clock_sync.witnesses.len(), 1);
+    assert_eq!(bench.node.session.clock.witnesses(), 1);
 }

@@ -212,7 +212,7 @@ fn what_a_follower_has_begun_to_encode_is_not_begun_again() {
     bench.node.track_begun(track(0));
     bench.grow(0, 10);
     // The leader's list is a moment behind.
-    bench.node.programme.change_list(|list| {
+    bench.node.session.programme.change_list(|list| {
         *list = unheard;
         true
     });

@@ -1,7 +1,6 @@
 //! Tests that the music continues when somebody forges one or a few of the station's messages.
 
 use super::*;
-use crate::station::node::voting::Voter;
 use lanradio_wire::election::{
     Confirm, MAX_LEAP, Offer, Round, Stale, TakeoverReadiness, VoteRequest,
 };
@@ -148,7 +147,7 @@ impl Pair {
             !told.iter().any(|(_, output)| speaks(output)),
             "nothing to cover"
         );
-        let confirmed = self.heir.node.voter.confirmed_at;
+        let confirmed = self.heir.node.voter.confirmed_at();
         assert!(confirmed.is_some_and(|at| until.since(at) < Duration::from_millis(200)));
     }
 
@@ -211,10 +210,7 @@ fn a_term_that_leaps_is_counted_and_forbids_no_claim() {
         }
         pair.goes_on();
         assert_eq!(pair.rejected("term_leap"), 100);
-        assert_eq!(
-            pair.heir.node.voter.counter(STATION),
-            Voter::default().counter(STATION)
-        );
+        assert_eq!(pair.heir.node.voter.counter(STATION), 0);
         let warnings = pair.heir.events();
         let warnings = warnings
             .iter()

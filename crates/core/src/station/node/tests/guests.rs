@@ -125,7 +125,7 @@ fn what_was_taken_out_of_a_loop_is_forgotten_when_places_get_scarce() {
     for (removed, kept) in [(1_000_u32, 1_000), (3_000, 0)] {
         let (mut leader, _) = loop_and_guest(false);
         let pattern = leader.node.programme().list().tracks()[0].clone();
-        leader.node.programme.change_list(|list| {
+        leader.node.session.programme.change_list(|list| {
             (0..removed).all(|number| {
                 let mut track = pattern.clone();
                 track.id.0[..4].copy_from_slice(&(number + 1_000).to_be_bytes());

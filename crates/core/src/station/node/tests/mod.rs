@@ -16,10 +16,12 @@ mod transmit;
 use std::collections::BTreeMap;
 
 use super::*;
-use lanradio_wire::Term;
+use crate::station::programme::Programme;
 use lanradio_wire::control::{Heartbeat, Hello, State};
-use lanradio_wire::ids::{NodeId, PlanDigest, Slot};
+use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::ids::{NodeId, Numbering, PlanDigest, Slot};
 use lanradio_wire::media::Flags;
+use lanradio_wire::{FrameIndex, Term};
 
 const NODE: NodeId = NodeId(0x5555_5555_0000_0001);
 const STATION: StationId = StationId(0x1234_5678);

@@ -345,13 +345,17 @@ fn what_a_track_needs_to_sound_right_alone_is_given_up_if_nobody_has_it() {
     leader.stock(5, 60);
     leader.stock(6, 60);
     leader.run_until(at_ms(600));
-    assert_eq!(leader.node.held_to, Some(track(5)), "the rest may come");
+    assert_eq!(
+        leader.node.session.held_to,
+        Some(track(5)),
+        "the rest may come"
+    );
     // Now somebody waits for it.
     submitted.leaves = true;
     let bytes = submitted.to_bytes();
     leader.node.handle_submission(&bytes, leader.now).unwrap();
     leader.run_until(at_ms(1_100));
-    assert_eq!(leader.node.held_to, Some(track(6)));
+    assert_eq!(leader.node.session.held_to, Some(track(6)));
 }
 
 #[test]

@@ -188,3 +188,27 @@ fn current_level(rooms: &[(NodeId, Volume)], weights: &[u16], heaviest: u16) -> 
     let loudest = rooms.iter().map(|(_, volume)| volume.percent).max();
     (0..=MAX_VOLUME).find(explains).or(loudest).unwrap_or(0)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use VolumeChange::To;
+
+    #[test]
+    fn quiet_room_stays_quiet_if_the_loud_one_restarts_during_the_silence() {
+        let (hall, bedroom, restarted) = (NodeId(1), NodeId(2), NodeId(3));
+        let mut weights = Weights::default();
+        weights.handle_volume(hall, 0, Some(Weight(90)));
+        weights.handle_volume(bedroom, 0, Some(Weight(10)));
+        weights.handle_volume(restarted, 0, None);
+        let silent = Volume {
+            percent: 0,
+            is_muted: false,
+        };
+        let commands = weights.plan(1, &[(bedroom, silent), (restarted, silent)], To(90));
+        assert_eq!(
+            Vec::from_iter(commands.iter().map(|command| command.change)),
+            [To(10), To(10)]
+        );
+    }
+}

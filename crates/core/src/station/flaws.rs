@@ -1,7 +1,6 @@
-//! Nodes that are broken on purpose: the simulator shows that its invariants catch each of these, so that a run without a
-//! violation means something. Only builds with debug assertions have them.
-
-use super::Node;
+//! Deliberate faults, which only builds with debug assertions have.
+//!
+//! The simulator shows that its invariants catch each of them, so that a run without a violation means something.
 
 /// A rule that is left out.
 #[cfg_attr(
@@ -52,32 +51,26 @@ pub enum Flaw {
     RepairsOnTheMediaPort,
 }
 
-impl Node {
-    /// From now on this node breaks a rule.
-    #[cfg(debug_assertions)]
-    pub fn break_on_purpose(&mut self, flaw: Flaw) {
-        self.flaw = Some(flaw);
-        self.name_plan();
+/// The flaw that a node has, if any. It is empty in release builds.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Flaws(#[cfg(debug_assertions)] Option<Flaw>);
+
+#[cfg(debug_assertions)]
+impl Flaws {
+    pub(super) fn only(flaw: Flaw) -> Flaws {
+        Flaws(Some(flaw))
     }
 
-    /// Whether this node breaks a rule on purpose.
-    #[cfg(debug_assertions)]
-    pub(super) fn has(&self, flaw: Flaw) -> bool {
-        self.flaw == Some(flaw)
+    /// True if the node breaks this rule.
+    pub(super) fn has(self, flaw: Flaw) -> bool {
+        self.0 == Some(flaw)
     }
+}
 
-    /// Nobody does where it matters.
-    #[cfg(not(debug_assertions))]
-    #[expect(clippy::unused_self, reason = "the same call in both kinds of build")]
-    pub(super) const fn has(&self, _: Flaw) -> bool {
+#[cfg(not(debug_assertions))]
+impl Flaws {
+    /// Always false, so the compiler removes the faulty code.
+    pub(super) const fn has(self, _: Flaw) -> bool {
         false
-    }
-
-    /// How plans are named.
-    #[cfg(debug_assertions)]
-    pub(super) fn name_plan(&mut self) {
-        if self.has(Flaw::VersionNotDigest) {
-            self.programme.name_by_version();
-        }
     }
 }

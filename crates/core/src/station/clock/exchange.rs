@@ -1,0 +1,246 @@
+//! The exchange of clock probes between a follower and its leader.
+//!
+//! A leader answers only nodes that it knows. A probe is as long as its answer, so a forged sender address amplifies nothing. A successor
+//! freezes its own estimate of the clock and continues with it.
+//!
+//! Each probe reports how far the previous answer was outside the plausible range. If most machines report that repeatedly, the leader's
+//! own clock has jumped, for example during a suspend. The leader then resigns in favour of a node that has the common time.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use super::filter::Estimate;
+use super::station_clock::StationClock;
+use super::sync::{Answer, Sync};
+use crate::station::budget::Budget;
+use crate::station::random::Random;
+use crate::station::rejections::Doubt;
+use crate::station::roster::Roster;
+use lanradio_wire::probe::{Probe, Time};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, StationId, Term};
+
+/// A leader's answers per second to all nodes together: twice what a full station asks for.
+const MAX_TIMES_PER_SECOND: usize = 500;
+/// A larger difference between a follower's clock and its leader's is a jump. A smaller one is corrected without a step.
+const APART_US: u64 = 30_000;
+/// The number of consecutive probes that must report a jump.
+const APART_TIMES: u32 = 4;
+/// The number of machines that must report a jump. With only one, either clock could be wrong.
+const LEAST_APART: usize = 2;
+/// A follower's report expires after this time, or after [`TURNS`] of its probe intervals if that is longer.
+const ASKED_LATELY: Duration = Duration::from_secs(15);
+const TURNS: u32 = 3;
+/// The shortest interval between two answers to one follower.
+const LEAST_BETWEEN: Duration = Duration::from_millis(10);
+
+/// What a node knows of one station's clock.
+#[derive(Debug)]
+pub(in crate::station) struct Clock {
+    station: StationId,
+    node: NodeId,
+    sync: Sync,
+    /// The leader that this node probes.
+    leader: Option<NodeId>,
+    answers: Budget,
+    /// The followers that probe this node while it leads.
+    witnesses: BTreeMap<NodeId, Witness>,
+}
+
+/// A leader's reaction to a probe.
+#[derive(Debug)]
+pub(in crate::station) enum ProbeOutcome {
+    /// Send this answer.
+    Answer(Time),
+    /// Step down, because this node's clock has jumped.
+    Resign,
+}
+
+/// A follower's reports on the leader's clock.
+#[derive(Clone, Copy, Debug)]
+struct Witness {
+    probed_at: Instant,
+    /// All nodes of a machine share a clock, so they count once. On the loopback interface each node counts.
+    machine: IpAddr,
+    /// The number of consecutive probes that found the leader ahead (positive) or behind (negative).
+    streak: i64,
+}
+
+impl Clock {
+    /// A clock of which `node` knows nothing yet.
+    pub(in crate::station) fn new(station: StationId, node: NodeId) -> Clock {
+        Clock {
+            station,
+            node,
+            sync: Sync::default(),
+            leader: None,
+            answers: Budget::of(MAX_TIMES_PER_SECOND),
+            witnesses: BTreeMap::new(),
+        }
+    }
+
+    /// This node leads, so its own clock is the station's.
+    pub(in crate::station) fn handle_leading(&mut self, clock: StationClock, now: Instant) {
+        self.leader = None;
+        self.sync.handle_own(clock, now);
+    }
+
+    /// The probe for `leader`, if one is due. The interval grows with the number of `peers`.
+    pub(in crate::station) fn handle_timeout(
+        &mut self,
+        leader: Option<NodeId>,
+        peers: usize,
+        random: &mut Random,
+        now: Instant,
+    ) -> Option<Probe> {
+        self.witnesses.clear();
+        let previous = std::mem::replace(&mut self.leader, leader);
+        if leader.is_none() {
+            self.sync.handle_nobody(now);
+            return None;
+        }
+        if previous != leader {
+            self.sync.handle_leader(now);
+        }
+        let number = random.bits();
+        self.sync.handle_timeout(number, peers, now).then(|| Probe {
+            station: self.station,
+            node: self.node,
+            number,
+            apart_us: self.sync.apart_us(),
+        })
+    }
+
+    /// Handles a follower's probe while this node leads `term` with `clock`.
+    pub(in crate::station) fn handle_probe(
+        &mut self,
+        (from, probe): (SocketAddr, &Probe),
+        (term, clock): (Term, StationClock),
+        roster: &Roster,
+        arrived: Instant,
+        now: Instant,
+    ) -> Result<ProbeOutcome, Doubt> {
+        // The address identifies the follower, so one that probes under many ids is one witness.
+        let (follower, _) = (roster.peers())
+            .find(|(_, peer)| peer.addr == from)
+            .filter(|_| probe.station == self.station)
+            .ok_or(Doubt::UnknownProber)?;
+        let is_too_soon = (self.witnesses.get(&follower))
+            .is_some_and(|witness| now.since(witness.probed_at) < LEAST_BETWEEN);
+        if is_too_soon || !self.answers.spend(now) {
+            return Err(Doubt::Flood);
+        }
+        let lifetime = ASKED_LATELY.max(Sync::share(roster.len()) * TURNS);
+        (self.witnesses).retain(|_, witness| now.since(witness.probed_at) < lifetime);
+        let witness = self.witnesses.entry(follower).or_insert(Witness {
+            probed_at: now,
+            machine: from.ip(),
+            streak: 0,
+        });
+        witness.handle_report(probe.apart_us.unwrap_or_default(), now);
+        // Without a successor the followers have to learn this clock again. The list of heirs is no guide: after a jump they all seem
+        // to have timed out.
+        let doubted = self.has_jumped(1)
+            && (roster.peers()).any(|(_, peer)| peer.standing.standby && peer.standing.eligible);
+        if doubted && self.has_jumped(APART_TIMES) {
+            self.sync = Sync::default();
+            return Ok(ProbeOutcome::Resign);
+        }
+        Ok(ProbeOutcome::Answer(Time {
+            station: self.station,
+            term,
+            number: probe.number,
+            received_us: clock.station_us(arrived),
+            waited_us: u32::try_from(now.since(arrived).as_micros()).unwrap_or(u32::MAX),
+            rate_sigma_ppb: (self.sync.rate_sigma_ppm() * 1e3) as u32,
+            doubted,
+        }))
+    }
+
+    /// Handles the leader's answer to a probe.
+    pub(in crate::station) fn handle_time(
+        &mut self,
+        time: &Time,
+        arrived: Instant,
+    ) -> Result<(), Doubt> {
+        let answer = Answer {
+            received_us: time.received_us,
+            replied_us: time.received_us.saturating_add(time.waited_us.into()),
+            rate_sigma_ppm: f64::from(time.rate_sigma_ppb) / 1e3,
+            doubted: time.doubted,
+        };
+        let was_requested = self.sync.handle_answer(time.number, &answer, arrived);
+        was_requested.then_some(()).ok_or(Doubt::UnrequestedTime)
+    }
+
+    /// Freezes the estimate and returns the clock to lead with, if it is accurate enough.
+    pub(in crate::station) fn take_over(&mut self, now: Instant) -> Option<StationClock> {
+        self.sync.take_over(now)
+    }
+
+    /// When the next probe is due.
+    pub(in crate::station) fn poll_timeout(&self) -> Option<Instant> {
+        self.leader.and(self.sync.poll_timeout())
+    }
+
+    /// The leader's clock as currently estimated; `None` before the first answer.
+    pub(in crate::station) fn current(&self) -> Option<StationClock> {
+        self.sync.clock()
+    }
+
+    /// The leader's clock, if the estimate is accurate enough to lead with.
+    pub(in crate::station) fn trusted(&self, now: Instant) -> Option<StationClock> {
+        self.sync.clock().filter(|_| self.sync.is_sure(now))
+    }
+
+    /// The estimate with its error.
+    pub(in crate::station) fn estimate(&self, now: Instant) -> Option<Estimate> {
+        self.sync.estimate(now)
+    }
+
+    /// True if the estimate is good enough for an heir.
+    pub(in crate::station) fn is_learned(&self, now: Instant) -> bool {
+        self.sync.is_learned(now)
+    }
+
+    /// True if the leader's clock seems to have jumped, so that its packets say nothing about the time.
+    pub(in crate::station) fn is_leader_doubted(&self) -> bool {
+        self.sync.is_leader_doubted()
+    }
+
+    /// The number of followers whose reports count.
+    #[cfg(test)]
+    pub(in crate::station) fn witnesses(&self) -> usize {
+        self.witnesses.len()
+    }
+
+    /// True if most machines have reported a jump in the same direction in `times` consecutive probes.
+    fn has_jumped(&self, times: u32) -> bool {
+        let streaks: BTreeMap<_, _> = (self.witnesses.iter())
+            .map(|(node, witness)| {
+                let node = witness.machine.is_loopback().then_some(*node);
+                ((witness.machine, node), witness.streak)
+            })
+            .collect();
+        let count = |sign: i64| {
+            let agrees = |streak: &&i64| **streak * sign >= i64::from(times);
+            streaks.values().filter(agrees).count()
+        };
+        let apart = count(1).max(count(-1));
+        apart >= LEAST_APART && 2 * apart > streaks.len()
+    }
+}
+
+impl Witness {
+    fn handle_report(&mut self, apart_us: i64, now: Instant) {
+        self.probed_at = now;
+        self.streak = if apart_us.unsigned_abs() <= APART_US {
+            0
+        } else if apart_us < 0 {
+            self.streak.min(0) - 1
+        } else {
+            self.streak.max(0) + 1
+        };
+    }
+}

@@ -1,0 +1,159 @@
+//! Counters and warnings for rejected messages.
+//!
+//! Every rejection is counted by its reason, and each reason causes at most one warning a minute. A stall causes none: the stalled machine
+//! receives its backlog in one burst, and sends its own in another.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lanradio_wire::time::Instant;
+
+/// The shortest interval between two warnings for one reason.
+const WARN_EVERY: Duration = Duration::from_secs(60);
+/// How long warnings are suppressed after this node has stalled.
+const QUIET_AFTER_STALL: Duration = Duration::from_secs(5);
+/// A flood causes a warning only after this time. A shorter one may be a backlog.
+const FLOOD_LASTS: Duration = Duration::from_secs(3);
+/// A longer pause ends a flood.
+const FLOOD_PAUSE: Duration = Duration::from_secs(1);
+
+/// The reason for rejecting a message or a packet. Each has a counter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Doubt {
+    /// A term counter that is higher than takeovers can explain.
+    TermLeap,
+    /// A heartbeat number that does not fit the previous one.
+    Number,
+    /// A heartbeat whose timestamp lies in the future.
+    Clock,
+    /// A heartbeat in the leader's name from another address.
+    Sender,
+    /// A frame that cannot be on air yet.
+    Frame,
+    /// A confirmation from an unknown node.
+    UnknownConfirmer,
+    /// A report from an unknown node.
+    UnknownReporter,
+    /// A clock probe from an unknown node.
+    UnknownProber,
+    /// A command from an unknown node.
+    UnknownCommander,
+    /// An answer to a probe that was not sent.
+    UnrequestedTime,
+    /// A hello that does not fit into the roster.
+    Crowd,
+    /// A request over the rate limit.
+    Flood,
+}
+
+impl Doubt {
+    /// The name of the counter.
+    pub(super) const fn reason(self) -> &'static str {
+        match self {
+            Doubt::TermLeap => "term_leap",
+            Doubt::Number => "heartbeat_number",
+            Doubt::Clock => "heartbeat_clock",
+            Doubt::Sender => "heartbeat_sender",
+            Doubt::Frame => "frame_too_early",
+            Doubt::UnknownConfirmer => "confirm_stranger",
+            Doubt::UnknownReporter => "report_stranger",
+            Doubt::UnknownProber => "probe_stranger",
+            Doubt::UnknownCommander => "command_stranger",
+            Doubt::UnrequestedTime => "time_unasked",
+            Doubt::Crowd => "roster_full",
+            Doubt::Flood => "answer_flood",
+        }
+    }
+
+    /// The warning for the user; `None` if a healthy network can cause the rejection too.
+    const fn text(self) -> Option<&'static str> {
+        match self {
+            Doubt::TermLeap => Some("a term that is too high"),
+            Doubt::Number => Some("a heartbeat out of order"),
+            Doubt::Clock => Some("a heartbeat from the future"),
+            Doubt::Sender => Some("a heartbeat in the leader's name from another address"),
+            Doubt::Crowd => Some("more computers than a station can have"),
+            Doubt::Flood => Some("too many requests"),
+            Doubt::Frame
+            | Doubt::UnknownConfirmer
+            | Doubt::UnknownReporter
+            | Doubt::UnknownProber
+            | Doubt::UnknownCommander
+            | Doubt::UnrequestedTime => None,
+        }
+    }
+}
+
+/// The rejections since the process started.
+#[derive(Debug, Default)]
+pub(super) struct Rejections {
+    counts: BTreeMap<&'static str, u64>,
+    warned_at: BTreeMap<&'static str, Instant>,
+    /// One heartbeat has come from a new address. If the leader has moved, the next one will confirm it.
+    leader_may_have_moved: bool,
+    stall_ended_at: Option<Instant>,
+    /// The first and the latest request of a flood.
+    flood: Option<(Instant, Instant)>,
+}
+
+impl Rejections {
+    /// Counts a rejection, and returns a warning if one is due.
+    pub(super) fn handle_doubt(
+        &mut self,
+        doubt: Doubt,
+        from: Option<SocketAddr>,
+        now: Instant,
+    ) -> Option<String> {
+        let reason = doubt.reason();
+        self.count(reason);
+        let text = doubt.text()?;
+        let warned_at = self.warned_at.get(reason);
+        let has_warned = warned_at.is_some_and(|at| now.since(*at) < WARN_EVERY);
+        if self.is_excused(doubt, now) || has_warned {
+            return None;
+        }
+        self.warned_at.insert(reason, now);
+        let from = from.map_or_else(String::new, |from| format!(" from {from}"));
+        Some(format!(
+            "ignored {text}{from} ({reason}): is somebody else sending in this station's name?"
+        ))
+    }
+
+    /// This node has stalled until `now`.
+    pub(super) fn handle_stall(&mut self, now: Instant) {
+        self.stall_ended_at = Some(now);
+    }
+
+    /// A second heartbeat has confirmed one that was rejected.
+    pub(super) fn handle_confirmed_heartbeat(&mut self) {
+        self.leader_may_have_moved = false;
+    }
+
+    /// Counts a rejection without a warning.
+    pub(super) fn count(&mut self, reason: &'static str) {
+        *self.counts.entry(reason).or_default() += 1;
+    }
+
+    /// The counters, by reason.
+    pub(super) fn counts(&self) -> &BTreeMap<&'static str, u64> {
+        &self.counts
+    }
+
+    /// True if the rejection may have a harmless cause.
+    fn is_excused(&mut self, doubt: Doubt, now: Instant) -> bool {
+        let may_be_harmless = match doubt {
+            Doubt::Sender => !std::mem::replace(&mut self.leader_may_have_moved, true),
+            Doubt::Flood => {
+                let ongoing = self
+                    .flood
+                    .filter(|(_, last)| now.since(*last) <= FLOOD_PAUSE);
+                let since = ongoing.map_or(now, |(since, _)| since);
+                self.flood = Some((since, now));
+                now.since(since) < FLOOD_LASTS
+            }
+            _ => false,
+        };
+        may_be_harmless || (self.stall_ended_at).is_some_and(|at| now.since(at) < QUIET_AFTER_STALL)
+    }
+}
