@@ -56,11 +56,8 @@ impl Node {
 
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
         // A pause is the queue's.
-        let is_queue = self
-            .session
-            .programme
-            .track_at(next)
-            .is_none_or(|entry| !is_interlude(entry.track));
+        let entry = self.session.programme.track_at(next);
+        let is_queue = entry.is_none_or(|entry| !is_interlude(entry.track));
         if self.session.programme.wishes().paused && is_queue {
             return;
         }
@@ -84,12 +81,8 @@ impl Node {
         let mut appended = false;
         let mut passed = 0;
         loop {
-            if let Some(open) = self
-                .session
-                .programme
-                .last_track()
-                .filter(|last| last.frames.is_none())
-            {
+            let last = self.session.programme.last_track();
+            if let Some(open) = last.filter(|last| last.frames.is_none()) {
                 let (track, from, first) = (open.track, open.from, open.first);
                 let played = from + next.since(first);
                 let sent = from + self.next().since(first);
@@ -183,10 +176,8 @@ impl Node {
 
     /// Where the programme ends, if that is known.
     pub(super) fn known_end(&mut self) -> Option<FrameIndex> {
-        self.session
-            .programme
-            .planned_end()
-            .filter(|_| !self.stays && self.session.programme.is_exhausted())
+        let end = self.session.programme.planned_end();
+        end.filter(|_| !self.stays && self.session.programme.is_exhausted())
     }
 
     /// Whether nothing is left from `next` on.
@@ -211,13 +202,10 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let past = self
-            .session
-            .programme
-            .last_run()
-            .map_or(Slot(first.0), |run| {
-                Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
-            });
+        let last_run = self.session.programme.last_run();
+        let past = last_run.map_or(Slot(first.0), |run| {
+            Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
+        });
         // Frames are never ahead of the clock, whatever was heard of them.
         let starts_at = (leader.clock.next_slot(self.latest).max(past)).max(Slot(first.0));
         leader.report_due = starts_at;
