@@ -3,9 +3,8 @@
 //! It plans ahead, starts a run when enough is ready, sends the frames that are due, and says that it is there. Heartbeats
 //! stand on every fifth slot of the station clock: while frames are on air they cost no wake-up of their own.
 //!
-//! Nothing that is said of a frame may change less than the cover horizon before it: the end of a
-//! run, too, is named that early. So a leader looks [`CUSHION_FRAMES`] ahead before each frame: what is not ready then, is not
-//! in this run.
+//! No change to a frame, not even the end of its run, is announced less than a cover horizon ahead. So the leader looks
+//! [`CUSHION_FRAMES`] ahead before each frame, and a frame that is not ready by then is not part of this run.
 
 use super::leader::Phase;
 use super::payloads::{Use, flags_of};
