@@ -42,3 +42,4 @@ pub mod error;
 pub mod event_loop;
 #[doc(hidden)]
 pub mod key;
+mod notice;

@@ -18,8 +18,8 @@ use lanradio_sys::Written;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::lines::{Lines, Marker};
 use lanradio_sys::thread::ThreadError;
+use lanradio_wire::Term;
 use lanradio_wire::report::{Lately, Report};
-use lanradio_wire::{StationId, Term};
 
 /// Writes events, or nothing if nobody asked for them.
 pub struct Events {
@@ -99,41 +99,6 @@ impl Events {
     /// `warning`.
     pub fn warning(&mut self, text: &str) {
         self.write("warning", json!({ "text": text }));
-    }
-
-    /// `on_air`.
-    pub fn on_air(&mut self, station: StationId, term: Term) {
-        self.write(
-            "on_air",
-            json!({ "station": station.to_string(), "term": term_json(term) }),
-        );
-    }
-
-    /// `leader`.
-    pub fn leader(&mut self, term: Term, reason: &str) {
-        self.write(
-            "leader",
-            json!({ "term": term_json(term), "leader": term.leader.to_string(), "reason": reason }),
-        );
-    }
-
-    /// `track`.
-    pub fn track(
-        &mut self,
-        title: &str,
-        artist: &str,
-        [album, cover]: [Option<String>; 2],
-        first_frame: u64,
-    ) {
-        self.write(
-            "track",
-            json!({ "title": title, "artist": artist, "album": album, "cover": cover, "first_frame": first_frame }),
-        );
-    }
-
-    /// `off_air`.
-    pub fn off_air(&mut self, reason: &str) {
-        self.write("off_air", json!({ "reason": reason }));
     }
 }
 

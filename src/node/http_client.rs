@@ -10,7 +10,7 @@ use std::io::Read;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
+use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::control::web::door::NONCE;
 use crate::key::passphrase::Passphrase;
@@ -149,12 +149,19 @@ impl Fetcher {
         Ok((Fetcher { jobs }, receiver))
     }
 
-    /// Asks. `false` if too many requests wait.
-    pub fn submit(&self, home: Home, job: Job) -> bool {
-        match self.jobs.try_send((home, job)) {
-            Ok(()) => true,
-            Err(TrySendError::Full(_) | TrySendError::Disconnected(_)) => false,
-        }
+    /// Queues a request.
+    ///
+    /// # Errors
+    /// Its failure, if too many requests are waiting.
+    pub fn submit(&self, home: Home, job: Job) -> Result<(), Fetched> {
+        self.jobs.try_send((home, job)).map_err(|refused| {
+            let (_, job) = refused.into_inner();
+            let result = Err(job.failed("too many requests are waiting".into()));
+            Fetched {
+                key: job.key,
+                result,
+            }
+        })
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::member::{Member, MemberConfig};
-use super::participant::{self, Purpose};
+use super::driver::{Driver, NodeConfig};
+use super::participant::{Role, Sources};
 use super::session::{CommonConfig, Session};
 use super::target::Target;
 use crate::console::Console;
@@ -15,7 +15,6 @@ use crate::output::writer::OutputConfig;
 use crate::sources::upload::temporary_node;
 use lanradio_core::playout::player::{BufferChoice, Config};
 use lanradio_sys::sockets::Join;
-use lanradio_wire::{FrameIndex, StationId};
 
 /// What to do about a device that is not there.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
@@ -73,30 +72,29 @@ pub fn in_room(
     config.output.check()?;
     let mut memory = room.memory(&config.output);
     let begun = Session::await_network(&config.common, target, Join::ALL, config.timeout, console)?;
-    let Some(mut session) = begun else {
+    let Some(session) = begun else {
         return Ok(());
     };
-    let volume = room.first_volume(config.volume, memory.as_mut(), &session, console);
-    let speaker = Loudspeaker::open(&config.output, (volume, memory), NO_DEVICE, &session)?;
-    let (own, shortest) = match config.buffer {
+    let volume = room.first_volume(config.volume, memory.as_mut(), &session.name, console);
+    let speaker = Loudspeaker::open(
+        &config.output,
+        (volume, memory),
+        NO_DEVICE,
+        session.waiter.waker(),
+    )?;
+    let (own, longest) = match config.buffer {
         BufferChoice::Station => (None, None),
         BufferChoice::Fixed(buffer) => (Some(buffer), Some(buffer)),
-        // One that may be long is told of when it has become short.
         BufferChoice::Auto { max, .. } => (None, Some(max)),
     };
-    let short_told = session.judge_buffer(shortest, console);
-    let member = MemberConfig {
-        sends: false,
+    let node = NodeConfig {
         add_upload: temporary_node::add,
         standby: config.standby,
         priority: config.priority,
         cache_bytes: config.cache_bytes,
-        http: config.common.http,
         remotes: remotes.clone(),
-        quorum: config.common.quorum,
         buffer: own.unwrap_or_default(),
         looped: false,
-        found: (StationId(0), FrameIndex(0)),
         player: Some(Config {
             buffer: config.buffer,
             delay_us: config.delay_us,
@@ -105,19 +103,20 @@ pub fn in_room(
             ..Config::default()
         }),
     };
-    let mut member = Member::start(&member, &mut session, console)?;
-    member.tell_page(remotes.page, session.sockets.local_addr(), console);
-    member.engine.node.set_volume(volume, room.most);
-    let purpose = Purpose {
-        source: None,
-        adding: None,
-        live: None,
-        announcement: None,
-        speaker: Some(speaker),
-        buffer: own.unwrap_or_default(),
+    let role = Role::Listen {
         once: config.once,
         timeout: config.timeout,
-        short_told,
     };
-    participant::run(session, member, purpose, console)
+    let mut driver = Driver::start(session, node, role, Sources::default(), console)?;
+    driver.speaker = Some(speaker);
+    driver
+        .participant
+        .member
+        .engine
+        .node
+        .set_volume(volume, room.most);
+    if let Some(buffer) = longest {
+        driver.participant.check_buffer(buffer);
+    }
+    driver.run()
 }

@@ -1,14 +1,15 @@
-//! A running node: the loop behind `send` and `listen`.
+//! A running node: the program behind `send`, `listen`, `relay` and `bridge`.
 //!
-//! A [`session`] owns the clock and the sockets. A [`member`] adds the protocol engine, the stored frames and the servers. A
-//! `participant` is the loop that drives a member, feeds it from the sources and plays its output.
+//! A `participant` is the state machine of such a command. It is built on a `member`, which holds the protocol engine and the
+//! encoded frames. The `driver` connects a participant to the world: to the clock and sockets of a [`session`], the servers, the
+//! loudspeaker and the console.
 
+pub(crate) mod driver;
 pub mod http_client;
 pub mod listen;
-pub mod member;
+pub(crate) mod member;
 pub(crate) mod participant;
 pub mod send;
 pub(crate) mod sender;
 pub mod session;
 pub mod target;
-pub(crate) mod waiting;

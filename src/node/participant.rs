@@ -1,388 +1,441 @@
-//! Main loop of `send` and `listen`.
+//! The state machine of a running command: its member, its sources of sound, and when it ends.
 //!
-//! A participant is a node that may have music to send and may have a loudspeaker.
+//! It owns no socket, thread or clock, so tests run it in virtual time. One turn of its driver is:
 //!
-//! One thread owns all of its state. It sleeps until a timer is due or input arrives, and handles everything else in the
-//! same wake-up: packets from the encoder, heartbeats and requests to the node API. It polls the encoder on a timer only
-//! while there is something to encode and nothing to send.
+//! 1. [`Participant::handle_datagram`] for all that has arrived, and the other `handle_*` methods for all other input;
+//! 2. [`Participant::handle_timeout`];
+//! 3. [`Participant::poll_output`] until it returns `None`;
+//! 4. unless [`Participant::is_done`], sleep until [`Participant::poll_timeout`] or new input.
 
-mod acting;
 mod adding;
+mod bridging;
+mod events;
 mod keys;
 mod status_report;
-mod tuning;
+mod waiting;
 
 use std::time::Duration;
 
-use super::member::{HANDING_OVER, Member};
-use super::session::Session;
-use super::waiting::Waiting;
-use crate::console::Console;
+use super::member::{Member, Output};
 use crate::error::AppError;
-use crate::output::loudspeaker::Loudspeaker;
 use crate::sources::announcement::Announcement;
 use crate::sources::live::live_source::LiveSource;
 use crate::sources::music_source::MusicSource;
+use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
-use lanradio_sys::keys::Keys;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, StationId};
 
 pub use adding::Place;
 pub(crate) use adding::{Added, Adding};
-use status_report::Told;
+pub(crate) use bridging::BridgeSide;
+use status_report::Reported;
+pub(crate) use status_report::SpeakerState;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What a participant is there for.
+const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
+ to end the music for everybody";
+
+/// The command that a participant runs.
+pub(crate) enum Role {
+    /// `listen` and `relay`.
+    Listen {
+        /// Exit when the station ends.
+        once: bool,
+        /// Give up if nothing is heard in this time.
+        timeout: Option<Duration>,
+    },
+    /// `send`.
+    Send,
+    /// `add`, which leaves once other nodes hold its songs.
+    Add(Adding),
+    /// `announce`, which leaves once its announcement has played.
+    Announce,
+    /// One side of `bridge`.
+    Bridge(Box<BridgeSide>),
+}
+
+impl Role {
+    /// Whether the command came to send something.
+    pub(crate) fn sends(&self) -> bool {
+        matches!(self, Role::Send | Role::Add(_) | Role::Announce)
+    }
+}
+
+/// The sound that a command brings to the station.
 #[derive(Default)]
-pub(crate) struct Purpose {
-    /// What it has to send.
-    pub(crate) source: Option<MusicSource>,
-    /// Sound that comes in here as it is made.
+pub(crate) struct Sources {
+    pub(crate) music: Option<MusicSource>,
     pub(crate) live: Option<LiveSource>,
-    /// What it has to say over the music.
     pub(crate) announcement: Option<Announcement>,
-    /// What is on air is heard here.
-    pub(crate) speaker: Option<Loudspeaker>,
-    /// So long after its due time a frame is heard, as long as no station says that.
-    pub(crate) buffer: Duration,
-    /// It leaves when others have what it sends.
-    pub(crate) adding: Option<Adding>,
-    /// It ends with the programme that it hears.
-    pub(crate) once: bool,
-    /// It gives up if nothing is heard in this time.
-    pub(crate) timeout: Option<Duration>,
-    /// That the buffer is short was said.
-    pub(crate) short_told: bool,
 }
 
-/// A node, its source and its loudspeaker. See the module.
+/// How far a command is from its end.
+enum Phase {
+    Running,
+    /// Asked to stop during its announcement, which is played to its end first.
+    FinishingAnnouncement,
+    /// The station of `listen --once` has ended. A leader still has to tell the others, or to cover for its successor.
+    StationEnded,
+    /// The node is leaving, and may be waiting for others to copy its music.
+    Leaving {
+        was_follower: bool,
+        /// When the user was last told what it waits for.
+        reminded_at: Instant,
+    },
+    Done(Result<(), AppError>),
+}
+
+/// See the module.
 pub(crate) struct Participant {
-    session: Session,
-    member: Member,
-    source: Option<MusicSource>,
-    speaker: Option<Loudspeaker>,
-    adding: Option<Adding>,
-    live: Option<LiveSource>,
-    announcement: Option<Announcement>,
-    keys: Option<Keys>,
-    buffer: Duration,
-    once: bool,
-    timeout: Option<Duration>,
-    waiting: Waiting,
-    /// What was counted in the last ten seconds, for the others.
-    recent: Recent,
-    told: Told,
-    /// A station was heard at least once.
-    heard: bool,
-    /// The station for which others were told how it plays.
-    tuned_to: Option<StationId>,
-    /// With `once`: the programme has ended.
-    over: bool,
-    /// Somebody asked for the end, here or with `lanradio stop`.
-    stopped: bool,
-    /// The node was told to leave.
-    leaving: bool,
-    /// It follows, and waits until others have what it sends.
-    departs: bool,
-    /// Since when all that this node came to send is over.
+    pub(crate) member: Member,
+    /// The loudspeaker as the driver last saw it; `None` without one.
+    pub(crate) speaker: Option<SpeakerState>,
+    role: Role,
+    sources: Sources,
+    phase: Phase,
+    /// When the program started, which may be long before it had a network.
+    started: Instant,
+    /// By then, a station that is on air has been heard.
+    knows_stations_at: Instant,
+    next_tick: Instant,
+    /// Since when all of this node's own music has been sent.
     own_end: Option<Instant>,
-    /// Another station is on air here, and does not answer.
-    busy: Option<String>,
-    /// What is played now is the last block.
-    fades_out: bool,
-    /// Nothing is left to do.
-    done: bool,
-}
-
-/// Takes part until that is over, or somebody asks for the end.
-///
-/// # Errors
-/// If no station was heard in time, if another one is on air that does not answer, if a file could not be played, or if the output failed
-/// on the way.
-pub(crate) fn run(
-    session: Session,
-    member: Member,
-    purpose: Purpose,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    let mut participant = Participant {
-        waiting: Waiting::new(session.started),
-        session,
-        member,
-        source: purpose.source,
-        speaker: purpose.speaker,
-        adding: purpose.adding,
-        live: purpose.live,
-        announcement: purpose.announcement,
-        keys: None,
-        buffer: purpose.buffer,
-        once: purpose.once,
-        timeout: purpose.timeout,
-        recent: Recent::default(),
-        told: Told::new(purpose.short_told),
-        heard: false,
-        tuned_to: None,
-        over: false,
-        stopped: false,
-        leaving: false,
-        departs: false,
-        own_end: None,
-        busy: None,
-        fades_out: false,
-        done: false,
-    };
-    participant.take_keys(console);
-    let outcome = participant.take_part(console);
-    participant.finish(outcome, console)
+    /// A station has been heard at least once.
+    has_heard: bool,
+    /// The station that was last sent a report.
+    tuned_to: Option<StationId>,
+    /// The counters of the last ten seconds.
+    recent: Recent,
+    reported: Reported,
+    /// The latest time that was passed in.
+    now: Instant,
 }
 
 impl Participant {
-    fn take_part(&mut self, console: &mut dyn Console) -> Result<(), AppError> {
-        let mut next_second = self.session.started + SECOND;
-        let open_ones_heard_at = self.session.clock.now() + HEARTBEAT;
-        loop {
-            self.sleep(next_second);
-            self.member.drain(&mut self.session);
-            if self.session.clock.now() >= open_ones_heard_at && self.is_locked_out() {
-                return Ok(());
-            }
-            if std::mem::take(&mut self.session.has_listings) {
-                self.retune(console);
-            }
-            if let Some(source) = &mut self.source {
-                source.feed(&mut self.member, (&mut self.session, console))?;
-            }
-            if let Some(live) = &mut self.live {
-                live.feed(&mut self.member, &mut self.session, console)?;
-            }
-            if let Some(announcement) = &mut self.announcement {
-                announcement.feed(&mut self.member, &self.session, console)?;
-            }
-            self.member.relay(&mut self.session, console)?;
-            self.introduce();
-            self.obey_keys(console);
-            self.member.turn(&mut self.session, console);
-            self.act(console);
-            let now = self.session.clock.now();
-            if now >= next_second {
-                next_second = now + SECOND;
-                self.every_second(console);
-                self.retune(console);
-                self.ask_for_stations();
-                self.notice_own_end(now, console);
-                if self.has_added()? && !std::mem::replace(&mut self.leaving, true) {
-                    console.note("added; the station no longer needs this computer to play it");
-                    self.leave(console);
-                    self.act(console);
-                }
-            }
-            self.end_if_asked(console)?;
-            if self.done || self.has_nothing_to_play() {
-                return Ok(());
-            }
-            self.give_up(now)?;
+    pub(crate) fn new(
+        member: Member,
+        role: Role,
+        sources: Sources,
+        started: Instant,
+        now: Instant,
+    ) -> Participant {
+        Participant {
+            member,
+            speaker: None,
+            role,
+            sources,
+            phase: Phase::Running,
+            started,
+            knows_stations_at: now + HEARTBEAT,
+            next_tick: started + SECOND,
+            own_end: None,
+            has_heard: false,
+            tuned_to: None,
+            recent: Recent::default(),
+            reported: Reported::default(),
+            now,
         }
     }
 
-    /// A sender without a passphrase does not talk over a station that has one. One with a passphrase is stopped by nobody who lacks it.
-    fn is_locked_out(&mut self) -> bool {
-        let gives_way =
-            self.session.target.passphrase.is_none() && self.member.engine.node.is_founding();
-        let Some(stranger) = self.session.strangers.on_air.filter(|_| gives_way) else {
-            return false;
-        };
-        self.busy = Some(stranger.sentence());
-        true
-    }
-
-    /// Sleeps until there is something to do.
-    fn sleep(&mut self, next_second: Instant) {
-        let engine = &self.member.engine;
-        let now = self.session.clock.now();
-        let wishes = [
-            engine.poll_timeout(),
-            (self.source.as_ref()).and_then(|source| source.looks_at(now)),
-            self.is_speaking().then_some(now + FRAME),
-            self.gives_up_at(),
-        ];
-        let until = wishes.into_iter().flatten().fold(next_second, Instant::min);
-        self.session.wait(until, engine.is_media_urgent());
-    }
-
-    /// Whether live sound or an announcement may still come from here.
-    fn is_speaking(&self) -> bool {
-        self.live.as_ref().is_some_and(LiveSource::is_open)
-            || self
-                .announcement
-                .as_ref()
-                .is_some_and(Announcement::is_open)
-    }
-
-    fn gives_up_at(&self) -> Option<Instant> {
-        let timeout = self.timeout.filter(|_| !self.heard)?;
-        Some(self.session.started + timeout)
-    }
-
-    fn give_up(&self, now: Instant) -> Result<(), AppError> {
-        match (self.timeout, self.gives_up_at()) {
-            (Some(timeout), Some(at)) if now >= at => Err(AppError::NoStation {
-                timeout,
-                group: self.session.group,
-                interface: self.session.interface().to_string(),
-            }),
-            _ => Ok(()),
+    /// Handles a datagram that has passed the passphrase check.
+    pub(crate) fn handle_datagram(&mut self, datagram: &Datagram<'_>, now: Instant) {
+        let member = &mut self.member;
+        match &mut self.role {
+            Role::Bridge(side) => side.handle_datagram(datagram, member, now),
+            _ => (member.engine).handle_datagram(datagram, &mut member.library, now),
         }
     }
 
-    /// Who has tuned in tells the station at once how it plays.
-    fn introduce(&mut self) {
-        let player = self.member.engine.selector.player();
-        let station = player.map(|player| player.station());
-        let before = std::mem::replace(&mut self.tuned_to, station);
-        if station.is_some() && station != before {
-            self.report();
+    /// Takes what the encoders and inputs have produced, and gives them more work.
+    pub(crate) fn handle_sources(&mut self, now: Instant) {
+        self.now = now;
+        if let Err(error) = self.feed() {
+            self.end(Err(error));
         }
     }
 
-    /// Leaves if somebody wants that, or if what was to be heard once is over. Whoever read the events or the sound and has gone ends this
-    /// command, and not the music.
-    fn end_if_asked(&mut self, console: &mut dyn Console) -> Result<(), AppError> {
-        let output = self.speaker.as_ref().map(|speaker| &speaker.output);
-        let asked = self.session.signals.stop_asked()
-            || self.session.events.is_closed()
-            || output.is_some_and(|output| output.is_closed());
-        if let Some(announcement) = self
-            .announcement
-            .as_mut()
-            .filter(|announcement| asked && announcement.is_open())
-        {
+    /// Does what is due.
+    pub(crate) fn handle_timeout(&mut self, now: Instant) {
+        self.now = now;
+        self.yield_to_locked_station();
+        if self.is_done() {
+            return;
+        }
+        if let Role::Bridge(side) = &mut self.role {
+            side.handle_timeout(&mut self.member, now);
+        } else {
+            self.report_when_tuned_in();
+        }
+        self.member.handle_timeout(now);
+    }
+
+    /// Handles a request to stop, such as Ctrl-C. It ends this command, not the music. Call it in every turn from then on.
+    pub(crate) fn handle_stop(&mut self, now: Instant) {
+        self.now = now;
+        if let Role::Bridge(_) = self.role {
+            return self.end(Ok(()));
+        }
+        let announcement = self.sources.announcement.as_mut();
+        if let Some(announcement) = announcement.filter(|announcement| announcement.is_open()) {
             announcement.end();
-            if !std::mem::replace(&mut self.stopped, true) {
-                console.note("waiting for the announcement to finish");
+            if let Phase::Running = self.phase {
+                self.phase = Phase::FinishingAnnouncement;
+                self.member.note("waiting for the announcement to finish");
             }
-            return Ok(()); // what was said is heard to its end
+            return;
         }
-        if asked {
-            self.stopped = true;
-            if let Some(live) = &mut self.live {
-                live.end(&mut self.member, &self.session);
-            }
-            if let Some(source) = &mut self.source {
-                source.end_standard_input(&mut self.member, (&mut self.session, console));
-            }
+        if let Some(live) = &mut self.sources.live {
+            live.end(&mut self.member, now);
         }
-        // A node that leads says first that the programme is over; one that has handed over stays for a moment, to cover for its successor.
-        let node = &self.member.engine.node;
-        let is_over = self.over && node.term().is_none() && !node.is_relieved();
-        if (asked || is_over) && !std::mem::replace(&mut self.leaving, true) {
-            self.leave(console);
-            self.act(console);
+        if let Some(music) = &mut self.sources.music {
+            music.handle_stop();
+            music.end_standard_input(&mut self.member);
+        }
+        self.leave();
+    }
+
+    /// The next thing to do, in order.
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        // Housekeeping comes after the frames, which have deadlines.
+        self.next_output().or_else(|| {
+            self.advance();
+            self.next_output()
+        })
+    }
+
+    /// When the next turn is due, unless input arrives first.
+    pub(crate) fn poll_timeout(&self, now: Instant) -> Instant {
+        let bridge = match &self.role {
+            Role::Bridge(side) => side.poll_timeout(),
+            _ => None,
+        };
+        let deadlines = [
+            self.member.engine.poll_timeout(),
+            (self.sources.music.as_ref()).and_then(|music| music.poll_timeout(now)),
+            self.is_speaking().then_some(now + FRAME),
+            self.timeout().map(|timeout| self.started + timeout),
+            bridge,
+        ];
+        (deadlines.into_iter().flatten()).fold(self.next_tick, Instant::min)
+    }
+
+    /// Whether a media packet must wake the driver, instead of waiting in its socket for the next turn.
+    pub(crate) fn is_media_urgent(&self) -> bool {
+        matches!(self.role, Role::Bridge(_)) || self.member.engine.is_media_urgent()
+    }
+
+    /// Whether a station has been heard since the start.
+    pub(crate) fn has_heard(&self) -> bool {
+        self.has_heard
+    }
+
+    /// Whether the node may move to another multicast group.
+    pub(crate) fn may_retune(&self) -> bool {
+        matches!(self.role, Role::Listen { .. }) && self.member.engine.node.term().is_none()
+    }
+
+    /// Whether the command has ended. The driver then calls [`Participant::handle_exit`].
+    pub(crate) fn is_done(&self) -> bool {
+        matches!(self.phase, Phase::Done(_))
+    }
+
+    /// Ends the command, unless it has ended already.
+    pub(crate) fn end(&mut self, outcome: Result<(), AppError>) {
+        if !self.is_done() {
+            self.phase = Phase::Done(outcome);
+        }
+    }
+
+    /// Says goodbye, flushes the player and reports the final counters. The driver polls the outputs once more.
+    pub(crate) fn handle_exit(&mut self, now: Instant) {
+        self.now = now;
+        let is_busy = matches!(self.phase, Phase::Done(Err(AppError::Busy(_))));
+        if is_busy || matches!(self.role, Role::Bridge(_)) {
+            return;
+        }
+        if self.role.sends() {
+            self.tick();
+        } else {
+            self.reported.owes_stats = true;
+        }
+        if let Phase::Done(Ok(())) = self.phase {
+            self.member.engine.say_goodbye();
+        }
+        self.member.engine.selector.handle_finish();
+    }
+
+    /// The command's result.
+    ///
+    /// # Errors
+    /// If no station was heard in time, another one is in the way, or a source has failed.
+    pub(crate) fn into_outcome(self) -> Result<(), AppError> {
+        if let Phase::Done(outcome) = self.phase {
+            outcome?;
+        }
+        self.sources.music.map_or(Ok(()), |music| music.outcome())
+    }
+
+    fn feed(&mut self) -> Result<(), AppError> {
+        let (member, now) = (&mut self.member, self.now);
+        if let Some(music) = &mut self.sources.music {
+            music.feed(member, now)?;
+        }
+        if let Some(live) = &mut self.sources.live {
+            live.feed(member, now)?;
+        }
+        if let Some(announcement) = &mut self.sources.announcement {
+            announcement.feed(member, now)?;
         }
         Ok(())
     }
 
-    /// Leaves at once, or says what it waits for.
-    fn leave(&mut self, console: &mut dyn Console) {
-        let now = self.session.clock.now();
-        let node = &mut self.member.engine.node;
-        let leads = node.term().is_some();
-        node.handle_leave(now);
-        if !node.is_leaving() {
+    /// Runs once all outputs are taken: does the work of each second, and decides whether the command ends.
+    fn advance(&mut self) {
+        if self.is_done() {
+            if std::mem::take(&mut self.reported.owes_stats) {
+                self.report_stats();
+            }
             return;
         }
-        let still = self.still_to_copy();
-        let still = still.map_or_else(String::new, |still| still + "; ");
-        let then = if leads {
-            HANDING_OVER
-        } else {
-            "press Ctrl-C again to leave now"
-        };
-        self.departs = !leads;
-        console.note(&format!("{still}{then}"));
-        self.told.waiting_at = Some(now);
+        if self.now >= self.next_tick {
+            self.next_tick = self.now + SECOND;
+            self.tick();
+            self.leave_after_own_music();
+            self.leave_when_added();
+        }
+        let node = &self.member.engine.node;
+        if matches!(self.phase, Phase::StationEnded) && node.term().is_none() && !node.is_relieved()
+        {
+            self.leave();
+        }
+        if self.has_nothing_to_play() {
+            self.end(Ok(()));
+        }
+        let expired = |timeout: &Duration| self.now >= self.started + *timeout;
+        if let Some(timeout) = self.timeout().filter(expired) {
+            let network = &self.member.network;
+            self.end(Err(AppError::NoStation {
+                timeout,
+                group: network.group,
+                interface: network.interface.clone(),
+            }));
+        }
     }
 
-    /// What this node came to send is over, and others send, or could go on with what plays.
-    fn notice_own_end(&mut self, now: Instant, console: &mut dyn Console) {
-        let Some(source) = self.source.as_ref().filter(|_| !self.is_speaking()) else {
+    fn tick(&mut self) {
+        self.member.tick();
+        match &mut self.role {
+            Role::Bridge(side) => side.tick(&mut self.member, self.now),
+            _ => self.report_every_second(),
+        }
+        self.member.emit(Output::Tick);
+    }
+
+    /// A sender without a passphrase does not talk over a station that has one. A sender with a passphrase yields to nobody.
+    fn yield_to_locked_station(&mut self) {
+        let network = &self.member.network;
+        if let Some(stranger) = network.stranger
+            && !network.has_passphrase
+            && self.now >= self.knows_stations_at
+            && self.member.engine.node.is_founding()
+        {
+            self.end(Err(AppError::Busy(stranger.sentence())));
+        }
+    }
+
+    /// Leaves at once, or says what it waits for.
+    fn leave(&mut self) {
+        if matches!(self.phase, Phase::Leaving { .. } | Phase::Done(_)) {
+            return;
+        }
+        let node = &mut self.member.engine.node;
+        let leads = node.term().is_some();
+        node.handle_leave(self.now);
+        let waits = node.is_leaving();
+        self.phase = Phase::Leaving {
+            was_follower: waits && !leads,
+            reminded_at: self.now,
+        };
+        if waits {
+            let reason = self
+                .still_to_copy()
+                .map_or_else(String::new, |reason| reason + "; ");
+            let remedy = match leads {
+                true => HANDING_OVER,
+                false => "press Ctrl-C again to leave now",
+            };
+            self.member.note(format!("{reason}{remedy}"));
+        }
+    }
+
+    /// Leaves once this node's own music has been heard to its end, while the music of others continues.
+    fn leave_after_own_music(&mut self) {
+        let Some(music) = self.sources.music.as_ref().filter(|_| !self.is_speaking()) else {
             return;
         };
         let node = &mut self.member.engine.node;
         let leads = node.has_led_to_own_end();
-        let over = !source.is_open() && (node.has_followed_to_own_end() || leads);
-        let is_leaving = node.is_leaving();
-        self.own_end = over.then(|| self.own_end.unwrap_or(now));
-        let played = self.buffer() + SECOND;
-        if self.own_end.is_none_or(|since| now.since(since) < played) {
-            return;
+        let is_over = !music.is_open() && (node.has_followed_to_own_end() || leads);
+        self.own_end = is_over.then(|| self.own_end.unwrap_or(self.now));
+        let heard_after = self.buffer() + SECOND;
+        if self
+            .own_end
+            .is_some_and(|since| self.now.since(since) >= heard_after)
+        {
+            match leads {
+                true => self.leave(),
+                false => self.end(Ok(())),
+            }
         }
-        if !leads {
-            self.done = true;
-        } else if !is_leaving {
-            self.leave(console);
+    }
+
+    fn leave_when_added(&mut self) {
+        match self.has_added() {
+            Ok(true) if matches!(self.phase, Phase::Running) => {
+                (self.member).note("added; the station no longer needs this computer to play it");
+                self.leave();
+            }
+            Ok(_) => {}
+            Err(error) => self.end(Err(error)),
         }
     }
 
     /// Every file turned out to be unplayable before anything was sent.
     fn has_nothing_to_play(&self) -> bool {
-        let source = self
-            .source
-            .as_ref()
-            .filter(|_| self.live.is_none() && self.announcement.is_none());
-        source.is_some_and(|source| !source.is_open() && source.tracks() == 0)
+        let Sources {
+            music: Some(music),
+            live: None,
+            announcement: None,
+        } = &self.sources
+        else {
+            return false;
+        };
+        !music.is_open() && music.tracks() == 0
     }
 
-    /// The station's buffer; until it is known, the one that was asked for.
+    /// Whether live sound or an announcement may still come from here.
+    fn is_speaking(&self) -> bool {
+        let Sources {
+            live, announcement, ..
+        } = &self.sources;
+        live.as_ref().is_some_and(LiveSource::is_open)
+            || announcement.as_ref().is_some_and(Announcement::is_open)
+    }
+
+    /// The listener's `--timeout`, as long as it applies.
+    fn timeout(&self) -> Option<Duration> {
+        match self.role {
+            Role::Listen { timeout, .. } if !self.has_heard => timeout,
+            _ => None,
+        }
+    }
+
+    /// The station's buffer, or the configured one until that is known.
     fn buffer(&self) -> Duration {
-        let stations = self.member.engine.node.station_buffer();
-        stations.unwrap_or(self.buffer)
-    }
-
-    /// Ends the sound without a click where it is heard, settles the counters, and waits for the writer.
-    fn finish(
-        mut self,
-        outcome: Result<(), AppError>,
-        console: &mut dyn Console,
-    ) -> Result<(), AppError> {
-        if let Some(text) = self.busy.take() {
-            console.finish();
-            return Err(AppError::Busy(text));
-        }
-        if self.source.is_some() {
-            self.every_second(console);
-        }
-        self.member.end_relay(&mut self.session, console);
-        if outcome.is_ok() {
-            self.member.engine.say_goodbye();
-        }
-        self.member.engine.selector.handle_finish();
-        self.fades_out = true;
-        if let Some(speaker) = &mut self.speaker {
-            speaker.leave();
-        }
-        self.act(console);
-        if self.source.is_none() {
-            self.write_stats();
-        }
-        console.finish();
-        let finished = self.speaker.map(|speaker| speaker.output.finish());
-        let (failed, untold) = finished.unwrap_or_default();
-        if let Some(text) = untold {
-            console.warn(&text);
-            self.session.events.warning(&text);
-        }
-        outcome?;
-        if let Some(source) = &self.source {
-            source.outcome(self.stopped)?;
-        }
-        match failed {
-            true => Err(AppError::Files(
-                "the recording is incomplete, see above".into(),
-            )),
-            false => Ok(()),
-        }
+        let node = &self.member.engine.node;
+        node.station_buffer().unwrap_or(node.config().buffer)
     }
 }

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::member::{Member, MemberConfig};
-use super::participant::{self, Adding, Purpose};
+use super::driver::{Driver, NodeConfig};
+use super::participant::{Adding, Role, Sources};
 use super::session::{CommonConfig, Session};
 use super::target::Target;
 use crate::console::Console;
@@ -22,6 +22,7 @@ use crate::sources::live::sample_format::SampleFormat;
 use crate::sources::music_source::MusicSource;
 use crate::sources::song_list::Songs;
 use crate::sources::upload::worker::AddUpload;
+use crate::sources::workers::Threads;
 use lanradio_core::playout::player;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
@@ -103,35 +104,35 @@ pub(crate) fn start(
         is_new: adding.is_some(),
         name: adding.as_ref().and_then(|adding| adding.name.clone()),
     };
-    let source = MusicSource::start(songs, options.encoding(config.encoder), config.looped)?;
+    let source = MusicSource::start(
+        songs,
+        options.encoding(config.encoder),
+        config.looped,
+        Box::new(Threads),
+    )?;
     let device = OutputConfig::Device(DeviceChoice::Default);
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
     let begun = Session::await_network(&config.common, target, Join::ALL, None, console)?;
-    let Some(mut session) = begun else {
+    let Some(session) = begun else {
         return Ok(());
     };
-    session.judge_buffer(Some(config.buffer), console);
     let live = options
         .live
         .as_ref()
         .map(|input| LiveSource::start(input, live_format, config.listens, console))
         .transpose()?;
-    let volume = room.first_volume(100, memory.as_mut(), &session, console);
-    let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, &session);
+    let volume = room.first_volume(100, memory.as_mut(), &session.name, console);
+    let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, session.waiter.waker());
     let speaker = config.listens.then(open).transpose()?;
-    let member = MemberConfig {
-        sends: true,
+    let node = NodeConfig {
         // Who only speaks has no use for the music; but with a quorum, only a standby can found a station.
         standby: announcement.is_none() || config.common.quorum.is_some(),
         priority: 0,
         cache_bytes: host::cache_mib() << 20,
-        http: config.common.http,
         remotes: remotes.clone(),
         add_upload,
-        quorum: config.common.quorum,
         buffer: config.buffer,
         looped: config.looped,
-        found: crate::debug::found()?,
         player: speaker.as_ref().map(|speaker| player::Config {
             default_buffer: config.buffer,
             output_latency: speaker.output.output_latency(),
@@ -139,8 +140,19 @@ pub(crate) fn start(
             ..player::Config::default()
         }),
     };
-    let mut member = Member::start(&member, &mut session, console)?;
-    member.tell_page(remotes.page, session.sockets.local_addr(), console);
+    let role = match (adding, &announcement) {
+        (Some(adding), _) => Role::Add(adding),
+        (None, Some(_)) => Role::Announce,
+        (None, None) => Role::Send,
+    };
+    let sources = Sources {
+        music: Some(source),
+        live,
+        announcement,
+    };
+    let mut driver = Driver::start(session, node, role, sources, console)?;
+    driver.participant.check_buffer(config.buffer);
+    let member = &mut driver.participant.member;
     if speaker.is_some() {
         member.engine.node.set_volume(volume, room.most);
     }
@@ -148,16 +160,6 @@ pub(crate) fn start(
     if options.replaces {
         member.engine.node.replace_lists();
     }
-    let purpose = Purpose {
-        source: Some(source),
-        speaker,
-        adding,
-        live,
-        announcement,
-        buffer: config.buffer,
-        once: false,
-        timeout: None,
-        short_told: true,
-    };
-    system::awake(|| participant::run(session, member, purpose, console))
+    driver.speaker = speaker;
+    system::awake(|| driver.run())
 }

@@ -12,8 +12,6 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::target::{Station, Target};
 use crate::console::Console;
 use crate::error::AppError;
@@ -28,16 +26,15 @@ use lanradio_sys::interface;
 use lanradio_sys::interface::selection::Selection;
 use lanradio_sys::interface_watch::InterfaceWatch;
 use lanradio_sys::signals::Signals;
-use lanradio_sys::sockets::{Join, StationSockets, ports};
+use lanradio_sys::sockets::{Join, StationSockets};
 use lanradio_sys::wait::Waiter;
 use lanradio_sys::{host, random};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 use starting::{Network, Start};
+pub(crate) use strangers::Stranger;
 use strangers::Strangers;
 
-/// Below this a takeover may be heard.
-const SAFE_BUFFER: Duration = Duration::from_millis(100);
 /// How soon the interfaces are looked at again where the system did not tell them.
 const UNLISTED: Duration = Duration::from_secs(1);
 
@@ -275,56 +272,10 @@ impl Session {
         Ok(session)
     }
 
-    /// Says so if `port` is none of those that people open in a firewall.
-    pub fn judge_port(&mut self, protocol: &str, port: u16, console: &mut dyn Console) {
-        let media = self.group.port();
-        if !ports::of_nodes(media).any(|one| one == port) {
-            let last = ports::last(media);
-            let text = format!(
-                "none of the {protocol} ports {media} to {last} is free on this computer: using port {port}, which a \
-                 firewall may block (a --group with a different port uses a different range)"
-            );
-            self.warn(console, &text);
-        }
-    }
-
     /// Tells people and scripts.
     pub fn warn(&mut self, console: &mut dyn Console, text: &str) {
         console.warn(text);
         self.events.warning(text);
-    }
-
-    /// Tells scripts that playing has begun.
-    pub fn tell_tuned_in(&mut self, frame: u64) {
-        let ms = self.clock.now().since(self.started).as_millis() as u64;
-        let fields = json!({ "frame": frame, "ms": ms });
-        self.events.write("tuned_in", fields);
-    }
-
-    /// Warns of a buffer that is too short for what this program is made for. Answers whether it did.
-    pub fn judge_buffer(&mut self, buffer: Option<Duration>, console: &mut dyn Console) -> bool {
-        let is_short = buffer.is_some_and(|buffer| buffer < SAFE_BUFFER);
-        if is_short {
-            self.warn(
-                console,
-                "with a buffer below 100ms, you may hear a short gap when the sender drops out and another computer takes over",
-            );
-        }
-        is_short
-    }
-
-    /// The same of a buffer that has become as short as that by itself.
-    pub fn judge_adapted_buffer(&mut self, buffer: Duration, console: &mut dyn Console) -> bool {
-        let is_short = buffer < SAFE_BUFFER;
-        if is_short {
-            let text = format!(
-                "the buffer is down to {} ms: below 100ms, you may hear a short gap during a takeover (--min-buffer \
-                 100ms prevents that)",
-                buffer.as_millis()
-            );
-            self.warn(console, &text);
-        }
-        is_short
     }
 
     /// What another node of this computer has to know to take part in the same station.

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use crate::console::Console;
 use crate::error::AppError;
-use crate::node::member::{Member, MemberConfig};
-use crate::node::participant::{self, Purpose};
+use crate::node::driver::{Driver, NodeConfig};
+use crate::node::participant::{Role, Sources};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 pub use crate::outlets::icecast::Mount;
@@ -38,13 +38,14 @@ pub fn run(
     if target.passphrase.is_none() {
         session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
     }
-    let mut member = Member::start(
-        &MemberConfig::passing_on(config, true, temporary_node::add),
-        &mut session,
-        console,
-    )?;
-    member.begin_relay(&mount, &session)?;
-    system::awake(|| participant::run(session, member, Purpose::default(), console))
+    let node = NodeConfig::passing_on(true, temporary_node::add);
+    let role = Role::Listen {
+        once: false,
+        timeout: None,
+    };
+    let mut driver = Driver::start(session, node, role, Sources::default(), console)?;
+    driver.begin_relay(&mount)?;
+    system::awake(|| driver.run())
 }
 
 fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {

@@ -1,23 +1,16 @@
 //! Playback of RTP streams from other programs.
 //!
-//! Packets of any duration are decoded in order and cut into the 20 ms blocks that outputs take. Events and the status line name the
-//! stream's source.
+//! Packets of any duration are decoded in order and cut into the 20 ms blocks that outputs take.
 
 use std::collections::VecDeque;
-use std::net::IpAddr;
-
-use serde_json::{Value, json};
 
 use super::device::feed::Due;
 use super::writer::Output;
-use crate::console::{Console, Kind, Status, Trouble};
 use crate::error::AppError;
-use crate::node::session::Session;
-use crate::node::waiting::off_air;
-use lanradio_core::playout::Statistics;
 use lanradio_core::playout::external_rtp::{ExternalRtp, Output as Decision};
 use lanradio_media::opus::{Decoder, FRAME_VALUES, LONGEST_VALUES};
 use lanradio_wire::fade::{self, Concealment};
+use lanradio_wire::time::Instant;
 
 /// The decoder of foreign streams and what of its sound is not a whole block yet.
 pub(crate) struct ExternalDecoder {
@@ -28,16 +21,8 @@ pub(crate) struct ExternalDecoder {
     block: Box<[f32; FRAME_VALUES]>,
     /// The last samples were silence, for want of packets: what follows fades in.
     silent: bool,
-    title: String,
-}
-
-/// What the listener has to know.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Told {
-    /// A stream is on air.
-    pub(crate) heard: bool,
-    /// A stream has ended.
-    pub(crate) over: bool,
+    /// The next block is the last one, and fades out.
+    is_leaving: bool,
 }
 
 impl ExternalDecoder {
@@ -52,101 +37,57 @@ impl ExternalDecoder {
             waiting: VecDeque::with_capacity(LONGEST_VALUES + FRAME_VALUES),
             block: Box::new([0.0; FRAME_VALUES]),
             silent: false,
-            title: String::new(),
+            is_leaving: false,
         })
     }
 
-    /// Does what was decided. With `leaving`, a block is the last one.
-    pub(crate) fn act(
+    /// Does what was decided.
+    pub(crate) fn play(
         &mut self,
+        decision: Decision,
         foreign: &mut ExternalRtp,
         output: &mut Output,
-        leaving: bool,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) -> Told {
-        let mut told = Told::default();
-        while let Some(decision) = foreign.poll_output() {
-            match decision {
-                Decision::OnAir { source, from } => {
-                    self.title = title_of(from);
-                    output.prepare();
-                    console.note(&format!("now playing: {}", self.title));
-                    let fields = json!({ "station": source.to_string(), "term": Value::Null });
-                    session.events.write("on_air", fields);
-                }
-                Decision::TunedIn { frame } => {
-                    self.begin();
-                    session.tell_tuned_in(frame);
-                }
-                Decision::Decode {
-                    payload,
-                    samples,
-                    skip,
-                } => {
-                    if !self.decode(&payload, samples, skip) {
-                        foreign.undecodable();
-                    }
-                }
-                Decision::Conceal {
-                    samples,
-                    concealment,
-                } => self.conceal(samples, concealment),
-                Decision::Pad { samples } => {
-                    let zeros = std::iter::repeat_n(0.0, 2 * samples as usize);
-                    self.waiting.extend(zeros);
-                }
-                Decision::Play { due, silence, .. } => {
-                    // Nobody else has to be in step with it: it is heard when the device is ready.
-                    let due = Due {
-                        at: due + output.output_latency(),
-                        now: session.clock.now(),
-                        station_ppm: 0.0,
-                    };
-                    self.play((silence, leaving), due, output);
-                }
-                Decision::OffAir { reason } => {
-                    output.pause();
-                    session.events.off_air(reason.as_str());
-                    console.note(off_air(reason.as_str()));
-                    told.over = true;
+        now: Instant,
+    ) {
+        match decision {
+            Decision::OnAir { .. } => output.prepare(),
+            Decision::TunedIn { .. } => self.begin(),
+            Decision::Decode {
+                payload,
+                samples,
+                skip,
+            } => {
+                if !self.decode(&payload, samples, skip) {
+                    foreign.undecodable();
                 }
             }
+            Decision::Conceal {
+                samples,
+                concealment,
+            } => self.conceal(samples, concealment),
+            Decision::Pad { samples } => {
+                (self.waiting).extend(std::iter::repeat_n(0.0, 2 * samples as usize))
+            }
+            Decision::Play { due, silence, .. } => {
+                // No other room has to be in step, so the block is heard when the device is ready.
+                let at = due + output.output_latency();
+                self.write(
+                    silence,
+                    Due {
+                        at,
+                        now,
+                        station_ppm: 0.0,
+                    },
+                    output,
+                );
+            }
+            Decision::OffAir { .. } => output.pause(),
         }
-        if foreign.stands_still() {
-            output.pause();
-        } else if foreign.has_gap() {
-            output.interrupt();
-        }
-        told.heard = foreign.is_on_air();
-        told
     }
 
-    /// Shows the stream on the status line, and what is wrong with it; `false` if there is none.
-    pub(crate) fn show(
-        &self,
-        (foreign, adapts): (&ExternalRtp, bool),
-        (statistics, trouble): (&Statistics, Option<Trouble>),
-        console: &mut dyn Console,
-    ) -> bool {
-        if foreign.is_on_air() {
-            console.status(&Status {
-                title: &self.title,
-                position: lanradio_wire::FRAME.saturating_mul(foreign.frames() as u32),
-                length: None,
-                leader: "",
-                next: "",
-                trouble,
-                audience: None,
-                kind: Kind::Listen {
-                    held: foreign.held(),
-                    buffer: foreign.buffer(),
-                    adapts,
-                    sync_us: None,
-                    statistics,
-                },
-            });
-        }
-        foreign.is_on_air()
+    /// What is played from now on is the last block.
+    pub(crate) fn leave(&mut self) {
+        self.is_leaving = true;
     }
 
     /// The first packet heard is usually one from the middle: it must not begin with a click.
@@ -191,20 +132,16 @@ impl ExternalDecoder {
         self.waiting.extend(sound.iter());
     }
 
-    fn play(&mut self, (silence, leaving): (bool, bool), due: Due, output: &mut Output) {
+    fn write(&mut self, silence: bool, due: Due, output: &mut Output) {
         for value in self.block.iter_mut() {
             *value = self.waiting.pop_front().unwrap_or(0.0);
         }
         if silence {
             return output.write_silence(due);
         }
-        if leaving {
+        if self.is_leaving {
             fade::fade_out_5ms(&mut self.block[..]);
         }
         output.write(&mut self.block, due);
     }
-}
-
-fn title_of(from: IpAddr) -> String {
-    format!("stream from {from}")
 }

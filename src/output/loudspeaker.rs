@@ -2,16 +2,16 @@
 //!
 //! The frames that the player schedules are decoded and passed to the output: a sound device, a file or a pipe.
 
-use super::external_rtp::{ExternalDecoder, Told};
+use super::external_rtp::ExternalDecoder;
 use super::frame_decoder::FrameDecoder;
 use super::writer::{Output, OutputConfig};
-use crate::console::{Console, Trouble};
 use crate::error::AppError;
-use crate::node::session::Session;
+use crate::notice::Notice;
 use crate::output::room_memory::RoomMemory;
-use lanradio_core::playout::Statistics;
+use lanradio_core::playout::external_rtp::Output as ForeignDecision;
 use lanradio_core::playout::player::Output as Decision;
 use lanradio_core::playout::station_selector::StationSelector;
+use lanradio_sys::wait::Waker;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
@@ -38,10 +38,10 @@ impl Loudspeaker {
         config: &OutputConfig,
         (volume, memory): (Volume, Option<RoomMemory>),
         remedy: &'static str,
-        session: &Session,
+        waker: Waker,
     ) -> Result<Loudspeaker, AppError> {
         let percent = if volume.is_muted { 0 } else { volume.percent };
-        let output = Output::open(config, percent, session.waiter.waker())?;
+        let output = Output::open(config, percent, waker)?;
         Ok(Loudspeaker {
             decoder: FrameDecoder::new()?,
             external: ExternalDecoder::new()?,
@@ -60,8 +60,8 @@ impl Loudspeaker {
         }
     }
 
-    /// Does what the player has decided; what it has to tell is its owner's to tell.
-    pub(crate) fn act(
+    /// Does what the player has decided.
+    pub(crate) fn play(
         &mut self,
         decision: &Decision,
         selector: &mut StationSelector,
@@ -85,35 +85,23 @@ impl Loudspeaker {
         }
     }
 
-    /// Plays what another program sends. With `leaving`, a block is the last one.
-    pub(crate) fn act_external(
+    /// The same for the stream of another program.
+    pub(crate) fn play_foreign(
         &mut self,
+        decision: ForeignDecision,
         selector: &mut StationSelector,
-        leaving: bool,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) -> Told {
-        let foreign = selector.foreign_mut();
-        (self.external).act(foreign, &mut self.output, leaving, (session, console))
-    }
-
-    /// Shows the stream of another program on the status line; `false` if there is none.
-    pub(crate) fn show_external(
-        &self,
-        selector: &StationSelector,
-        said: (&Statistics, Option<Trouble>),
-        console: &mut dyn Console,
-    ) -> bool {
-        let foreign = (selector.foreign(), selector.adapts());
-        self.external.show(foreign, said, console)
-    }
-
-    /// Lets the device rest where nothing follows, tells what happened to it, and tells the player how long it takes.
-    pub(crate) fn attend(
-        &mut self,
-        selector: &mut StationSelector,
-        session: &mut Session,
-        console: &mut dyn Console,
+        now: Instant,
     ) {
+        (self.external).play(decision, selector.foreign_mut(), &mut self.output, now);
+    }
+
+    /// The next change of the sound device.
+    pub(crate) fn poll_notice(&mut self) -> Option<Notice> {
+        self.output.poll_notice(self.remedy)
+    }
+
+    /// Rests the device when nothing follows, and gives the player the device's latency. Call it after all decisions of a turn.
+    pub(crate) fn follow(&mut self, selector: &mut StationSelector) {
         if let Some(player) = selector.player()
             && let Some(from) = player.hushed_from()
             && self.hushed_from.replace(from) != Some(from)
@@ -126,12 +114,17 @@ impl Loudspeaker {
             Some(player) if player.has_gap() => self.output.interrupt(),
             _ => {}
         }
-        self.output.tell(self.remedy, session, console);
+        if selector.foreign().stands_still() {
+            self.output.pause();
+        } else if selector.foreign().has_gap() {
+            self.output.interrupt();
+        }
         selector.handle_output_latency(self.output.output_latency());
     }
 
     /// What is played from now on is the last block.
     pub(crate) fn leave(&mut self) {
         self.decoder.leave();
+        self.external.leave();
     }
 }

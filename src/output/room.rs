@@ -2,7 +2,6 @@
 
 use super::writer::OutputConfig;
 use crate::console::Console;
-use crate::node::session::Session;
 use crate::output::room_memory::RoomMemory;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 
@@ -41,7 +40,7 @@ impl Room {
         self,
         percent: u16,
         memory: Option<&mut RoomMemory>,
-        session: &Session,
+        name: &str,
         console: &mut dyn Console,
     ) -> Volume {
         let known = memory.as_deref().filter(|_| !self.begins_anew);
@@ -57,7 +56,6 @@ impl Room {
             memory.keep(volume);
         }
         if volume.is_muted {
-            let name = &session.name;
             console.note(&format!(
                 "this room is muted; to unmute it, run: lanradio volume {name} unmute"
             ));

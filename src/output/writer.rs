@@ -13,15 +13,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
-use serde_json::json;
 
 use super::device::feed::{Due, InStep};
-use super::device::speaker::{DeviceNews, Speaker};
+use super::device::speaker::Speaker;
 use super::gain::Gain;
-use crate::console::Console;
 use crate::error::AppError;
-use crate::monitor::listener_health::silenced;
-use crate::node::session::Session;
+use crate::notice::Notice;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::pcm_stdout::PcmStdout;
 use crate::output::wav::{self, WavFile};
@@ -29,7 +26,6 @@ use lanradio_core::playout::player::{LEAST_WAIT, Player};
 use lanradio_media::opus::{FRAME_VALUES, sample_to_i16};
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{Written, thread};
-use lanradio_wire::report::Lately;
 use lanradio_wire::room::Volume;
 
 /// Blocks between the listener and its writer: 30 s, 5.8 MB when full.
@@ -230,49 +226,31 @@ impl Output {
         }
     }
 
-    /// What happened to the sound device.
-    fn poll_device(&mut self) -> Option<DeviceNews> {
-        match &mut self.sink {
-            Sink::Device(speaker) => speaker.poll_news(),
-            _ => None,
-        }
+    /// The next change of the sound device. `remedy` says how the command can do without it.
+    pub(crate) fn poll_notice(&mut self, remedy: &'static str) -> Option<Notice> {
+        let Sink::Device(speaker) = &mut self.sink else {
+            return None;
+        };
+        let news = speaker.poll_news()?;
+        let was_missing = std::mem::replace(&mut self.missing_told, news.state != "opened");
+        Some(Notice::Device {
+            news,
+            was_missing,
+            remedy,
+        })
     }
 
-    /// Tells people and scripts what happened to the sound device, and how this command can do without it: `remedy`.
-    pub(crate) fn tell(&mut self, remedy: &str, session: &mut Session, console: &mut dyn Console) {
-        while let Some(news) = self.poll_device() {
-            let DeviceNews {
-                state,
-                name,
-                reason,
-            } = &news;
-            let fields = json!({ "state": state, "name": name, "reason": reason });
-            session.events.write("device", fields);
-            let was_missing = std::mem::replace(&mut self.missing_told, *state != "opened");
-            match (*state, reason) {
-                ("waiting", reason) => console.warn(&format!(
-                    "no sound: {}; playback starts as soon as this is fixed ({remedy})",
-                    reason.as_deref().unwrap_or(name)
-                )),
-                ("lost", _) => console.warn(&format!(
-                    "no sound: the sound device {name} is gone; playback resumes as soon as the device is back"
-                )),
-                _ if was_missing => console.note(&format!("there is sound again, on {name}")),
-                _ => console.detail(&format!("playing on {name}")),
-            }
-        }
+    /// What has gone wrong since the last call: a device that is late, or a disk that is full.
+    pub(crate) fn poll_warnings(&mut self, player: Option<&Player>) -> Vec<String> {
+        let warnings = [self.check_latency(player), self.poll_failure()];
+        warnings.into_iter().flatten().collect()
     }
 
-    /// A device that takes longer than the buffer leaves it is heard after the others: that is said once.
-    pub(crate) fn judge(
-        &mut self,
-        player: Option<&Player>,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
+    /// Warns once of a device whose latency exceeds the buffer, so that it is heard after the others.
+    fn check_latency(&mut self, player: Option<&Player>) -> Option<String> {
         let behind = player.map_or(Duration::ZERO, Player::behind);
         if behind.is_zero() || std::mem::replace(&mut self.behind_told, true) {
-            return;
+            return None;
         }
         let output_latency = self.output_latency();
         let text = format!(
@@ -283,7 +261,7 @@ impl Output {
                 .as_millis()
                 .next_multiple_of(50)
         );
-        session.warn(console, &text);
+        Some(text)
     }
 
     /// How often a device wanted samples that were not there, and blocks that a pipe's reader or a disk was too slow for.
@@ -294,13 +272,9 @@ impl Output {
         }
     }
 
-    /// What others are told of the last ten seconds: that everything came is worth nothing where no sound comes out.
-    pub(crate) fn heard(&self, lately: Lately) -> Lately {
-        match &self.sink {
-            Sink::Device(speaker) if speaker.is_missing => silenced(lately),
-            _ if self.failed => silenced(lately),
-            _ => lately,
-        }
+    /// Whether no sound comes out, whatever is received.
+    pub(crate) fn is_silent(&self) -> bool {
+        self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_missing)
     }
 
     /// Whether blocks may come before their time: what reads a pipe, or a file as it grows, plays each of them when it comes.

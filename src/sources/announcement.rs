@@ -8,10 +8,8 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded, select};
 
 use super::encoder::{Encoding, name, open};
-use crate::console::Console;
 use crate::error::{AppError, BY_A_BRIDGE};
 use crate::node::member::Member;
-use crate::node::session::Session;
 use crate::sources::live::capture::{Capture, Captured, Input};
 use lanradio_core::station::Frames;
 use lanradio_core::station::mix::{MAX_VOICE_FRAMES, MAX_VOICES};
@@ -118,17 +116,13 @@ impl Announcement {
     ///
     /// # Errors
     /// If the microphone fails, or the station does not take the announcement.
-    pub(crate) fn feed(
-        &mut self,
-        member: &mut Member,
-        session: &Session,
-        console: &mut dyn Console,
-    ) -> Result<(), AppError> {
+    pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
         if self.is_over {
             return Ok(());
         }
-        self.take_packets(member, console)?;
-        let (node, now) = (&mut member.engine.node, session.clock.now());
+        self.take_packets(member)?;
+        let number = member.command_number();
+        let node = &mut member.engine.node;
         let (overlay, position, station) = (
             node.programme().overlay(),
             node.play_position(),
@@ -197,10 +191,10 @@ impl Announcement {
         if is_news && may_ask && member.library.end(self.id) > 0 {
             self.asked = Some((self.asked.map_or(now, |(first, _)| first), now));
             node.handle_command(
-                random::node_id()?,
+                number,
                 Change::Announce {
                     voice: self.id,
-                    owner: session.node,
+                    owner: node.config().node,
                     frames: self.frames,
                 },
                 now,
@@ -209,36 +203,31 @@ impl Announcement {
         Ok(())
     }
 
-    fn take_packets(
-        &mut self,
-        member: &mut Member,
-        console: &mut dyn Console,
-    ) -> Result<(), AppError> {
-        let library = &mut member.library;
+    fn take_packets(&mut self, member: &mut Member) -> Result<(), AppError> {
         while self.frames.is_none() {
             match self.packets.try_recv() {
                 Ok(packets) => {
-                    if !library.has(self.id) {
-                        library.begin(self.id);
+                    if !member.library.has(self.id) {
+                        member.library.begin(self.id);
                         self.speaking.iter().for_each(|_| {
-                            console.note("speak now; press Ctrl-C when you have finished")
+                            member.note("speak now; press Ctrl-C when you have finished")
                         });
                     }
                     packets
                         .map_err(AppError::Refused)?
                         .iter()
-                        .for_each(|packet| _ = library.push_to(self.id, packet));
+                        .for_each(|packet| _ = member.library.push_to(self.id, packet));
                 }
                 Err(TryRecvError::Empty) => break,
-                Err(TryRecvError::Disconnected) => self.frames = Some(library.end(self.id)),
+                Err(TryRecvError::Disconnected) => self.frames = Some(member.library.end(self.id)),
             }
         }
         if self
             .speaking
-            .take_if(|_| library.end(self.id) >= MAX_VOICE_FRAMES)
+            .take_if(|_| member.library.end(self.id) >= MAX_VOICE_FRAMES)
             .is_some()
         {
-            console
+            member
                 .warn("the announcement reached its limit of ten minutes; to speak for longer, use lanradio send --input");
         }
         Ok(())

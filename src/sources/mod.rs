@@ -11,3 +11,4 @@ pub(crate) mod music_source;
 pub mod radio;
 pub mod song_list;
 pub mod upload;
+pub(crate) mod workers;

@@ -13,11 +13,10 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::encoder::{Encoded, Encoder, Encoding, Next, Title, is_stdin, name};
-use super::song_list::{self, Found, Songs};
-use crate::console::Console;
+use super::song_list::{Found, Songs};
+use super::workers::Workers;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::node::session::Session;
 use crate::sources::radio::address_of;
 use lanradio_core::station::hints::Hints;
 use lanradio_wire::time::Instant;
@@ -69,6 +68,8 @@ pub(crate) struct MusicSource {
     tracks: usize,
     /// Files of which nothing was played.
     skipped: usize,
+    is_stopped: bool,
+    workers: Box<dyn Workers>,
 }
 
 /// An encoder, and what it encodes.
@@ -93,9 +94,10 @@ impl MusicSource {
         songs: Songs,
         encoding: Encoding,
         looped: bool,
+        workers: Box<dyn Workers>,
     ) -> Result<MusicSource, AppError> {
         Ok(MusicSource {
-            found: Some(song_list::start(songs.clone())?),
+            found: Some(workers.scan(songs.clone())?),
             encoding,
             titles: Vec::new(),
             looped,
@@ -108,6 +110,8 @@ impl MusicSource {
             is_open: true,
             tracks: 0,
             skipped: 0,
+            is_stopped: false,
+            workers,
         })
     }
 
@@ -122,7 +126,7 @@ impl MusicSource {
     }
 
     /// When to look again, if nothing else happens.
-    pub(crate) fn looks_at(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
         let is_busy = self.found.is_some() || self.encoders.iter().any(|working| !working.is_read);
         self.is_open
             .then_some(now + if is_busy { FRAME } else { LOOK })
@@ -138,13 +142,18 @@ impl MusicSource {
         self.is_urgent = true;
     }
 
+    /// Somebody has stopped the command or the station.
+    pub(crate) fn handle_stop(&mut self) {
+        self.is_stopped = true;
+    }
+
     /// How it went: a file of which nothing was played is a failure. None, if it was `stopped`: a service manager would start again what
     /// was to end.
-    pub(crate) fn outcome(&self, stopped: bool) -> Result<(), AppError> {
+    pub(crate) fn outcome(&self) -> Result<(), AppError> {
         let text = match (self.skipped, self.tracks) {
             (0, _) => return Ok(()),
             (_, 0) => "nothing to play".into(),
-            _ if stopped => return Ok(()),
+            _ if self.is_stopped => return Ok(()),
             (1, _) => "1 file was skipped, see above".into(),
             (n, _) => format!("{n} files were skipped, see above"),
         };
@@ -155,16 +164,12 @@ impl MusicSource {
     ///
     /// # Errors
     /// If another encoder is needed, and the system gives no thread.
-    pub(crate) fn feed(
-        &mut self,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) -> Result<(), AppError> {
-        self.list(member, (session, console))?;
-        let easy = self.pace.frames(session.clock.now()).min(TAKE);
+    pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
+        self.list(member)?;
+        let easy = self.pace.frames(now).min(TAKE);
         if member.has_room() {
             for at in 0..self.encoders.len() {
-                self.take_from(at, easy, member, (session, console));
+                self.take_from(at, easy, member);
             }
         } else if self.is_urgent && self.found.is_none() {
             // Nobody waits for what nobody can hold.
@@ -182,7 +187,7 @@ impl MusicSource {
 
     fn encode(&mut self, track: TrackId, file: &Path, is_fallback: bool) -> Result<(), AppError> {
         self.encoders.push(Working {
-            encoder: Encoder::start(track, file.to_owned(), self.encoding)?,
+            encoder: self.workers.encode(track, file.to_owned(), self.encoding)?,
             track,
             next: Some(track),
             is_read: false,
@@ -253,13 +258,7 @@ impl MusicSource {
     }
 
     /// Takes what an encoder has made, as much as is needed now.
-    fn take_from(
-        &mut self,
-        at: usize,
-        easy: u64,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) {
+    fn take_from(&mut self, at: usize, easy: u64, member: &mut Member) {
         let working = &self.encoders[at];
         if working.is_read {
             return;
@@ -273,7 +272,7 @@ impl MusicSource {
             Some(_) => TAKE,
             // It was passed, or taken out.
             None if node.programme().listed(track).is_some() => {
-                return self.give_up(at, member, (session, console));
+                return self.give_up(at, member);
             }
             None => easy,
         };
@@ -297,26 +296,20 @@ impl MusicSource {
                             skipped: true,
                         },
                         member,
-                        (session, console),
                     );
-                    return self.take(at, Encoded::TrackEnd, member, (session, console));
+                    return self.take(at, Encoded::TrackEnd, member);
                 }
-                Ok(encoded) => self.take(at, encoded, member, (session, console)),
+                Ok(encoded) => self.take(at, encoded, member),
                 Err(TryRecvError::Empty) => return,
                 Err(TryRecvError::Disconnected) => {
-                    return self.end_without_encoder(at, member, (session, console));
+                    return self.end_without_encoder(at, member);
                 }
             }
         }
     }
 
     /// Nobody wants to hear what an encoder makes.
-    fn give_up(
-        &mut self,
-        at: usize,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) {
+    fn give_up(&mut self, at: usize, member: &mut Member) {
         let track = self.encoders[at].track;
         self.encoders[at].is_over = true;
         if member.files.contains_key(&track) {
@@ -324,17 +317,13 @@ impl MusicSource {
             member.library.drop_tracks([track], 0);
             member.engine.node.track_dropped(track);
         } else {
-            self.take(at, Encoded::TrackEnd, member, (session, console)); // a pipe cannot be read again
+            self.take(at, Encoded::TrackEnd, member); // a pipe cannot be read again
         }
     }
 
     /// Who is asked to leave does not wait for a pipe that may never end: what has come through it by now is all of it. What
     /// comes after it in the list is encoded as ever.
-    pub(crate) fn end_standard_input(
-        &mut self,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) {
+    pub(crate) fn end_standard_input(&mut self, member: &mut Member) {
         self.hurry();
         let is_pipe = |working: &Working| {
             let track = working.next.unwrap_or(working.track);
@@ -347,9 +336,9 @@ impl MusicSource {
             if let Encoded::Read | Encoded::End = encoded {
                 break;
             }
-            self.take(at, encoded, member, (session, console));
+            self.take(at, encoded, member);
         }
-        self.take(at, Encoded::TrackEnd, member, (session, console));
+        self.take(at, Encoded::TrackEnd, member);
         // Its thread ends with the pipe, or with this process.
         if let Some(track) = self.encoders.remove(at).next {
             member.engine.node.track_begun(track);
@@ -359,12 +348,7 @@ impl MusicSource {
     }
 
     /// An encoder's thread has panicked: what it made is played to its end, and then the other songs.
-    fn end_without_encoder(
-        &mut self,
-        at: usize,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) {
+    fn end_without_encoder(&mut self, at: usize, member: &mut Member) {
         let working = &self.encoders[at];
         let track = working.next.unwrap_or(working.track);
         let file = member
@@ -376,19 +360,13 @@ impl MusicSource {
         );
         let skipped = working.next.is_some();
         let problem = Encoded::Problem { text, skipped };
-        self.take(at, problem, member, (session, console));
-        self.take(at, Encoded::TrackEnd, member, (session, console));
+        self.take(at, problem, member);
+        self.take(at, Encoded::TrackEnd, member);
         self.skipped += usize::from(!skipped);
         self.encoders[at].is_over = true;
     }
 
-    fn take(
-        &mut self,
-        at: usize,
-        encoded: Encoded,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) {
+    fn take(&mut self, at: usize, encoded: Encoded, member: &mut Member) {
         let working = &mut self.encoders[at];
         let (node, library) = (&mut member.engine.node, &mut member.library);
         match encoded {
@@ -440,7 +418,7 @@ impl MusicSource {
                     node.track_begun(track);
                     node.track_finished(track, 0, None);
                 }
-                session.warn(console, &text);
+                member.warn(text);
             }
             Encoded::Title(title) => {
                 self.titles.dedup_by(|later, before| {

@@ -1,85 +1,154 @@
-//! Handling of fetched plans and frames, and reports on the progress of copying.
+//! Requests to other nodes for plans and frames, and reports on the progress of copying.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::time::Duration;
 
-use serde_json::json;
-
-use super::{Asked, Member, TOLD_REFUSAL};
-use crate::console::Console;
-use crate::node::http_client::{FetchError, Fetched};
-use crate::node::session::Session;
+use super::{Member, Output};
+use crate::control::answers::PIECE_BYTES;
+use crate::node::http_client::{FetchError, Fetched, Job};
+use crate::notice::Notice;
 use lanradio_core::station::Frames;
+use lanradio_core::station::node::Fetch;
 use lanradio_core::station::playlist::ListedTrack;
+use lanradio_core::station::programme::MAX_PLAN_BYTES;
 use lanradio_media::library::Kept;
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{PlanDigest, TrackId};
+
+/// The longest response with frames: one piece, and the block that crosses its end.
+const MAX_FRAMES_BYTES: usize = PIECE_BYTES + (128 << 10);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
+/// A submission is reported after this many refusals in a row (1.5 s). The first few are normal: the leader has to hear of this node.
+const REPORTED_REFUSAL: u32 = 3;
+
+/// The state of copying.
+#[derive(Default)]
+pub(super) struct Copies {
+    /// The requests in flight, by the key of their job.
+    pending: BTreeMap<u64, Purpose>,
+    next_key: u64,
+    /// The frames held and the length that the last `replica` event gave for each track.
+    reported: BTreeMap<TrackId, (u64, Option<u64>)>,
+    reported_full: bool,
+    /// How many submissions in a row the leader has refused.
+    refusals: u32,
+    reported_refusal: bool,
+}
+
+#[derive(Clone, Copy)]
+enum Purpose {
+    Plan(PlanDigest),
+    Frames(TrackId),
+    Submission,
+}
 
 impl Member {
-    /// An answer has come.
-    pub(super) fn take(
-        &mut self,
-        fetched: Fetched,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
-        let now = session.clock.now();
-        let Some(asked) = self.asked.remove(&fetched.key) else {
+    /// Handles the result of an [`Output::Fetch`].
+    pub(crate) fn handle_fetched(&mut self, fetched: Fetched, now: Instant) {
+        let Some(purpose) = self.copies.pending.remove(&fetched.key) else {
             return;
         };
-        if let Asked::Submission = asked {
-            self.tell_submitted(fetched.result.as_ref().err(), session, console);
-        }
-        let bytes = fetched.result.map_err(|error| {
+        if let Err(error) = &fetched.result {
             if let FetchError::TooLong { .. } = error {
                 self.engine.node.count_rejected("http_too_long");
             }
-            console.detail(&error.to_string());
-        });
-        match (asked, bytes) {
-            (Asked::Plan(digest), Ok(bytes)) => {
+            self.detail(error.to_string());
+        }
+        match (purpose, fetched.result) {
+            (Purpose::Plan(digest), Ok(bytes)) => {
                 if let Err(error) = self.engine.node.handle_plan(digest, &bytes, now) {
-                    console.detail(&error.to_string());
+                    self.detail(error.to_string());
                 }
             }
-            (Asked::Plan(_), Err(())) | (Asked::Submission, _) => {}
-            (Asked::Frames(track), Ok(bytes)) => {
-                let came = self.keep_blocks(track, &bytes, session, console);
+            (Purpose::Plan(_), Err(_)) => {}
+            (Purpose::Frames(track), result) => {
+                let came = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
                 self.engine.node.handle_frames(came, now);
             }
-            (Asked::Frames(_), Err(())) => self.engine.node.handle_frames(false, now),
+            (Purpose::Submission, Ok(_)) => self.copies.refusals = 0,
+            (Purpose::Submission, Err(error)) => self.count_refusal(&error),
         }
     }
 
-    /// Says that the leader does not take what is sent here, once. A few refusals are none: it has to hear of this node first.
-    fn tell_submitted(
-        &mut self,
-        error: Option<&FetchError>,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
-        let Some(error) = error else {
-            self.refusals = 0;
-            return;
+    pub(super) fn fetch(&mut self, fetch: Fetch) {
+        match fetch {
+            Fetch::Plan { from, digest } => {
+                let path = format!("/plan/{:06x}", digest.0);
+                self.request(Purpose::Plan(digest), from, path, None);
+            }
+            Fetch::Frames { from, track, first } => {
+                let path = format!("/tracks/{track}?from={first}&once");
+                self.request(Purpose::Frames(track), from, path, None);
+            }
+        }
+    }
+
+    pub(super) fn submit(&mut self, leader: SocketAddr, bytes: Vec<u8>) {
+        self.request(
+            Purpose::Submission,
+            leader,
+            "/programme".into(),
+            Some(bytes),
+        );
+    }
+
+    /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.
+    pub(super) fn report_copies(&mut self) {
+        let (me, list) = (
+            self.engine.node.config(),
+            self.engine.node.programme().list(),
+        );
+        let copied = list
+            .tracks()
+            .iter()
+            .filter(|track| me.standby && track.owner != me.node);
+        let copied: Vec<_> = copied.map(|track| (track.id, track.frames)).collect();
+        let is_encoded = |id| {
+            list.track(id)
+                .is_some_and(|track| !track.hints.is_unencoded)
         };
-        self.refusals = self.refusals.saturating_add(1);
-        if self.refusals == TOLD_REFUSAL && !std::mem::replace(&mut self.refusal_told, true) {
-            let text = format!(
+        self.copies.reported.retain(|track, _| is_encoded(*track));
+        for (track, frames) in copied {
+            self.report_copy(track, frames);
+        }
+    }
+
+    fn request(&mut self, purpose: Purpose, addr: SocketAddr, path: String, body: Option<Vec<u8>>) {
+        self.copies.next_key += 1;
+        let key = self.copies.next_key;
+        self.copies.pending.insert(key, purpose);
+        self.emit(Output::Fetch(Job {
+            key,
+            addr,
+            path,
+            body,
+            limit_bytes: match purpose {
+                Purpose::Plan(_) => MAX_PLAN_BYTES,
+                Purpose::Frames(_) => MAX_FRAMES_BYTES,
+                Purpose::Submission => 1 << 10,
+            },
+            patience: REQUEST_TIMEOUT,
+        }));
+    }
+
+    fn count_refusal(&mut self, error: &FetchError) {
+        let copies = &mut self.copies;
+        copies.refusals = copies.refusals.saturating_add(1);
+        if copies.refusals == REPORTED_REFUSAL
+            && !std::mem::replace(&mut copies.reported_refusal, true)
+        {
+            self.warn(format!(
                 "cannot add your music to the queue yet: {}. Retrying; at the latest, it plays when the current music ends",
                 sanitize(error.why())
-            );
-            session.warn(console, &text);
+            ));
         }
     }
 
     /// Keeps the frames of an answer; whether any of them was new.
-    fn keep_blocks(
-        &mut self,
-        track: TrackId,
-        bytes: &[u8],
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) -> bool {
+    fn keep_blocks(&mut self, track: TrackId, bytes: &[u8]) -> bool {
         let (mut rest, mut came) = (bytes, false);
         while !rest.is_empty() {
             let block = match Block::parse(rest) {
@@ -93,7 +162,7 @@ impl Member {
                 }
                 Err(error) => {
                     self.engine.node.count_rejected(error.reason());
-                    console.detail(&error.to_string());
+                    self.detail(error.to_string());
                     return came;
                 }
             };
@@ -101,7 +170,7 @@ impl Member {
                 match self.library.keep(track, k, packet) {
                     Kept::New => came = true,
                     Kept::Full => {
-                        self.tell_full(session, console);
+                        self.report_full();
                         return came;
                     }
                     Kept::Known | Kept::Refused(_) => {}
@@ -111,42 +180,41 @@ impl Member {
         came
     }
 
-    fn tell_full(&mut self, session: &mut Session, console: &mut dyn Console) {
-        if !std::mem::replace(&mut self.full_told, true) {
+    fn report_full(&mut self) {
+        if !std::mem::replace(&mut self.copies.reported_full, true) {
             let text = format!(
                 "the cache is full at {} MiB: this computer cannot copy the rest of the music, or play it if the sender \
                  drops out (raise --cache)",
                 self.library.budget_bytes() >> 20
             );
-            session.warn(console, &text);
+            self.warn(text);
         }
     }
 
     /// Says how far a copy is, if that has changed; a whole one is looked at first, however its frames came.
-    pub(super) fn tell_copied(
-        &mut self,
-        track: TrackId,
-        frames: Option<u64>,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
+    fn report_copy(&mut self, track: TrackId, frames: Option<u64>) {
         let held = self.library.held(track);
-        if self.told.get(&track) == Some(&(held, frames)) {
+        if self.copies.reported.get(&track) == Some(&(held, frames)) {
             return;
         }
         let complete = frames.is_some_and(|frames| held >= frames);
-        if complete && !self.verify(track, session, console) {
+        if complete && !self.verify(track) {
             return;
         }
-        self.told.insert(track, (held, frames));
+        self.copies.reported.insert(track, (held, frames));
         let total = frames.unwrap_or(self.library.end(track));
-        let (track, bytes) = (track.to_string(), self.library.bytes(track));
-        let fields = json!({ "track": track, "held": held, "total": total, "complete": complete, "bytes": bytes });
-        session.events.write("replica", fields);
+        let bytes = self.library.bytes(track);
+        self.notify(Notice::Replica {
+            track,
+            held,
+            total,
+            complete,
+            bytes,
+        });
     }
 
     /// Whether a whole copy is what its owner encoded; one that is not is dropped, and copied again.
-    fn verify(&mut self, track: TrackId, session: &mut Session, console: &mut dyn Console) -> bool {
+    fn verify(&mut self, track: TrackId) -> bool {
         let listed = self.engine.node.programme().listed(track);
         let Some((frames, digest)) =
             listed.and_then(|listed| Some((listed.frames?, listed.digest?)))
@@ -156,13 +224,13 @@ impl Member {
         let right = self.library.verify(track, frames, digest);
         if !right {
             self.engine.node.count_rejected("track_digest");
-            session.warn(console, "the copy of a song is damaged; copying it again");
+            self.warn("the copy of a song is damaged; copying it again");
         }
         right
     }
 
     /// How much of the programme is held, in per cent. What this node encoded itself is held, also where it was played and dropped.
-    pub fn replica_percent(&self) -> u8 {
+    pub(crate) fn replica_percent(&self) -> u8 {
         let (node, programme) = (&self.engine.node, self.engine.node.programme());
         let planned = programme.tracks_from(node.play_position());
         let to_come = programme.list().to_come().map(|track| track.id);

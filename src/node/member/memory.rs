@@ -3,8 +3,12 @@
 //! A node keeps all upcoming music that fits. Of the music that has played, which a long loop repeats only much later, it
 //! keeps the last few songs so that people can go back to them.
 
+use std::collections::BTreeSet;
+
 use super::Member;
 use lanradio_core::station::Frames;
+use lanradio_core::station::programme;
+use lanradio_wire::{FrameIndex, TrackId};
 
 /// So much is held before anything is dropped that might be asked for again: some 50 minutes at 128 kbit/s.
 const KEPT_BYTES: u64 = 48 << 20;
@@ -13,15 +17,52 @@ const KEPT_FRAMES: u64 = 10 * 60 * 50;
 
 impl Member {
     /// Whether another frame fits.
-    pub fn has_room(&mut self) -> bool {
+    pub(crate) fn has_room(&mut self) -> bool {
         if self.library.is_full() {
             self.tidy();
         }
         !self.library.is_full()
     }
 
+    /// Drops the frames and file names that are no longer needed.
+    pub(super) fn free_memory(&mut self) {
+        self.tidy();
+        self.forget_played();
+        let programme = self.engine.node.programme();
+        let listed = programme.list().tracks();
+        let own = self.engine.node.own_tracks();
+        let own: BTreeSet<TrackId> = own.chain(listed.iter().map(|track| track.id)).collect();
+        self.files.retain(|track, _| own.contains(track));
+        let held = listed.iter().filter(|track| !track.hints.is_unencoded);
+        let mut needed: BTreeSet<TrackId> = held.map(|track| track.id).collect();
+        needed.extend(
+            programme
+                .tracks_from(FrameIndex(0))
+                .map(|entry| entry.track),
+        );
+        needed.extend(programme.overlay().voices.iter().map(|voice| voice.id));
+        self.library.retain(|track| needed.contains(&track));
+    }
+
+    /// A node that is not a standby copies only while multicast fails, and keeps only what may still be requested.
+    fn forget_played(&mut self) {
+        let node = &self.engine.node;
+        if node.config().standby {
+            return;
+        }
+        let from = node.play_position().minus(programme::KEPT_FRAMES);
+        self.library.retain(|track| {
+            node.programme()
+                .tracks_from(from)
+                .any(|entry| entry.track == track)
+        });
+        if let Some((track, frame)) = node.first_needed() {
+            self.library.forget_before(track, frame);
+        }
+    }
+
     /// Drops what is needed least.
-    pub(super) fn tidy(&mut self) {
+    fn tidy(&mut self) {
         let kept = KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9);
         if self.library.bytes_held() <= kept {
             return;

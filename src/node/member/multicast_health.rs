@@ -5,138 +5,61 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use super::Member;
-use super::servers::{open_api, port_for_others};
-use crate::console::Console;
-use crate::node::session::{Left, Moved, Session};
-use lanradio_core::station::multicast_health::{Link, OutageKind, Output, Told};
-use lanradio_core::station::programme::KEPT_FRAMES;
+use super::{Member, Output};
+use crate::node::session::{Left, Moved};
+use crate::notice::Notice;
+use lanradio_core::station::multicast_health::{self, Link, OutageKind, Told};
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::at_port;
+use lanradio_wire::time::Instant;
 
 /// What usually keeps multicast from a machine that unicast reaches.
 const CULPRITS: &str = "check for a switch with IGMP snooping but no querier, Wi-Fi that blocks multicast, or a firewall";
 
 impl Member {
-    /// Looks how the interface is, if it is time to.
-    pub(super) fn attend_link(&mut self, session: &mut Session, console: &mut dyn Console) {
-        let multicast = &self.engine.multicast;
-        let hears_others = multicast.hears_others(session.clock.now());
-        if let Some((link, moved)) = session.poll_link(hears_others, console) {
-            self.take_note(moved, session, console);
-            let now = session.clock.now();
-            self.engine.multicast.set_link(link, now);
-        }
-    }
-
-    /// Does what helps to hear the others again, and tells.
-    pub(super) fn attend_multicast(
-        &mut self,
-        output: Output,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
+    pub(crate) fn handle_multicast(&mut self, output: multicast_health::Output) {
+        use multicast_health::Output::{Ask, Call, Rejoin, Renew, Seek, Tell};
         match output {
-            Output::Rejoin => {
-                let moved = session.rejoin(console);
-                self.take_note(moved, session, console);
-            }
-            Output::Renew => session.sockets.renew(),
-            Output::Tell(told) => self.tell_multicast(told, session, console),
-            // The engine has seen to the rest.
-            Output::Call | Output::Seek | Output::Ask { .. } => {}
+            Rejoin => self.emit(Output::Rejoin),
+            Renew => self.emit(Output::Renew),
+            Tell(told) => self.report_multicast(told),
+            // The engine has handled these.
+            Call | Seek | Ask { .. } => {}
         }
     }
 
-    /// This node is somewhere else now, if `moved` says so.
-    fn take_note(
-        &mut self,
-        moved: Option<Moved>,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) {
-        let (Some(moved), now) = (moved, session.clock.now()) else {
-            return;
+    /// Handles a change of interface or address, which [`Member::network`] already shows.
+    pub(crate) fn handle_moved(&mut self, moved: &Moved, now: Instant) {
+        let Some(left) = &moved.left else {
+            return (self.engine.multicast).handle_moved(moved.remade, moved.address, now);
         };
-        if let Some(left) = &moved.left {
-            self.engine.multicast.handle_network(now);
-            if left.was_loopback {
-                self.engine.node.handle_network(now);
-            }
-            let here = session.sockets.interface();
-            let to = (!here.loopback).then_some((&*here.name, session.sockets.local_addr().ip()));
-            let text = text_of_move(left, to);
-            console.note(&text);
-            session.events.warning(&text);
-        } else {
-            (self.engine.multicast).handle_moved(moved.remade, moved.address, now);
+        self.engine.multicast.handle_network(now);
+        if left.was_loopback {
+            self.engine.node.handle_network(now);
         }
-        self.move_api(session, console);
+        let here = &self.network;
+        let to = (!here.is_loopback).then_some((&*here.interface, here.addr.ip()));
+        self.notify(Notice::Recovered(text_of_move(left, to)));
     }
 
-    /// Others look for the node API at the address that this node's packets come from.
-    fn move_api(&mut self, session: &Session, console: &mut dyn Console) {
-        let own = session.sockets.local_addr();
-        // An IPv6 address of one link is another one on an interface that was made anew.
-        let is_elsewhere = at_port(self.server.local_addr(), own.port()) != own;
-        if self.http.is_none() && is_elsewhere {
-            let (servers, port) = (&self.servers, session.group.port());
-            match open_api(servers, self.http, own, port, self.handle.clone()) {
-                Ok(server) => {
-                    for (reason, count) in self.server.refusals() {
-                        *self.refused_before.entry(reason).or_default() += count;
-                    }
-                    self.server = server;
-                }
-                Err(error) => console.detail(&error.to_string()),
-            }
-        }
-        let port = port_for_others(self.server.local_addr(), own.ip());
-        self.engine.node.set_http_port(port);
-    }
-
-    /// A node that is no standby and copies while it is deaf keeps of what was played only what may still be asked for.
-    pub(super) fn forget_played(&mut self) {
-        if self.engine.node.config().standby {
-            return;
-        }
-        let programme = self.engine.node.programme();
-        let from = self.engine.node.play_position().minus(KEPT_FRAMES);
-        self.library.retain(|track| {
-            programme
-                .tracks_from(from)
-                .any(|entry| entry.track == track)
-        });
-        if let Some((track, k)) = self.engine.node.first_needed() {
-            self.library.forget_before(track, k);
-        }
-    }
-
-    /// Tells people and scripts.
-    fn tell_multicast(&self, told: Told, session: &mut Session, console: &mut dyn Console) {
-        let leader = sanitize(self.engine.node.leader_name());
+    fn report_multicast(&mut self, told: Told) {
+        let (node, group) = (&self.engine.node, self.network.group);
+        let leader = sanitize(node.leader_name());
         let situation = Situation {
-            interface: session.interface(),
+            interface: &self.network.interface,
             leader: if leader.is_empty() {
                 "the sender"
             } else {
                 &leader
             },
-            media_port: session.group.port(),
-            family: if session.group.is_ipv4() {
-                "IPv4"
-            } else {
-                "IPv6"
-            },
-            fetches: !self.engine.node.config().sends && self.engine.node.may_fetch(),
+            media_port: group.port(),
+            family: if group.is_ipv4() { "IPv4" } else { "IPv6" },
+            fetches: !node.config().sends && node.may_fetch(),
         };
         let text = situation.text(told);
-        if matches!(told, Told::Again { .. } | Told::Back { .. }) {
-            console.note(&text);
-            session.events.warning(&text);
-        } else {
-            session.warn(console, &text);
-        }
+        self.notify(match told {
+            Told::Again { .. } | Told::Back { .. } => Notice::Recovered(text),
+            _ => Notice::Warning(text),
+        });
     }
 }
 

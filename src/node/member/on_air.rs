@@ -18,7 +18,7 @@ const MOST_BEHIND: u64 = KEPT_FRAMES / 2;
 
 impl Member {
     /// None while no station is known.
-    pub fn on_air(&self, wanted: Wanted, now: Instant) -> Option<OnAir> {
+    pub(super) fn on_air(&self, wanted: Wanted, now: Instant) -> Option<OnAir> {
         let node = &self.engine.node;
         let (plan, desk) = (node.programme(), Desk(&self.library, &self.mixer));
         // It plays on for a buffer after the station has ended, and needs no plan.

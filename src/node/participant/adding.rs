@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::Participant;
+use super::{Participant, Role};
 use crate::error::AppError;
 use lanradio_core::station::playlist::ListedTrack;
 use lanradio_sys::random;
@@ -103,11 +103,11 @@ impl Participant {
     /// # Errors
     /// If the system gives no random numbers, or nobody wants the songs.
     pub(super) fn has_added(&mut self) -> Result<bool, AppError> {
-        let Some(adding) = &mut self.adding else {
+        let Role::Add(adding) = &mut self.role else {
             return Ok(false);
         };
-        let (node, now) = (&mut self.member.engine.node, self.session.clock.now());
-        let waited = now.since(self.session.started);
+        let (node, now) = (&mut self.member.engine.node, self.now);
+        let waited = now.since(self.started);
         if adding.patience.is_some_and(|patience| waited > patience) {
             let why =
                 "none of the station's computers copied the music in time; see lanradio status";
@@ -164,7 +164,8 @@ impl Participant {
             }
         }
         let is_through = self
-            .source
+            .sources
+            .music
             .as_ref()
             .is_some_and(|source| !source.is_open() && source.tracks() > 0);
         if !is_through || node.is_asking() || !node.is_dispensable() {

@@ -2,292 +2,309 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
-use super::Participant;
-use crate::console::{Console, Kind, Status, title_of};
-use crate::monitor::events::{StatsState, stats_json};
+use super::{Participant, Phase, Role};
+use crate::console::{Kind, Status, title_of};
+use crate::monitor::events::StatsState;
 use crate::monitor::health_details::clock;
-use crate::monitor::listener_health::{audience, trouble};
+use crate::monitor::listener_health::{audience, silenced, trouble};
+use crate::notice::{Notice, Stats};
 use crate::output::device::feed::InStep;
-use crate::output::writer::Output;
 use lanradio_core::playout::Statistics;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::FRAME;
 use lanradio_wire::report::Report;
-use lanradio_wire::time::Instant;
 
-/// How often somebody who waits for the end is told how long it takes.
-const WAITS: Duration = Duration::from_secs(10);
+/// How often a node that waits to leave says why.
+const REMIND_EVERY: Duration = Duration::from_secs(10);
+/// With a shorter buffer, a takeover may be audible.
+const SAFE_BUFFER: Duration = Duration::from_millis(100);
 
-/// What was told once.
-#[derive(Debug, Default)]
-pub(super) struct Told {
-    /// That a song has been copied: more of them are details.
-    pub(super) song_copied: bool,
-    /// That all of them have been.
-    all_copied: bool,
-    /// When it was last said why it does not end yet.
-    pub(super) waiting_at: Option<Instant>,
-    /// How many stations there are to choose from.
-    pub(super) choices: usize,
-    /// That the buffer is short.
-    short: bool,
-    /// That somebody has paused the music.
-    paused: bool,
-    /// What plays, as a listener hears it.
-    pub(super) title: String,
+/// What reports say about the loudspeaker.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SpeakerState {
+    pub(crate) underruns: u64,
+    /// `None` while nothing plays.
+    pub(crate) in_step: Option<InStep>,
+    /// The device is missing, or the file cannot be written.
+    pub(crate) is_silent: bool,
 }
 
-impl Told {
-    pub(super) fn new(short: bool) -> Told {
-        Told {
-            short,
-            ..Told::default()
-        }
-    }
+/// What has been reported so far.
+#[derive(Debug, Default)]
+pub(super) struct Reported {
+    pub(super) song_copied: bool,
+    all_copied: bool,
+    short_buffer: bool,
+    paused: bool,
+    pub(super) waiting_hints: u8,
+    /// The song that a listener hears.
+    pub(super) title: String,
+    /// The same for the stream of another program.
+    pub(super) foreign_title: String,
+    /// The final counters are due once the player is flushed.
+    pub(super) owes_stats: bool,
 }
 
 impl Participant {
-    pub(super) fn every_second(&mut self, console: &mut dyn Console) {
-        self.session.look_after(console);
-        self.member.look_after(&mut self.session, console);
-        self.report();
-        self.judge_output(console);
-        if self.source.is_none()
-            && !self.heard
-            && let Some(text) = (self.waiting).line(
-                self.session.clock.now(),
-                &self.session,
-                self.member.engine.unplayable(),
-            )
-        {
-            console.note(&text);
-        }
-        self.tell_pause(console);
-        self.write_stats();
-        self.tell_all_copied(console);
-        if self.member.engine.node.is_leaving() {
-            self.tell_of_waiting(console);
-        } else if self.source.is_some() {
-            self.show_programme(console);
-        } else {
-            self.show_sound(console);
+    /// Warns if the configured buffer, or the most that it may adapt to, is too short for an inaudible takeover.
+    pub(crate) fn check_buffer(&mut self, buffer: Duration) {
+        if buffer < SAFE_BUFFER {
+            self.reported.short_buffer = true;
+            self.member.warn(
+                "with a buffer below 100ms, you may hear a short gap when the sender drops out and another computer takes over",
+            );
         }
     }
 
-    /// What others are told of this node.
-    pub(super) fn report(&mut self) {
+    /// Passes the live line to `show`, if there is one.
+    pub(crate) fn show_status(&self, show: impl FnOnce(&Status<'_>)) {
+        match self.role {
+            Role::Bridge(_) => {}
+            // The line would be in the way of the shell's prompt after a second Ctrl-C.
+            _ if self.member.engine.node.is_leaving() => {}
+            _ if self.role.sends() => self.show_sending(show),
+            _ if self.member.engine.selector.foreign().is_on_air() => self.show_foreign(show),
+            _ => self.show_listening(show),
+        }
+    }
+
+    pub(super) fn report_every_second(&mut self) {
+        self.report_to_leader();
+        self.check_adapted_buffer();
+        self.report_waiting();
+        self.report_pause();
+        self.report_stats();
+        self.report_all_copied();
+        self.remind_of_leaving();
+    }
+
+    /// A listener that has tuned in reports at once, so that the leader need not wait a second to count it.
+    pub(super) fn report_when_tuned_in(&mut self) {
+        let player = self.member.engine.selector.player();
+        let station = player.map(|player| player.station());
+        if std::mem::replace(&mut self.tuned_to, station) != station && station.is_some() {
+            self.report_to_leader();
+        }
+    }
+
+    fn report_to_leader(&mut self) {
         let statistics = self.statistics();
-        let lately = self.recent.update(&statistics, self.session.clock.now());
-        let output = self.speaker.as_ref().map(|speaker| &speaker.output);
-        let lately = output.map_or(lately, |output| output.heard(lately));
+        let mut lately = self.recent.update(&statistics, self.now);
+        if self.speaker.is_some_and(|speaker| speaker.is_silent) {
+            lately = silenced(lately);
+        }
         let player = self.member.engine.selector.player();
         let jitter_us = player.map_or(0, |player| player.jitter_us());
-        let buffer = match &self.source {
-            Some(_) => Some(self.buffer()),
-            None => player.map(|player| player.buffer()),
+        let buffer = match self.role.sends() {
+            true => Some(self.buffer()),
+            false => player.map(|player| player.buffer()),
         };
-        let in_step = player.and(output).and_then(Output::in_step);
-        self.member.engine.node.set_report(Report {
-            listens: output.is_some(),
+        let report = Report {
+            listens: self.speaker.is_some(),
             jitter_us: u32::try_from(jitter_us).unwrap_or(u32::MAX),
             buffer_ms: buffer.map_or(0, |buffer| buffer.as_millis() as u32),
             replica_percent: self.member.replica_percent(),
-            timing: in_step.map(InStep::timing),
+            timing: player.and(self.in_step()).map(InStep::timing),
             ..statistics.report(lately)
-        });
+        };
+        self.member.engine.node.set_report(report);
     }
 
-    /// What was counted since the start, by the players and by the output.
+    fn check_adapted_buffer(&mut self) {
+        let selector = &self.member.engine.selector;
+        let buffer = selector
+            .player()
+            .filter(|_| selector.adapts())
+            .map(|player| player.buffer());
+        if let Some(buffer) = buffer.filter(|buffer| *buffer < SAFE_BUFFER)
+            && !std::mem::replace(&mut self.reported.short_buffer, true)
+        {
+            self.member.warn(format!(
+                "the buffer is down to {} ms: below 100ms, you may hear a short gap during a takeover (--min-buffer \
+                 100ms prevents that)",
+                buffer.as_millis()
+            ));
+        }
+    }
+
+    pub(super) fn report_stats(&mut self) {
+        let (selector, node) = (&self.member.engine.selector, &self.member.engine.node);
+        let (player, foreign) = (selector.player(), selector.foreign());
+        let jitter_us = player.map_or(0, |player| player.jitter_us());
+        let heard = match player {
+            _ if self.role.sends() => Some((self.buffer(), jitter_us, node.followed_term())),
+            Some(player) => Some((player.buffer(), jitter_us, player.term())),
+            None => (foreign.is_on_air()).then(|| (foreign.buffer(), foreign.jitter_us(), None)),
+        };
+        let in_step = self.in_step();
+        let state = heard.map_or_else(StatsState::default, |(buffer, jitter_us, term)| {
+            StatsState {
+                buffer_ms: buffer.as_millis() as u64,
+                jitter_ms: jitter_us as f64 / 1000.0,
+                drift_ppm: in_step.map(|in_step| in_step.drift_ppm),
+                sync_us: in_step.map(|in_step| in_step.error_us),
+                term,
+            }
+        });
+        self.member.notify(Notice::Stats(Box::new(Stats {
+            statistics: self.statistics(),
+            state,
+            sending: self
+                .role
+                .sends()
+                .then(|| (node.frames_sent(), node.skipped())),
+        })));
+    }
+
+    /// The counters since the start, including the loudspeaker's.
     fn statistics(&self) -> Statistics {
         let mut statistics = self.member.statistics();
-        let output = self.speaker.as_ref().map(|speaker| &speaker.output);
-        statistics.underruns += output.map_or(0, Output::underruns);
+        statistics.underruns += self.speaker.map_or(0, |speaker| speaker.underruns);
         statistics
     }
 
-    /// What is wrong with the sound: a device that is late, a disk that is full, or a buffer that adapts and has become so short that a
-    /// takeover is heard, which adapting does not foresee. Each is said once.
-    fn judge_output(&mut self, console: &mut dyn Console) {
-        let Some(speaker) = &mut self.speaker else {
-            return;
-        };
-        let selector = &self.member.engine.selector;
-        let adapting = selector.player().filter(|_| selector.adapts());
-        if let Some(player) = adapting.filter(|_| !self.told.short) {
-            self.told.short = (self.session).judge_adapted_buffer(player.buffer(), console);
-        }
-        (speaker.output).judge(selector.player(), &mut self.session, console);
-        if let Some(text) = speaker.output.poll_failure() {
-            self.session.warn(console, &text);
-        }
-    }
-
-    pub(super) fn write_stats(&mut self) {
-        let statistics = self.statistics();
-        let (selector, node) = (&self.member.engine.selector, &self.member.engine.node);
-        let (player, foreign) = (selector.player(), selector.foreign());
-        let jitter_us = player.map(|player| player.jitter_us());
-        let foreign = foreign
-            .is_on_air()
-            .then(|| (foreign.buffer(), foreign.jitter_us()));
-        let heard = match &self.source {
-            Some(_) => Some((self.buffer(), jitter_us.unwrap_or_default())),
-            None => player
-                .map(|player| player.buffer())
-                .zip(jitter_us)
-                .or(foreign),
-        };
-        let term = match &self.source {
-            Some(_) => node.followed_term(),
-            None => player.and_then(|player| player.term()),
-        };
-        let in_step = self.in_step();
-        let state = heard.map_or_else(StatsState::default, |(buffer, jitter_us)| StatsState {
-            buffer_ms: buffer.as_millis() as u64,
-            jitter_ms: jitter_us as f64 / 1000.0,
-            drift_ppm: in_step.map(|in_step| in_step.drift_ppm),
-            sync_us: in_step.map(|in_step| in_step.error_us),
-            term,
-        });
-        let mut stats = stats_json(&statistics, state);
-        if self.source.is_some() {
-            stats["sent"] = json!(node.frames_sent());
-            stats["skipped"] = json!(node.skipped());
-        }
-        self.session.events.write("stats", stats);
-    }
-
-    /// How well what is heard here is in step.
     fn in_step(&self) -> Option<InStep> {
-        let speaker = self.speaker.as_ref();
-        speaker.and_then(|speaker| speaker.output.in_step())
+        self.speaker?.in_step
     }
 
-    /// Says that somebody has paused the music, and when it goes on.
-    fn tell_pause(&mut self, console: &mut dyn Console) {
+    fn report_pause(&mut self) {
         let node = &self.member.engine.node;
-        if node.followed_term().is_none() {
-            self.told.paused = false;
-            return;
+        let is_on_air = node.followed_term().is_some();
+        let paused = is_on_air && node.programme().wishes().paused;
+        if std::mem::replace(&mut self.reported.paused, paused) != paused && is_on_air {
+            self.member.notify(Notice::Paused(paused));
         }
-        let paused = node.programme().wishes().paused;
-        if std::mem::replace(&mut self.told.paused, paused) == paused {
-            return;
-        }
-        let fields = json!({ "paused": paused });
-        self.session.events.write("paused", fields);
-        console.note(match paused {
-            true => "paused (resume with lanradio play)",
-            false => "resumed",
-        });
     }
 
-    fn tell_all_copied(&mut self, console: &mut dyn Console) {
-        let Some(source) = &self.source else { return };
-        let is_through = !source.is_open() && self.told.song_copied && source.tracks() > 1;
-        if is_through
-            && !self.told.all_copied
-            && (self.member.engine.node)
-                .unsafe_music(&self.member.library)
-                .is_zero()
+    fn report_all_copied(&mut self) {
+        let songs = self
+            .sources
+            .music
+            .as_ref()
+            .map_or(0, |music| music.tracks());
+        let reported = &self.reported;
+        if songs > 1
+            && reported.song_copied
+            && !reported.all_copied
+            && self.still_to_copy().is_none()
         {
-            self.told.all_copied = true;
-            console.note(&format!("all {} songs are copied", source.tracks()));
+            self.reported.all_copied = true;
+            self.member.note(format!("all {songs} songs are copied"));
         }
     }
 
-    /// There is no live line then: it would be in the way of the next prompt, if Ctrl-C is pressed again.
-    fn tell_of_waiting(&mut self, console: &mut dyn Console) {
-        let now = self.session.clock.now();
-        let told = self.told.waiting_at.get_or_insert(now);
-        if now.since(*told) < WAITS {
-            return;
+    fn remind_of_leaving(&mut self) {
+        if let Phase::Leaving { reminded_at, .. } = &mut self.phase
+            && self.now.since(*reminded_at) >= REMIND_EVERY
+            && self.member.engine.node.is_leaving()
+        {
+            *reminded_at = self.now;
+            let reason = self.still_to_copy();
+            let reason = reason
+                .as_deref()
+                .unwrap_or("the other computers are not ready yet");
+            (self.member).note(format!("{reason}; press Ctrl-C again to leave now"));
         }
-        *told = now;
-        let still = self
-            .still_to_copy()
-            .unwrap_or_else(|| "the other computers are not ready yet".into());
-        console.note(&format!("{still}; press Ctrl-C again to leave now"));
     }
 
     /// What would be lost if this node left now.
     pub(super) fn still_to_copy(&self) -> Option<String> {
-        if self.source.as_ref().is_some_and(|source| source.is_open()) {
+        if self
+            .sources
+            .music
+            .as_ref()
+            .is_some_and(|music| music.is_open())
+        {
             return Some("not all songs have been copied yet".into());
         }
         let music = self.member.engine.node.unsafe_music(&self.member.library);
-        let music = (!music.is_zero()).then(|| clock(music));
-        music.map(|music| format!("{music} of music has not been copied yet"))
+        (!music.is_zero()).then(|| format!("{} of music has not been copied yet", clock(music)))
     }
 
-    /// The live line of who sends: what is on air.
-    fn show_programme(&mut self, console: &mut dyn Console) {
+    fn show_sending(&self, show: impl FnOnce(&Status<'_>)) {
         let node = &self.member.engine.node;
-        let (Some(playing), Some(source)) = (node.playing(), &self.source) else {
+        let Some(playing) = node.playing() else {
             return;
         };
-        let ahead = node.ready_ahead(&self.member.library);
-        console.status(&Status {
-            title: &sanitize(&title_of(&playing.title, &playing.artist)),
+        show(&Status {
+            title: &self.mark_pause(&sanitize(&title_of(&playing.title, &playing.artist))),
             position: playing.position,
             length: playing.duration,
             leader: &sanitize(node.leader_name()),
             next: node.next_title().unwrap_or_default(),
-            trouble: trouble(&node.report(), self.session.sockets.interface().wireless),
+            trouble: trouble(&node.report(), self.member.network.is_wireless),
             audience: audience(node),
             kind: Kind::Send {
                 sent: node.frames_sent(),
-                ahead: FRAME * ahead as u32,
-                encoded: !source.is_open(),
+                ahead: FRAME * node.ready_ahead(&self.member.library) as u32,
+                encoded: !self
+                    .sources
+                    .music
+                    .as_ref()
+                    .is_some_and(|music| music.is_open()),
                 sync_us: self.in_step().map(|in_step| in_step.error_us),
             },
         });
     }
 
-    /// The live line of who only listens: what is heard.
-    fn show_sound(&mut self, console: &mut dyn Console) {
+    fn show_listening(&self, show: impl FnOnce(&Status<'_>)) {
         let engine = &self.member.engine;
-        let (statistics, adapts) = (engine.statistics(), engine.selector.adapts());
-        let trouble = trouble(
-            &engine.node.report(),
-            self.session.sockets.interface().wireless,
-        );
-        let said = (&statistics, trouble.clone());
-        if (self.speaker.as_ref())
-            .is_some_and(|speaker| speaker.show_external(&engine.selector, said, console))
-        {
-            return;
-        }
         let player = (engine.selector.player()).filter(|player| !player.is_off_air());
-        // What is not heard yet is not worth a line.
-        let Some(player) = player.filter(|player| player.position().is_some()) else {
+        let Some((player, position)) = player.and_then(|player| Some((player, player.position()?)))
+        else {
             return;
         };
         let programme = engine.node.programme();
-        let heard = (player.position()).and_then(|index| programme.song_at(index));
-        let listed = heard.and_then(|(song, _)| programme.listed(song));
-        let length = match listed {
+        let heard = programme.song_at(position);
+        let length = match heard.and_then(|(song, _)| programme.listed(song)) {
             Some(listed) => listed.expected_frames(),
             None => player.track().and_then(|track| track.frames),
         };
         let position = heard.map(|(_, frames)| FRAME * frames as u32);
-        console.status(&Status {
-            title: &self.told.title,
+        show(&Status {
+            title: &self.mark_pause(&self.reported.title),
             position: position.or(player.track_position()).unwrap_or_default(),
             length: length.map(|frames| FRAME * frames as u32),
             leader: &sanitize(player.leader_name()),
             next: engine.node.next_title().unwrap_or_default(),
-            trouble,
+            trouble: trouble(&engine.node.report(), self.member.network.is_wireless),
             audience: audience(&engine.node),
             kind: Kind::Listen {
                 held: FRAME * player.buffered_frames() as u32,
                 buffer: player.buffer(),
-                adapts,
+                adapts: engine.selector.adapts(),
                 sync_us: self.in_step().map(|in_step| in_step.error_us),
-                statistics: &statistics,
+                statistics: &engine.statistics(),
             },
         });
+    }
+
+    fn show_foreign(&self, show: impl FnOnce(&Status<'_>)) {
+        let engine = &self.member.engine;
+        let foreign = engine.selector.foreign();
+        show(&Status {
+            title: &self.reported.foreign_title,
+            position: FRAME.saturating_mul(foreign.frames() as u32),
+            length: None,
+            leader: "",
+            next: "",
+            trouble: trouble(&engine.node.report(), self.member.network.is_wireless),
+            audience: None,
+            kind: Kind::Listen {
+                held: foreign.held(),
+                buffer: foreign.buffer(),
+                adapts: engine.selector.adapts(),
+                sync_us: None,
+                statistics: &engine.statistics(),
+            },
+        });
+    }
+
+    /// The title for the live line. [`Status`] is released, so it cannot gain a field for the pause.
+    fn mark_pause(&self, title: &str) -> String {
+        match self.reported.paused && !self.member.engine.node.programme().is_live() {
+            true => format!("paused: {title}"),
+            false => title.into(),
+        }
     }
 }

@@ -7,13 +7,14 @@ use crossbeam_channel::TryRecvError;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::node::session::Session;
+use crate::notice::Notice;
 use crate::sources::live::capture::{Capture, Captured, Input, SINK};
-use crate::sources::live::format_guard::{Guess, Notice};
+use crate::sources::live::format_guard::{self, Guess};
 use crate::sources::live::sample_format::SampleFormat;
 use lanradio_core::station::node::CUSHION_FRAMES;
 use lanradio_media::live::LiveBuffer;
 use lanradio_wire::FRAME;
+use lanradio_wire::time::Instant;
 
 /// What people see in place of a song.
 const TITLE: &str = "Live";
@@ -74,17 +75,17 @@ impl LiveSource {
     }
 
     /// Nothing more of it is sent.
-    pub(crate) fn end(&mut self, member: &mut Member, session: &Session) {
+    pub(crate) fn end(&mut self, member: &mut Member, now: Instant) {
         self.state = State::Over;
         (self.capture, self.failure) = (None, None);
-        member.engine.node.set_live(None, session.clock.now());
+        member.engine.node.set_live(None, now);
         member.engine.node.set_staying(false);
     }
 
     /// Somebody does not want to hear it.
-    pub(crate) fn skip(&mut self, member: &mut Member, session: &Session) {
+    pub(crate) fn skip(&mut self, member: &mut Member, now: Instant) {
         match (self.input.is_named_pipe(), self.state) {
-            (false, _) => self.end(member, session),
+            (false, _) => self.end(member, now),
             (true, State::Flowing) => self.state = State::Skipped,
             (true, _) => self.state = State::Waiting,
         }
@@ -94,17 +95,20 @@ impl LiveSource {
     ///
     /// # Errors
     /// If the input has ended or failed before its first sample.
-    pub(crate) fn feed(
+    pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
+        let mut notices = Vec::new();
+        let outcome = self.take_samples(member, &mut notices, now);
+        notices.into_iter().for_each(|notice| member.notify(notice));
+        outcome
+    }
+
+    fn take_samples(
         &mut self,
         member: &mut Member,
-        session: &mut Session,
-        console: &mut dyn Console,
+        notices: &mut Vec<Notice>,
+        now: Instant,
     ) -> Result<(), AppError> {
-        let (node, buffer, now) = (
-            &mut member.engine.node,
-            &mut member.mixer.get_mut().live,
-            session.clock.now(),
-        );
+        let (node, buffer) = (&mut member.engine.node, &mut member.mixer.get_mut().live);
         // It goes on for a cover horizon after it was ended. Behind the live sound of another node, it has had its time.
         let is_played = |buffer: &LiveBuffer| {
             buffer.pace.held() <= FRAME * (CUSHION_FRAMES as u32 - 1) || node.term().is_none()
@@ -133,19 +137,21 @@ impl LiveSource {
                     );
                     (self.state, self.has_sounded) = (State::Flowing, true);
                     if self.failure.take().is_some() {
-                        console.note("the input is back");
+                        notices.push(Notice::Note("the input is back".into()));
                     }
                 }
                 Ok(Captured::Samples(samples, arrived)) => buffer
                     .iter_mut()
                     .for_each(|buffer| buffer.push(&samples, arrived)),
-                Ok(Captured::Format(Notice::Muted(guess))) => {
-                    session.warn(console, &muted_warning(self.format, guess))
+                Ok(Captured::Format(format_guard::Notice::Muted(guess))) => {
+                    notices.push(Notice::Warning(muted_warning(self.format, guess)))
                 }
-                Ok(Captured::Format(Notice::Unmuted)) => console.note(&format!(
-                    "the live input is {} again, and is no longer muted",
-                    self.format
-                )),
+                Ok(Captured::Format(format_guard::Notice::Unmuted)) => {
+                    notices.push(Notice::Note(format!(
+                        "the live input is {} again, and is no longer muted",
+                        self.format
+                    )))
+                }
                 Ok(Captured::Closed) if self.state == State::Skipped => self.state = State::Waiting,
                 Ok(Captured::Closed) => {
                     if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Flowing) {
@@ -158,12 +164,10 @@ impl LiveSource {
                 }
                 Ok(Captured::Failed(why)) => {
                     self.state = State::Waiting;
-                    if self.failure.replace(why.clone()).is_none() && !session.signals.stop_asked()
-                    {
-                        session.warn(
-                            console,
-                            &format!("{why}; there is no live sound until the input is back"),
-                        );
+                    if self.failure.replace(why.clone()).is_none() {
+                        notices.push(Notice::Warning(format!(
+                            "{why}; there is no live sound until the input is back"
+                        )));
                     }
                 }
                 Err(TryRecvError::Empty) => break,

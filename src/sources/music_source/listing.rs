@@ -5,11 +5,9 @@ use std::path::Path;
 use crossbeam_channel::TryRecvError;
 
 use super::{MusicSource, READY};
-use crate::console::Console;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::node::session::Session;
-use crate::sources::song_list::{self, Found};
+use crate::sources::song_list::Found;
 use lanradio_core::station::hints::Hints;
 use lanradio_core::station::playlist::MAX_TRACKS;
 use lanradio_media::track_encoder::{encoded_bytes_estimate, frames_of};
@@ -18,11 +16,7 @@ use lanradio_media::track_encoder::{encoded_bytes_estimate, frames_of};
 const SPARE_PLACES: usize = 96;
 
 impl MusicSource {
-    pub(super) fn list(
-        &mut self,
-        member: &mut Member,
-        (session, console): (&mut Session, &mut dyn Console),
-    ) -> Result<(), AppError> {
+    pub(super) fn list(&mut self, member: &mut Member) -> Result<(), AppError> {
         while self.pipe.is_none()
             && let Some(found) = &self.found
         {
@@ -70,14 +64,14 @@ impl MusicSource {
                 }
                 Ok(Found::Nothing(text)) => {
                     self.skipped += 1;
-                    session.warn(console, &text);
+                    member.warn(text);
                 }
                 Err(TryRecvError::Empty) => return Ok(()),
                 Err(TryRecvError::Disconnected) if self.laps_anew && !self.is_urgent => {
                     if !node.has_listed(READY, &member.library) {
                         self.songs.is_new = true;
                         self.songs.fallback.clear();
-                        self.found = Some(song_list::start(self.songs.clone())?);
+                        self.found = Some(self.workers.scan(self.songs.clone())?);
                     }
                     return Ok(());
                 }

@@ -6,9 +6,8 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use super::Member;
+use super::Driver;
 use super::servers::port_for_others;
-use crate::console::Console;
 use crate::discovery::mdns::Responder;
 use crate::node::session::Session;
 use lanradio_core::station::directory::LIST_EVERY;
@@ -32,10 +31,10 @@ pub(super) struct Publicity {
     responder: Option<((u32, IpAddr), Option<Responder>)>,
 }
 
-impl Member {
+impl Driver<'_> {
     /// Lists and announces the station if this node leads it and that is due, and takes it off when it is over.
-    pub(super) fn advertise(&mut self, session: &mut Session) {
-        let (node, now) = (&self.engine.node, session.clock.now());
+    pub(super) fn advertise(&mut self) {
+        let (node, now) = (&self.participant.member.engine.node, self.now());
         if !matches!(node.state(), Some(State::Playing | State::Idle)) {
             // After a hand-over it goes on, and is the successor's to announce.
             let has_ended = node.state().is_some() || node.followed_term().is_none();
@@ -46,17 +45,18 @@ impl Member {
                         ..listing
                     },
                     true,
-                    session,
+                    &mut self.session,
                 );
             }
             return;
         }
         let listed_at = self.publicity.listed.as_ref().map(|(_, at)| *at);
         let is_due = listed_at.is_none() || now >= self.publicity.announce_at;
-        if is_due || session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY) {
-            let listing = self.listing(session);
-            publish(&listing, is_due, session);
-            (self.publicity.listed, session.is_queried) = (Some((listing, now)), false);
+        if is_due || self.session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY)
+        {
+            let listing = self.listing();
+            publish(&listing, is_due, &mut self.session);
+            (self.publicity.listed, self.session.is_queried) = (Some((listing, now)), false);
         }
         if is_due {
             self.publicity.announce_at = now + LIST_EVERY;
@@ -64,8 +64,9 @@ impl Member {
     }
 
     /// Once a second: tells phones what there is here.
-    pub(super) fn offer_services(&mut self, session: &Session, console: &mut dyn Console) {
-        if !self.is_for_people || session.sockets.interface().loopback {
+    pub(super) fn offer_services(&mut self) {
+        let session = &self.session;
+        if !self.servers.is_for_people() || session.sockets.interface().loopback {
             self.publicity.responder = None;
             return;
         }
@@ -73,17 +74,17 @@ impl Member {
             session.sockets.interface(),
             session.sockets.local_addr().ip(),
         );
-        let (here, (instance, services)) = ((interface.index, address), self.services(session));
+        let (here, (instance, services)) = ((interface.index, address), self.services());
         self.publicity.responder.take_if(|(at, _)| *at != here);
         let (_, responder) = self.publicity.responder.get_or_insert_with(|| {
             let tell = |error| {
-                console.detail(&format!(
+                self.console.detail(&format!(
                     "phones will not discover this computer automatically: {error}"
                 ))
             };
             (
                 here,
-                Responder::start(&self.servers, interface, address)
+                Responder::start(&self.servers.event_loop, interface, address)
                     .map_err(tell)
                     .ok(),
             )
@@ -94,11 +95,13 @@ impl Member {
     }
 
     /// What the station is called; empty if nothing.
-    fn station_name<'a>(&self, session: &'a Session) -> &'a str {
+    fn station_name(&self) -> &str {
+        let session = &self.session;
         let listed = {
-            session
-                .directory
-                .name_of(session.group, self.engine.node.config().station)
+            session.directory.name_of(
+                session.group,
+                self.participant.member.engine.node.config().station,
+            )
         };
         // As its founder spelt it: players would take another spelling for another station.
         match (session.target.station.name(), listed) {
@@ -107,28 +110,34 @@ impl Member {
         }
     }
 
-    fn listing(&self, session: &Session) -> Listing {
-        let node = &self.engine.node;
+    fn listing(&self) -> Listing {
+        let session = &self.session;
+        let node = &self.participant.member.engine.node;
         let (title, artist) = node
             .playing()
             .map(|song| (song.title, song.artist))
             .unwrap_or_default();
         Listing {
-            name: clip(self.station_name(session), MAX_NAME_BYTES).into(),
+            name: clip(self.station_name(), MAX_NAME_BYTES).into(),
             group: session.group,
             station: node.config().station,
             leader: session.name.clone(),
             title: clip(&title, MAX_TEXT_BYTES).into(),
             artist: clip(&artist, MAX_TEXT_BYTES).into(),
-            listeners: u16::try_from(self.engine.listener_count()).unwrap_or(u16::MAX),
+            listeners: u16::try_from(self.participant.member.engine.listener_count())
+                .unwrap_or(u16::MAX),
             has_key: session.target.passphrase.is_some(),
             is_over: false,
         }
     }
 
-    fn services(&self, session: &Session) -> (String, Vec<Service>) {
-        let (node, own) = (&self.engine.node, session.sockets.local_addr().ip());
-        let name = sanitize(self.station_name(session));
+    fn services(&self) -> (String, Vec<Service>) {
+        let session = &self.session;
+        let (node, own) = (
+            &self.participant.member.engine.node,
+            session.sockets.local_addr().ip(),
+        );
+        let name = sanitize(self.station_name());
         let instance = format!(
             "{} on {}",
             if name.is_empty() { "lanradio" } else { &name },
@@ -146,18 +155,18 @@ impl Member {
             format!("role={role}"),
             format!("key={}", session.target.passphrase.is_some()),
         ];
-        let page = self.page.as_ref().unwrap_or(&self.server).local_addr();
+        let page = self.servers.page().local_addr();
         // The first one settles a conflict of names, so it is the one that is always there.
         let all = [
             ("_http._tcp.local", Some(page), vec!["path=/".into()]),
             (
                 "_lanradio._tcp.local",
-                node.followed_term().map(|_| self.server.local_addr()),
+                node.followed_term().map(|_| self.servers.api.local_addr()),
                 about,
             ),
             (
                 "_mpd._tcp.local",
-                self.mpd.as_ref().map(|mpd| mpd.local_addr()),
+                self.servers.mpd.as_ref().map(|mpd| mpd.local_addr()),
                 Vec::new(),
             ),
         ];

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use crossbeam_channel::{Receiver, bounded};
-use serde_json::json;
 
-use super::Member;
-use crate::console::Console;
+use super::Driver;
 use crate::error::AppError;
 use crate::event_loop;
+use crate::node::member::Member;
 use crate::node::session::Session;
+use crate::notice::Notice;
 use crate::outlets::icecast::{Mount, State};
 use lanradio_wire::NodeId;
 use lanradio_wire::control::Message;
@@ -24,7 +24,7 @@ const TRIES: u32 = 15;
 const ENDS: usize = 3;
 
 /// The connections, by their mounts.
-pub(super) type Running = BTreeMap<u64, Connection>;
+pub(super) type Connections = BTreeMap<u64, Connection>;
 
 pub(super) struct Connection {
     mount: Mount,
@@ -35,12 +35,13 @@ pub(super) struct Connection {
     _task: event_loop::Running,
 }
 
-impl Member {
+impl Driver<'_> {
     /// Relays the station from now on.
     ///
     /// # Errors
     /// If the address is too long to be told to standbys.
-    pub fn begin_relay(&mut self, mount: &Mount, session: &Session) -> Result<(), AppError> {
+    pub(crate) fn begin_relay(&mut self, mount: &Mount) -> Result<(), AppError> {
+        let session = &self.session;
         let target = target_of(mount, session.node, session);
         if target.len() > MAX_TARGET_BYTES {
             return Err(AppError::Refused(format!(
@@ -66,15 +67,18 @@ impl Member {
     }
 
     /// After Ctrl-C, tells the standbys not to go on with what this node was started for. A computer that shuts down has dropped out.
-    pub fn end_relay(&mut self, session: &mut Session, console: &mut dyn Console) {
+    pub(super) fn end_relays(&mut self) {
+        let session = &mut self.session;
         for own in self
+            .participant
+            .member
             .engine
             .relays
             .own()
             .filter(|own| own.origin == own.node)
         {
             if !session.signals.was_typed() {
-                return console.note("a standby takes over the relay; to end it, start lanradio relay again and press Ctrl-C");
+                return self.console.note("a standby takes over the relay; to end it, start lanradio relay again and press Ctrl-C");
             }
             let message = Message::Relaying(Relaying {
                 ends: true,
@@ -88,20 +92,18 @@ impl Member {
     ///
     /// # Errors
     /// If the server refuses the password that this node was started with.
-    pub fn relay(
-        &mut self,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) -> Result<(), AppError> {
-        let (relays, now) = (&mut self.engine.relays, session.clock.now());
+    pub(super) fn run_relays(&mut self) -> Result<(), AppError> {
+        let (session, member) = (&self.session, &mut self.participant.member);
+        let now = session.clock.now();
         self.relays.retain(|name, connection| {
-            connection.origin.is_some() || relays.own().any(|own| own.mount == *name)
+            connection.origin.is_some() || member.engine.relays.own().any(|own| own.mount == *name)
         });
         for (name, connection) in &mut self.relays {
             let Ok(state) = connection.states.try_recv() else {
                 continue;
             };
-            connection.tell(&state, session, console)?;
+            connection.report(&state, member)?;
+            let relays = &mut member.engine.relays;
             match (&connection.origin, state) {
                 // Only a password that is right takes the place of one that standbys have.
                 (Some(own), State::Connected | State::Taken) => relays.begin(own.clone(), now),
@@ -109,6 +111,7 @@ impl Member {
                 _ => {}
             }
         }
+        let relays = &mut member.engine.relays;
         for (name, Connection { mount, .. }) in &self.relays {
             relays.retarget(*name, |origin| target_of(mount, origin, session));
         }
@@ -124,9 +127,10 @@ impl Member {
     }
 
     fn connect(&mut self, name: u64, mount: Mount, origin: Option<Relaying>) {
-        let ((to, states), node, server) = (bounded(8), self.handle.clone(), mount.clone());
+        let ((to, states), node, server) = (bounded(8), self.servers.handle.clone(), mount.clone());
         let task = self
             .servers
+            .event_loop
             .run(|| server.relay(node, move |state| _ = to.try_send(state)));
         self.relays.insert(
             name,
@@ -167,12 +171,7 @@ fn mount_of(said: &Relaying, session: &Session) -> Option<Mount> {
 }
 
 impl Connection {
-    fn tell(
-        &mut self,
-        state: &State,
-        session: &mut Session,
-        console: &mut dyn Console,
-    ) -> Result<(), AppError> {
+    fn report(&mut self, state: &State, member: &mut Member) -> Result<(), AppError> {
         let mount = self.mount.to_string();
         let why = match state {
             State::Connected => None,
@@ -186,18 +185,13 @@ impl Connection {
             State::Failed(why) => Some(why.as_str()),
         };
         self.failures = why.map_or(0, |_| self.failures + 1);
-        match why {
-            None => console.note(&format!("relaying to http://{mount}")),
-            Some(why) if self.failures == 1 => session.warn(
-                console,
-                &format!("cannot relay to {mount}: {why}; trying again"),
-            ),
-            Some(_) => return Ok(()),
+        if self.failures <= 1 {
+            if let Some(why) = why {
+                member.warn(format!("cannot relay to {mount}: {why}; trying again"));
+            }
+            let failure = why.map(str::to_owned);
+            member.notify(Notice::Relay { mount, failure });
         }
-        session.events.write(
-            "relay",
-            json!({ "mount": mount, "connected": why.is_none(), "reason": why }),
-        );
         Ok(())
     }
 }

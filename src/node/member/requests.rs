@@ -1,0 +1,151 @@
+//! Authorisation and dispatch of the requests that reach this node by HTTP or MPD.
+
+use serde_json::json;
+
+use super::{Member, Output};
+use crate::control::answers::{self, content};
+use crate::control::error::RequestError;
+use crate::control::remotes::Control;
+use crate::control::request::{Answer, Request, RequestKind};
+use crate::control::view::NodeView;
+use crate::monitor::metrics;
+use crate::sources::upload::uploads::Place;
+use lanradio_wire::command::Outcome;
+use lanradio_wire::time::Instant;
+
+impl Member {
+    /// Answers a request, now or once the leader has. `is_neighbour` tells whether the client is on one of this computer's networks.
+    pub(crate) fn handle_request(
+        &mut self,
+        mut request: Request,
+        is_neighbour: impl FnOnce() -> bool,
+        now: Instant,
+    ) {
+        let is_member = match self.network.has_passphrase {
+            true => request.has_key,
+            false => self
+                .engine
+                .may_add(request.from.ip(), self.network.addr.ip()),
+        };
+        let is_guest = self.control == Control::Guests && !is_member;
+        if !is_member && let Some(why) = self.objection(&request, is_guest, is_neighbour, now) {
+            return request.answer(Answer::Refused(RequestError::Forbidden(why)));
+        }
+        let node = &mut self.engine.node;
+        let answer = match &request.kind {
+            RequestKind::Change { .. } if node.followed_term().is_none() => {
+                Answer::Refused(RequestError::NothingOnAir)
+            }
+            &RequestKind::Change { number, change } => {
+                if node.handle_command(number, change, now) {
+                    return self.commands.push((number, request));
+                }
+                Answer::Refused(RequestError::TooManyCommands)
+            }
+            RequestKind::Volume {
+                number,
+                room,
+                change,
+            } => {
+                let here = Some(node.config().node);
+                match room.as_ref().map_or(here, |name| node.room_called(name)) {
+                    Some(room) if node.handle_volume(*number, room, *change, now) => {
+                        return self.commands.push((*number, request));
+                    }
+                    Some(_) => Answer::Refused(RequestError::TooManyCommands),
+                    None => Answer::Refused(RequestError::NoSuchRoom),
+                }
+            }
+            RequestKind::Upload(_) => {
+                if let RequestKind::Upload(mut upload) =
+                    std::mem::replace(&mut request.kind, RequestKind::MayUpload)
+                {
+                    if is_guest {
+                        upload.place = Place::End;
+                    }
+                    self.emit(Output::Upload(upload));
+                }
+                content(json!({}))
+            }
+            RequestKind::OnAir(wanted) => Answer::OnAir(self.on_air(*wanted, now)),
+            RequestKind::Metrics => Answer::Content {
+                kind: metrics::KIND,
+                bytes: metrics::text(&self.engine, self.statistics().rejected, now).into_bytes(),
+            },
+            kind => answers::answer(&mut self.view(now), kind),
+        };
+        let has_stopped =
+            matches!(request.kind, RequestKind::Stop) && !matches!(answer, Answer::Refused(_));
+        if has_stopped && self.engine.node.config().sends {
+            self.emit(Output::ReleasePorts);
+            return self.emit(Output::Answer(request, answer));
+        }
+        request.answer(answer);
+    }
+
+    /// The state that requests and notifications read.
+    pub(crate) fn view(&mut self, now: Instant) -> NodeView<'_> {
+        NodeView {
+            engine: &mut self.engine,
+            library: &self.library,
+            artwork: &self.artwork,
+            addr: self.network.addr,
+            page: self.network.page,
+            now,
+        }
+    }
+
+    /// Passes the leader's answer to the clients that wait for it. A refusal that no client waits for goes to the console.
+    pub(super) fn answer_command(&mut self, number: u64, outcome: Outcome) {
+        let waiting: Vec<_> = self
+            .commands
+            .extract_if(.., |(known, _)| *known == number)
+            .collect();
+        if let (true, Err(refusal)) = (waiting.is_empty(), outcome) {
+            self.note(refusal.to_string());
+        }
+        for (_, request) in waiting {
+            let answer = match outcome {
+                Ok(()) => content(json!({ "done": true })),
+                Err(refusal) => Answer::Refused(refusal.into()),
+            };
+            self.emit(Output::Answer(request, answer));
+        }
+    }
+
+    /// Why a client that is not a member may not make this request. Its address is all there is to go by.
+    fn objection(
+        &self,
+        request: &Request,
+        is_guest: bool,
+        is_neighbour: impl FnOnce() -> bool,
+        now: Instant,
+    ) -> Option<&'static str> {
+        let (from, own) = (request.from.ip(), self.network.addr.ip());
+        let may_stop = || self.engine.may_stop(from, own, now);
+        match request.kind {
+            RequestKind::Change { .. }
+            | RequestKind::Volume { .. }
+            | RequestKind::Stop
+            | RequestKind::Dismiss(_)
+            | RequestKind::MayAnnounce
+                if is_guest =>
+            {
+                Some("guests can only add songs; do this on a computer that sends or listens")
+            }
+            RequestKind::Change { .. }
+            | RequestKind::Volume { .. }
+            | RequestKind::MayUpload
+            | RequestKind::MayAnnounce
+            | RequestKind::Dismiss(_) => (!may_stop() && !is_neighbour()).then_some(
+                "only computers on the station's network can change the queue; run lanradio on one of them",
+            ),
+            RequestKind::Stop => (!may_stop()).then_some(
+                "only the station's computers and lanradio stop can end the music; run lanradio stop on the station's network",
+            ),
+            RequestKind::Append(_) => (!self.engine.may_add(from, own))
+                .then_some("only the station's computers can add music; run lanradio on one of them"),
+            _ => None,
+        }
+    }
+}

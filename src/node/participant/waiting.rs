@@ -1,0 +1,37 @@
+//! Hints for a listener that has not heard a station yet.
+
+use super::{Participant, SECOND};
+
+const TROUBLESHOOTING: &str = "still nothing on air. Is a sender running on the same network? Common causes: a firewall that blocks UDP, \
+ guest Wi-Fi, Docker without --network host, or a second network (choose one with --interface). Run \
+ lanradio doctor to find the cause";
+
+impl Participant {
+    /// Says where the listener waits after one second, and what may be wrong after ten.
+    pub(super) fn report_waiting(&mut self) {
+        let network = &self.member.network;
+        // In the last two cases something is on air, and a warning has said why it is not heard.
+        if self.role.sends() || self.has_heard || network.stranger.is_some() || network.must_choose
+        {
+            return;
+        }
+        let (waited, foreign) = (
+            self.now.since(self.started),
+            self.member.engine.unplayable(),
+        );
+        let hint = match self.reported.waiting_hints {
+            0 if waited >= SECOND => format!(
+                "nothing is on air yet; waiting for a station on {} ({})",
+                network.interface, network.group
+            ),
+            1 if waited >= SECOND * 10 && foreign > 0 => format!(
+                "another program is sending to this group, but lanradio cannot play it: the stream must be Opus \
+                 over RTP with a payload type from 96 to 127 ({foreign} packets so far)"
+            ),
+            1 if waited >= SECOND * 10 => TROUBLESHOOTING.into(),
+            _ => return,
+        };
+        self.reported.waiting_hints += 1;
+        self.member.note(hint);
+    }
+}

@@ -1,0 +1,332 @@
+//! What a running node reports, and how each report reads on the console and in the event file.
+//!
+//! Nodes emit a [`Notice`] and know neither destination, so a line and its event cannot drift apart.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::console::title_of;
+use crate::monitor::absences;
+use crate::monitor::events::{StatsState, stats_json, term_json};
+use crate::monitor::health_details::clock;
+use crate::output::device::speaker::DeviceNews;
+use lanradio_core::playout::Statistics;
+use lanradio_core::station::attendance::Change;
+use lanradio_sys::clock::Clock;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::room::Volume;
+use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
+
+/// One report. `docs/events-and-api.md` describes the events and their fields.
+#[derive(Clone, Debug)]
+pub(crate) enum Notice {
+    /// A line for the console only.
+    Note(String),
+    /// The same, shown with `-v`.
+    Detail(String),
+    /// Something is wrong, and the node continues.
+    Warning(String),
+    /// The network has recovered or changed. Scripts get this as a `warning`, like the trouble itself.
+    Recovered(String),
+    /// A station is on air. The stream of another program has no term.
+    OnAir {
+        station: StationId,
+        term: Option<Term>,
+    },
+    Leader {
+        term: Term,
+        reason: &'static str,
+    },
+    /// Playback has begun, this long after the start of the program.
+    TunedIn {
+        frame: u64,
+        after: Duration,
+    },
+    Track {
+        title: String,
+        artist: String,
+        album: Option<String>,
+        /// The path of its artwork in the HTTP API.
+        cover: Option<String>,
+        first_frame: FrameIndex,
+    },
+    OffAir {
+        reason: &'static str,
+    },
+    Paused(bool),
+    Volume(Volume),
+    /// Other nodes hold all of a song that this node sends.
+    Safe {
+        track: TrackId,
+        title: String,
+        artist: String,
+        nodes: usize,
+        other_computers: usize,
+        /// Only the first such song is worth a line without `-v`.
+        is_first: bool,
+    },
+    /// The progress of this node's copy of a song.
+    Replica {
+        track: TrackId,
+        held: u64,
+        total: u64,
+        complete: bool,
+        bytes: u64,
+    },
+    Stats(Box<Stats>),
+    Device {
+        news: DeviceNews,
+        was_missing: bool,
+        /// How the command can do without the device.
+        remedy: &'static str,
+    },
+    /// A connection to an Icecast server is up, or has failed for this reason.
+    Relay {
+        mount: String,
+        failure: Option<String>,
+    },
+    /// A listener has joined, left, gone missing or returned.
+    Attendance(Change),
+    Covering {
+        frame: FrameIndex,
+    },
+    CoverEnd {
+        frame: FrameIndex,
+        sent: u64,
+    },
+    TookOver {
+        term: Term,
+        frame: FrameIndex,
+        silence: Duration,
+    },
+    Solo {
+        frame: FrameIndex,
+    },
+    SteppedDown {
+        reason: &'static str,
+    },
+    HandedOver {
+        to: NodeId,
+        frame: FrameIndex,
+    },
+}
+
+/// The counters that a node reports once a second.
+#[derive(Clone, Debug)]
+pub(crate) struct Stats {
+    pub(crate) statistics: Statistics,
+    pub(crate) state: StatsState,
+    /// A sender's frames: sent, and skipped.
+    pub(crate) sending: Option<(u64, u64)>,
+}
+
+/// A line for the console, by its importance.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Line {
+    Detail(String),
+    Note(String),
+    Warning(String),
+}
+
+impl Notice {
+    /// The line for the console, if people need one. `wall` gives the time of day.
+    pub(crate) fn line(&self, wall: Clock) -> Option<Line> {
+        use Line::{Detail, Note, Warning};
+        Some(match self {
+            Notice::Note(text) | Notice::Recovered(text) => Note(text.clone()),
+            Notice::Detail(text) => Detail(text.clone()),
+            Notice::Warning(text) => Warning(text.clone()),
+            Notice::Track { title, artist, .. } => {
+                Note(format!("now playing: {}", title_of(title, artist)))
+            }
+            Notice::OffAir { reason } => Note(off_air(reason).into()),
+            Notice::Paused(true) => Note("paused (resume with lanradio play)".into()),
+            Notice::Paused(false) => Note("resumed".into()),
+            Notice::Volume(volume) if volume.is_muted => Note("muted".into()),
+            Notice::Volume(volume) => Note(format!("volume {} %", volume.percent)),
+            Notice::Safe { title, artist, other_computers, is_first, .. } => {
+                let holders = match other_computers {
+                    0 => "another program on this computer".into(),
+                    1 => "1 other computer".into(),
+                    count => format!("{count} other computers"),
+                };
+                let text = format!("{}: copied to {holders}", title_of(title, artist));
+                if *is_first { Note(text) } else { Detail(text) }
+            }
+            Notice::Device { news, was_missing, remedy } => device_line(news, *was_missing, remedy),
+            Notice::Relay { mount, failure: None } => Note(format!("relaying to http://{mount}")),
+            Notice::Attendance(change) => attendance_line(change, wall),
+            Notice::Covering { frame } => {
+                Detail(format!("the sender is silent: covering for it from frame {frame}"))
+            }
+            Notice::CoverEnd { frame, sent } => {
+                Detail(format!("covered {sent} frames for the sender, up to frame {frame}"))
+            }
+            Notice::TookOver { .. } => Note("this computer sends the music now".into()),
+            Notice::Solo { .. } => Note("no other computer is left; continuing alone".into()),
+            Notice::SteppedDown { .. } => Note("this computer no longer sends the music".into()),
+            Notice::HandedOver { .. } => Note(
+                "another computer has taken over, and the music continues (lanradio stop ends it for everybody)".into(),
+            ),
+            Notice::OnAir { .. }
+            | Notice::Leader { .. }
+            | Notice::TunedIn { .. }
+            | Notice::Replica { .. }
+            | Notice::Relay { .. }
+            | Notice::Stats(_) => return None,
+        })
+    }
+
+    /// The name and the fields of the event, if scripts need one.
+    pub(crate) fn event(&self, wall: Clock) -> Option<(&'static str, Value)> {
+        Some(match self {
+            Notice::Note(_) | Notice::Detail(_) => return None,
+            Notice::Warning(text) | Notice::Recovered(text) => ("warning", json!({ "text": text })),
+            Notice::OnAir { station, term } => (
+                "on_air",
+                json!({ "station": station.to_string(), "term": term.map(term_json) }),
+            ),
+            Notice::Leader { term, reason } => (
+                "leader",
+                json!({ "term": term_json(*term), "leader": term.leader.to_string(), "reason": reason }),
+            ),
+            Notice::TunedIn { frame, after } => (
+                "tuned_in",
+                json!({ "frame": frame, "ms": after.as_millis() as u64 }),
+            ),
+            Notice::Track {
+                title,
+                artist,
+                album,
+                cover,
+                first_frame,
+            } => (
+                "track",
+                json!({ "title": title, "artist": artist, "album": album, "cover": cover, "first_frame": first_frame.0 }),
+            ),
+            Notice::OffAir { reason } => ("off_air", json!({ "reason": reason })),
+            Notice::Paused(paused) => ("paused", json!({ "paused": paused })),
+            Notice::Volume(volume) => (
+                "volume",
+                json!({ "percent": volume.percent, "muted": volume.is_muted }),
+            ),
+            Notice::Safe {
+                track,
+                title,
+                artist,
+                nodes,
+                ..
+            } => (
+                "safe",
+                json!({ "track": track.to_string(), "title": title, "artist": artist, "nodes": nodes }),
+            ),
+            Notice::Replica {
+                track,
+                held,
+                total,
+                complete,
+                bytes,
+            } => (
+                "replica",
+                json!({ "track": track.to_string(), "held": held, "total": total, "complete": complete, "bytes": bytes }),
+            ),
+            Notice::Stats(stats) => {
+                let mut fields = stats_json(&stats.statistics, stats.state);
+                if let Some((sent, skipped)) = stats.sending {
+                    (fields["sent"], fields["skipped"]) = (json!(sent), json!(skipped));
+                }
+                ("stats", fields)
+            }
+            Notice::Device { news, .. } => (
+                "device",
+                json!({ "state": news.state, "name": news.name, "reason": news.reason }),
+            ),
+            Notice::Relay { mount, failure } => (
+                "relay",
+                json!({ "mount": mount, "connected": failure.is_none(), "reason": failure }),
+            ),
+            Notice::Attendance(change) => attendance_event(change, wall),
+            Notice::Covering { frame } => ("covering", json!({ "frame": frame.0 })),
+            Notice::CoverEnd { frame, sent } => {
+                ("cover_end", json!({ "frame": frame.0, "sent": sent }))
+            }
+            Notice::TookOver {
+                term,
+                frame,
+                silence,
+            } => (
+                "took_over",
+                json!({ "term": term_json(*term), "frame": frame.0, "silence_ms": silence.as_millis() as u64 }),
+            ),
+            Notice::Solo { frame } => ("solo", json!({ "frame": frame.0 })),
+            Notice::SteppedDown { reason } => ("stepped_down", json!({ "reason": reason })),
+            Notice::HandedOver { to, frame } => (
+                "handed_over",
+                json!({ "to": to.to_string(), "frame": frame.0 }),
+            ),
+        })
+    }
+}
+
+fn off_air(reason: &str) -> &'static str {
+    match reason {
+        "ended" => "off air: the music is over",
+        "stopped" => "off air: somebody has stopped the music",
+        "left" => "off air: the sender has left, and no other computer could take over",
+        "source_lost" => {
+            "off air: the sender is gone, and no other computer has a copy of the rest"
+        }
+        _ => "off air",
+    }
+}
+
+fn device_line(news: &DeviceNews, was_missing: bool, remedy: &str) -> Line {
+    let name = &news.name;
+    match news.state {
+        "waiting" => Line::Warning(format!(
+            "no sound: {}; playback starts as soon as this is fixed ({remedy})",
+            news.reason.as_deref().unwrap_or(name)
+        )),
+        "lost" => Line::Warning(format!(
+            "no sound: the sound device {name} is gone; playback resumes as soon as the device is back"
+        )),
+        _ if was_missing => Line::Note(format!("there is sound again, on {name}")),
+        _ => Line::Detail(format!("playing on {name}")),
+    }
+}
+
+fn attendance_line(change: &Change, wall: Clock) -> Line {
+    match change {
+        Change::Joined(_, name) => Line::Detail(format!("{name} started listening")),
+        Change::Quit(_, name) | Change::Lost(_, name) => {
+            Line::Detail(format!("{name} stopped listening"))
+        }
+        Change::Missing(absence) => {
+            Line::Warning(absences::in_words(&absences::to_json(absence, wall)))
+        }
+        Change::Back(absence) => {
+            let after = clock(Duration::from_secs(absence.for_s.into()));
+            Line::Note(format!("{} is back after {after}", absence.name))
+        }
+    }
+}
+
+fn attendance_event(change: &Change, wall: Clock) -> (&'static str, Value) {
+    let left = |node: &NodeId, name: &str, reason: &str| {
+        (
+            "left",
+            json!({ "node": node.to_string(), "name": sanitize(name), "reason": reason }),
+        )
+    };
+    match change {
+        Change::Joined(node, name) => (
+            "joined",
+            json!({ "node": node.to_string(), "name": sanitize(name) }),
+        ),
+        Change::Quit(node, name) => left(node, name, "quit"),
+        Change::Lost(node, name) => left(node, name, "lost"),
+        Change::Missing(absence) => ("missing", absences::to_json(absence, wall)),
+        Change::Back(absence) => ("returned", absences::to_json(absence, wall)),
+    }
+}
