@@ -82,6 +82,9 @@ pub(super) fn run(
                 console,
             )
         }
+        Command::Announce(args) if args.cancel => {
+            queue::cancel_announcements(config, &target()?, console)
+        }
         Command::Announce(args) => {
             let speech = args.file.clone().map_or_else(
                 || Speech::Microphone(args.input.clone().unwrap_or_default()),
@@ -140,14 +143,15 @@ pub(super) fn run(
             print(&rooms::volume(config, &target()?, room, change, console)?)
         }
         Command::Status(args) => {
-            let Some(status) = Status::of(config, &target()?, console)? else {
-                return Ok(());
-            };
-            print(&status.text(match (args.json, verbose) {
+            let form = match (args.json, verbose) {
                 (true, _) => Form::Json,
                 (false, true) => Form::AllFigures,
                 (false, false) => Form::Table,
-            }))?;
+            };
+            let Some(status) = Status::for_form(config, &target()?, form, console)? else {
+                return Ok(());
+            };
+            print(&status.text(form))?;
             status.expect(args.expect.unwrap_or_default())
         }
         Command::Doctor(args) => {

@@ -114,6 +114,10 @@ pub(super) fn check_sources(
             _ => return Ok(()),
         },
         Command::Announce(args) => match &args.file {
+            _ if args.cancel && (args.file.is_some() || source("input") == Source::Typed) => {
+                "--cancel takes no FILE or --input; cancel first, and then announce again"
+            }
+            None if args.cancel => return Ok(()),
             None if args.input.is_none() => "name a recording (FILE), or speak with --input",
             Some(_) if source("input") == Source::Typed => {
                 "give either a FILE or --input, not both"

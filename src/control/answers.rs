@@ -2,27 +2,18 @@
 //!
 //! The HTTP server defines the routes; this module runs on the node's thread.
 
-use std::net::SocketAddr;
-
 use serde_json::{Value, json};
 
 use super::error::RequestError;
 use super::publisher;
+use super::status::status;
 use super::view::NodeView;
-use crate::control::news::ms_of;
 use crate::control::request::{Answer, RequestKind};
-use crate::monitor::absences;
-use crate::monitor::listener_health::report_json;
 use lanradio_core::station::Frames;
-use lanradio_core::station::hints::Hints;
-use lanradio_core::station::playlist::{ListedTrack, MAX_TRACKS};
-use lanradio_sys::clock::Clock;
-use lanradio_sys::terminal::sanitize;
+use lanradio_core::station::playlist::MAX_TRACKS;
+use lanradio_wire::TrackId;
 use lanradio_wire::apart::{BEGINNING, ENDING, pieces_of};
 use lanradio_wire::control::EndReason;
-use lanradio_wire::report::Report;
-use lanradio_wire::room::Volume;
-use lanradio_wire::{NodeId, TrackId};
 
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
 pub(crate) const PIECE_BYTES: usize = 256 << 10;
@@ -32,10 +23,17 @@ const JSON: &str = "application/json";
 pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
     let now = view.now;
     match kind {
-        RequestKind::Status => status(view),
+        RequestKind::Status { limit } => {
+            status(view, *limit).map_or_else(Answer::Refused, Answer::List)
+        }
         RequestKind::Dismiss(name) => dismiss(view, name.as_deref()),
         RequestKind::Programme => content(programme(view)),
-        RequestKind::Queue => queue(view),
+        RequestKind::Queue(selection) => with_queue(view, || {
+            Answer::List(publisher::queue(view).to_json(selection, now))
+        }),
+        RequestKind::Announcements => with_queue(view, || {
+            Answer::Announcements(publisher::announcements(&view.engine.node).collect())
+        }),
         RequestKind::Rooms => content(json!(publisher::rooms(&view.engine.node, view.page))),
         RequestKind::Cover(song) => cover(view, *song),
         RequestKind::Change { .. }
@@ -180,8 +178,8 @@ fn cover(view: &NodeView<'_>, song: TrackId) -> Answer {
     }
 }
 
-/// `GET /api/v1/queue`: the songs in their order, with those that were played and can be played again.
-fn queue(view: &NodeView<'_>) -> Answer {
+/// Calls `answer` if this node knows the queue.
+fn with_queue(view: &NodeView<'_>, answer: impl FnOnce() -> Answer) -> Answer {
     let node = &view.engine.node;
     if node.followed_term().is_none() {
         return Answer::Refused(RequestError::NoStation);
@@ -189,136 +187,5 @@ fn queue(view: &NodeView<'_>) -> Answer {
     if node.term().is_none() && !node.config().standby {
         return Answer::Refused(RequestError::NoQueueCopy);
     }
-    content(json!(publisher::queue(view)))
-}
-
-/// `GET /status`, which `status --json` prints as it is: what is on air, and how each node fares.
-fn status(view: &NodeView<'_>) -> Answer {
-    let (own, now) = (view.addr, view.now);
-    let node = &view.engine.node;
-    let station = (
-        node.followed_term(),
-        node.station_quorum(),
-        node.station_buffer(),
-    );
-    let (Some(term), Some(quorum), Some(buffer)) = station else {
-        return Answer::Refused(RequestError::NoStation);
-    };
-    let position = node.play_position();
-    let programme = node.programme();
-    let mut planned = programme.songs_from(position);
-    let paused = programme.wishes().paused;
-    let entry = if paused && !programme.is_live() {
-        None
-    } else {
-        planned.next()
-    };
-    let current = node.current_song();
-    let listed = current.and_then(|(song, frames)| Some((programme.listed(song)?, frames)));
-    let playing = match (listed, &entry) {
-        (Some((track, frames)), _) => Some((
-            &*track.title,
-            &*track.artist,
-            frames,
-            track.expected_frames(),
-        )),
-        // Of the first release's plans, and of songs that have left the list.
-        (None, Some(entry)) => {
-            let frames = position.since(entry.first);
-            Some((&*entry.title, &*entry.artist, frames, entry.frames))
-        }
-        (None, None) => None,
-    };
-    let playing = playing.map(|(title, artist, frames, length)| {
-        let song = json!({
-            "title": sanitize(title), "artist": sanitize(artist),
-            "position_ms": ms_of(frames), "duration_ms": length.map(ms_of),
-        });
-        view.artwork
-            .label(listed.map(|(track, _)| &track.hints), song)
-    });
-    let coming = |hints: Option<&Hints>, title: &str, artist: &str, frames: Option<u64>| {
-        let duration = frames.map(ms_of);
-        let song = json!({ "title": sanitize(title), "artist": sanitize(artist), "duration_ms": duration });
-        view.artwork.label(hints, song)
-    };
-    let planned = planned.map(|entry| {
-        let listed = programme.listed(entry.track);
-        let length = entry
-            .frames
-            .or(listed.and_then(ListedTrack::expected_frames));
-        coming(
-            listed.map(|listed| &listed.hints),
-            &entry.title,
-            &entry.artist,
-            length,
-        )
-    });
-    let waiting = programme
-        .list()
-        .waiting()
-        .skip(usize::from(paused && current.is_some()));
-    let waiting = waiting.map(|track| {
-        coming(
-            Some(&track.hints),
-            &track.title,
-            &track.artist,
-            track.expected_frames(),
-        )
-    });
-    let queue = planned.chain(waiting);
-    let me = node.config();
-    let heirs = node.roster().heirs();
-    let role = |id: NodeId, standby: bool| match (id == term.leader, standby) {
-        (true, _) => "leader",
-        (_, true) => "standby",
-        (_, false) => "listener",
-    };
-    let rank = |id: NodeId| heirs.iter().position(|heir| *heir == id);
-    let describe = |(id, name, addr): (NodeId, &str, SocketAddr),
-                    standby,
-                    report: Option<(Report, f64)>| {
-        let (report, age_s) = report.unzip();
-        let mut value = json!({
-            "id": id.to_string(), "name": sanitize(name), "addr": addr.to_string(), "role": role(id, standby), "rank": rank(id),
-        });
-        if let (Some(value), Value::Object(fares)) =
-            (value.as_object_mut(), report_json(report.as_ref(), age_s))
-        {
-            value.extend(fares);
-        }
-        value
-    };
-    let with_volume = |mut value: Value, volume: Option<Volume>| {
-        value["volume_percent"] = json!(volume.map(|volume| volume.percent));
-        value["muted"] = json!(volume.map(|volume| volume.is_muted));
-        value
-    };
-    let own = describe(
-        (me.node, &me.name, own),
-        me.standby,
-        Some((node.report(), 0.0)),
-    );
-    let own = with_volume(own, node.volume());
-    let leads = node.term().is_some();
-    let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
-    let others = others.map(|(id, peer)| {
-        // Reports are for the leader: what another one heard when it led is old.
-        let report = peer.report.filter(|_| leads);
-        let report = report.map(|(report, at)| (report, now.since(at).as_secs_f64()));
-        let value = describe((id, &peer.name, peer.addr), peer.standing.standby, report);
-        with_volume(value, peer.volume)
-    });
-    let missing = view
-        .engine
-        .attendance
-        .missing(now)
-        .map(|absence| absences::to_json(&absence, Clock::new()));
-    content(json!({
-        "station": me.station.to_string(), "name": node.leader_name(),
-        "term": crate::monitor::events::term_json(term), "leader": term.leader.to_string(), "quorum": quorum,
-        "buffer_ms": buffer.as_millis() as u64, "playing": playing, "paused": paused, "live": programme.is_live_at(position),
-        "announcements": programme.overlay().voices_from(position).count(), "queue": queue.collect::<Vec<_>>(),
-        "nodes": std::iter::once(own).chain(others).collect::<Vec<_>>(), "missing": missing.collect::<Vec<_>>(),
-    }))
+    answer()
 }

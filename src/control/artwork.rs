@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde_json::{Value, json};
-
 use lanradio_core::station::Node;
 use lanradio_core::station::hints::Hints;
 use lanradio_media::library::Library;
@@ -35,13 +33,6 @@ impl Artwork {
         let album = Some(sanitize(&hints.album)).filter(|album| !album.is_empty());
         let song = hints.cover.and_then(|cover| self.0.get(&cover.id));
         (album, song.copied().map(cover_path))
-    }
-
-    /// Adds the labels to a song's JSON.
-    pub(crate) fn label(&self, hints: Option<&Hints>, mut song: Value) -> Value {
-        let (album, cover) = hints.map(|hints| self.labels(hints)).unwrap_or_default();
-        (song["album"], song["cover"]) = (json!(album), json!(cover));
-        song
     }
 }
 

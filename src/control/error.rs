@@ -36,6 +36,14 @@ pub enum RequestError {
     NoSuchRoom,
     #[error("no room is listening; run lanradio listen in a room first")]
     NoRooms,
+    #[error("no announcement is playing or waiting")]
+    NoAnnouncement,
+    #[error("this announcement is not playing or waiting")]
+    NoSuchAnnouncement,
+    #[error(
+        "the leader runs an older lanradio that cannot cancel announcements; update that computer"
+    )]
+    CannotCancel,
     #[error(transparent)]
     Submission(#[from] SubmissionError),
     #[error(transparent)]
@@ -93,6 +101,9 @@ impl RequestError {
             | Self::QueueFull(_)
             | Self::Incomplete { .. }
             | Self::NoRooms
+            | Self::NoAnnouncement
+            | Self::NoSuchAnnouncement
+            | Self::CannotCancel
             | Self::Submission(_)
             | Self::Command(_) => ErrorClass::Conflict,
             Self::Internal(_) => ErrorClass::Internal,

@@ -4,13 +4,14 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
+use serde::de::DeserializeOwned;
 
+use super::json_list::MAX_LIST_BYTES;
 use crate::console::Console;
 use crate::discovery::describe;
 use crate::error::{AppError, BY_A_BRIDGE};
-use crate::monitor::absences;
-use crate::monitor::table::table;
+use crate::monitor::status::{Missing, NodeStatus, StationStatus};
+use crate::monitor::table::{TITLES, table};
 use crate::node::http_client::{self, FetchError, Home, Job};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
@@ -22,11 +23,15 @@ use lanradio_wire::at_port;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long an answer may take: a command waits for a second at most until another computer could go on with the changed queue.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
-/// The longest status: a thousand nodes.
-const MAX_STATUS_BYTES: usize = 2 << 20;
+/// The same for a response that lists the whole queue.
+const LISTS_WITHIN: Duration = Duration::from_secs(60);
 
 /// The paths used by commands that the first release already served.
 const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
+/// The path of the queue.
+pub(super) const QUEUE: &str = "/api/v1/queue";
+/// The path that cancels announcements. Leaders of the first two releases respond to it with 404.
+pub(super) const CANCEL: &str = "/api/v1/announce/cancel";
 
 /// What `status` prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,13 +53,16 @@ pub fn status(
     form: Form,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let status = Status::of(config, &Target::default(), console)?;
+    let status = Status::for_form(config, &Target::default(), form, console)?;
     Ok(status.map(|status| status.text(form)).unwrap_or_default())
 }
 
 /// What a leader says of its station.
 #[derive(Debug)]
-pub struct Status(Value);
+pub struct Status {
+    json: String,
+    station: StationStatus,
+}
 
 impl Status {
     /// Asks for it; none if Ctrl-C came first.
@@ -66,21 +74,35 @@ impl Status {
         target: &Target,
         console: &mut dyn Console,
     ) -> Result<Option<Status>, AppError> {
+        Status::for_form(config, target, Form::Json, console)
+    }
+
+    /// Asks for only as many upcoming songs as `form` shows.
+    pub(crate) fn for_form(
+        config: &CommonConfig,
+        target: &Target,
+        form: Form,
+        console: &mut dyn Console,
+    ) -> Result<Option<Status>, AppError> {
         let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-        let body = ask_leader(&mut session, "/status", None, console)?;
-        let status = body.map(|body| serde_json::from_slice(&body).map(Status));
-        status.transpose().map_err(|error| {
-            AppError::Refused(format!(
-                "cannot read the sender's response (does it run another release of lanradio?): {error}"
-            ))
-        })
+        let path = match form {
+            Form::Table => format!("/status?limit={TITLES}"),
+            Form::AllFigures | Form::Json => "/status".into(),
+        };
+        let Some(body) = ask_leader(&mut session, &path, None, console)? else {
+            return Ok(None);
+        };
+        Ok(Some(Status {
+            station: parse(&body)?,
+            json: verbatim(&body),
+        }))
     }
 
     /// What is printed.
     pub fn text(&self, form: Form) -> String {
         match form {
-            Form::Json => format!("{}\n", self.0),
-            _ => table(&self.0, form == Form::AllFigures),
+            Form::Json => self.json.clone(),
+            _ => table(&self.station, form == Form::AllFigures),
         }
     }
 
@@ -89,20 +111,19 @@ impl Status {
     /// # Errors
     /// If not: how many do, and who is missing.
     pub fn expect(&self, expected: usize) -> Result<(), AppError> {
-        let all = |field| self.0[field].as_array().into_iter().flatten();
         // A new leader knows volumes before it has reports.
-        let listens = |node: &&Value| node["listens"] == true || !node["volume_percent"].is_null();
-        let count = all("nodes")
-            .filter(listens)
-            .filter(|node| node["silent"] != true)
-            .count();
+        let has_sound = |node: &&NodeStatus| {
+            (node.health.listens == Some(true) || node.volume_percent.is_some())
+                && node.health.silent != Some(true)
+        };
+        let count = self.station.nodes.iter().filter(has_sound).count();
         if count >= expected {
             return Ok(());
         }
         let mut said = vec![format!(
             "listeners with sound: {count} of {expected} expected"
         )];
-        said.extend(all("missing").map(absences::in_words));
+        said.extend(self.station.missing.iter().map(Missing::in_words));
         Err(AppError::TooFew(said.join("; ")))
     }
 }
@@ -152,6 +173,20 @@ pub fn stop_at(
         console.note("stopped the music in every room");
     }
     Ok(())
+}
+
+/// Parses a leader's response.
+pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, AppError> {
+    serde_json::from_slice(body).map_err(|error| {
+        AppError::Refused(sanitize(&format!(
+            "cannot read the sender's response (does it run another release of lanradio?): {error}"
+        )))
+    })
+}
+
+/// A leader's response as `--json` prints it.
+pub(super) fn verbatim(body: &[u8]) -> String {
+    format!("{}\n", String::from_utf8_lossy(body))
 }
 
 /// Why a leader has not done what it was asked for.
@@ -211,9 +246,14 @@ pub(crate) fn ask_leader(
         addr: at_port(from, port),
         path: path.into(),
         body,
-        limit_bytes: MAX_STATUS_BYTES,
-        patience: ANSWERS_WITHIN,
+        limit_bytes: MAX_LIST_BYTES,
+        patience: if ["/status", QUEUE].contains(&path) {
+            LISTS_WITHIN
+        } else {
+            ANSWERS_WITHIN
+        },
     };
+    let path = path.split_once('?').map_or(path, |(path, _)| path);
     session.fetch(&job)
         .map(Some)
         .map_err(|error| match error {
@@ -221,7 +261,7 @@ pub(crate) fn ask_leader(
                 "{} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {port}?)",
                 beat.name
             ))),
-            FetchError::Refused { status: 404, addr, .. } if is_unknown_to(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
+            FetchError::Refused { status: 404, addr, .. } if path == CANCEL || is_unknown_to(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
                 "{} runs an older lanradio that does not support this command; update it",
                 sanitize(&beat.name)
             ))),

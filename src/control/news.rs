@@ -3,82 +3,78 @@
 //! The node's thread publishes one snapshot for all subscribers, only while there are any, and only when something has changed. The
 //! passing of time is not a change: clients extrapolate the position from the last snapshot.
 
-use std::fmt::Display;
-use std::ops::Deref;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use axum::body::Bytes;
-use serde::{Serialize, Serializer};
-use serde_json::json;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize};
 use tokio::sync::watch;
 
+use super::json_list::JsonList;
+pub(crate) use super::songs::as_text;
+use super::songs::{Selection, SongState, Songs};
+use crate::monitor::status::{Role, Unavailable};
 use lanradio_sys::wait::Waker;
-use lanradio_wire::FRAME_MICROS;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{NodeId, TrackId};
+use lanradio_wire::{FRAME_MICROS, NodeId};
 
-/// All songs in their order, and how they are played.
-#[derive(Debug, Default, Serialize)]
+/// The document of `GET /api/v1/queue`, shared by the server and the commands. Fields that another release lacks have their defaults.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Queue {
-    /// With those that were played and can be played again.
-    pub songs: WithJson<Vec<Song>>,
-    /// How much of the playing one was over [`at`](Queue::at) that time; none if nothing plays.
+    /// The songs in order, including those already played. [`Queue::to_json`] appends them piece by piece.
+    #[serde(skip_serializing)]
+    pub songs: Songs,
+    /// The position in the current song at the time [`at`](Queue::at); none if nothing plays.
     pub position_ms: Option<u64>,
-    /// Somebody has paused the music.
+    /// Whether the music is paused.
     pub paused: bool,
     /// What is played again.
-    #[serde(serialize_with = "lower_case")]
+    #[serde(with = "RepeatName")]
     pub repeat: Repeat,
-    /// When this was written.
+    /// The number of announcements that are playing or waiting.
+    pub announcements: usize,
+    /// The number of songs that cannot play.
+    pub unavailable: Unavailable,
+    /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; released leaders always list every song and omit it.
+    #[serde(flatten)]
+    pub extent: Option<Extent>,
+    /// When the snapshot was taken.
     #[serde(skip)]
     pub at: Instant,
 }
 
-/// One song of the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Song {
-    /// By which commands name it.
-    #[serde(serialize_with = "as_text")]
-    pub id: TrackId,
-    /// From the file's tags, or its name.
-    pub title: String,
-    /// Who plays; may be empty.
-    pub artist: String,
-    /// The album that it is of.
-    pub album: Option<String>,
-    /// The path of its picture in the HTTP API.
-    pub cover: Option<String>,
-    /// Once it is encoded to its end.
-    pub duration_ms: Option<u64>,
-    /// Whether it has had its turn.
-    pub state: SongState,
+/// The size of a queue of which a response may list only a part.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Extent {
+    /// The number of songs that were skipped.
+    pub offset: usize,
+    /// The number of songs in the queue.
+    pub total: usize,
+    /// The number of upcoming songs.
+    pub waiting: usize,
 }
 
-/// Whether a song has had its turn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum SongState {
-    /// It is over.
-    Played,
-    /// It is on air, or a pause ends with it.
-    Playing,
-    /// It comes.
-    Waiting,
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Repeat", rename_all = "lowercase")]
+enum RepeatName {
+    Off,
+    All,
+    One,
 }
 
 /// The computers of the station.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rooms {
     /// This one first.
     pub rooms: Vec<Room>,
 }
 
 /// One computer of the station.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Room {
     /// By which the command `volume` names it.
-    #[serde(serialize_with = "as_text")]
+    #[serde(serialize_with = "as_text", deserialize_with = "node_from_text")]
     pub id: NodeId,
     /// What people call it.
     pub name: String,
@@ -98,32 +94,9 @@ pub struct Room {
     pub suffers: bool,
 }
 
-/// What a computer does for its station.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Role {
-    /// It sends what all hear.
-    Leader,
-    /// It would go on if the leader dropped out.
-    Standby,
-    /// It only listens.
-    Listener,
-}
-
-pub(crate) fn as_text<S: Serializer>(id: &impl Display, to: S) -> Result<S::Ok, S::Error> {
-    to.collect_str(id)
-}
-
-fn lower_case<S: Serializer>(repeat: &Repeat, to: S) -> Result<S::Ok, S::Error> {
-    to.serialize_str(name(*repeat))
-}
-
-fn name(repeat: Repeat) -> &'static str {
-    match repeat {
-        Repeat::Off => "off",
-        Repeat::All => "all",
-        Repeat::One => "one",
-    }
+fn node_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<NodeId, D::Error> {
+    let number = u64::from_str_radix(&String::deserialize(from)?, 16);
+    number.map(NodeId).map_err(D::Error::custom)
 }
 
 impl Queue {
@@ -136,50 +109,22 @@ impl Queue {
         self.position_ms.map(|position| position + since)
     }
 
-    /// As JSON, with the position of `now`. The songs are a piece that all readers share.
-    pub fn json_at(&self, now: Instant) -> [Bytes; 3] {
-        let position_ms = self.position_ms_at(now);
-        let (paused, repeat) = (self.paused, name(self.repeat));
-        let rest = json!({ "position_ms": position_ms, "paused": paused, "repeat": repeat });
-        let rest = rest.to_string();
-        let before = format!("{},\"songs\":", rest.trim_end_matches('}'));
-        [before.into(), self.songs.json(), Bytes::from_static(b"}")]
-    }
-}
-
-/// Something with its JSON, which is written once, however many read it.
-#[derive(Debug, Default)]
-pub struct WithJson<T> {
-    value: T,
-    json: OnceLock<Bytes>,
-}
-
-impl<T: Serialize> WithJson<T> {
-    /// As JSON.
-    pub fn json(&self) -> Bytes {
-        let write = || serde_json::to_vec(&self.value).unwrap_or_default().into();
-        self.json.get_or_init(write).clone()
-    }
-}
-
-impl<T> From<T> for WithJson<T> {
-    fn from(value: T) -> WithJson<T> {
-        let json = OnceLock::new();
-        WithJson { value, json }
-    }
-}
-
-impl<T> Deref for WithJson<T> {
-    type Target = T;
-
-    fn deref(&self) -> &T {
-        &self.value
-    }
-}
-
-impl<T: Serialize> Serialize for WithJson<T> {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        self.value.serialize(to)
+    /// The selected songs as JSON, with the position at `now`.
+    pub fn to_json(&self, selection: &Selection, now: Instant) -> JsonList {
+        let states = self.songs.states();
+        let head = Queue {
+            position_ms: self.position_ms_at(now),
+            extent: Some(Extent {
+                offset: selection.offset,
+                total: states.len(),
+                waiting: states
+                    .iter()
+                    .filter(|state| **state == SongState::Waiting)
+                    .count(),
+            }),
+            ..self.clone()
+        };
+        JsonList::new(&head, "songs", self.songs.select(selection))
     }
 }
 
@@ -189,7 +134,7 @@ pub struct News {
     /// What plays and comes; empty while nothing is on air.
     pub queue: Arc<Queue>,
     /// Who is there, and how loud it is.
-    pub rooms: Arc<WithJson<Rooms>>,
+    pub rooms: Arc<Rooms>,
 }
 
 /// Where news are written and watched. Clones are the same place.
@@ -267,8 +212,11 @@ mod tests {
     use futures_util::FutureExt;
 
     use super::*;
+    use crate::control::songs::Song;
+    use crate::monitor::status::Reason;
     use lanradio_sys::clock::Clock;
     use lanradio_sys::wait::Waiter;
+    use lanradio_wire::TrackId;
 
     fn news(position_ms: u64) -> News {
         let queue = Queue {
@@ -278,7 +226,7 @@ mod tests {
         let rooms = Rooms::default();
         News {
             queue: queue.into(),
-            rooms: Arc::new(rooms.into()),
+            rooms: Arc::new(rooms),
         }
     }
 
@@ -332,6 +280,7 @@ mod tests {
             cover: None,
             duration_ms: Some(61_000),
             state: SongState::Playing,
+            unavailable: Some(Reason::SenderGone),
         };
         let queue = Queue {
             songs: vec![song].into(),
@@ -340,17 +289,17 @@ mod tests {
         };
         let id = "ab".repeat(16);
         let songs = format!(
-            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing"}}]"#
+            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing","unavailable":"sender_gone"}}]"#
         );
-        assert_eq!(queue.songs.json(), songs);
-        let all =
-            format!(r#"{{"songs":{songs},"position_ms":null,"paused":false,"repeat":"all"}}"#);
-        assert_eq!(serde_json::to_string(&queue).unwrap(), all);
-        let pieces: serde_json::Value =
-            serde_json::from_slice(&queue.json_at(queue.at).concat()).unwrap();
+        let unavailable = r#"{"songs":0,"sender_gone":0,"file_missing":0,"no_copy":0}"#;
+        let all = format!(
+            r#"{{"position_ms":null,"paused":false,"repeat":"all","announcements":0,"unavailable":{unavailable},"offset":0,"total":1,"waiting":0,"songs":{songs}}}"#
+        );
+        let json = queue.to_json(&Selection::default(), queue.at);
+        assert_eq!(String::from_utf8(json.flatten().collect()).unwrap(), all);
         assert_eq!(
-            pieces,
-            serde_json::from_str::<serde_json::Value>(&all).unwrap()
+            *serde_json::from_str::<Queue>(&all).unwrap().songs,
+            *queue.songs
         );
         let room = Room {
             id: NodeId(7),

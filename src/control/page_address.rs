@@ -3,9 +3,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use serde_json::Value;
-
-use super::queue::ask;
+use super::news::Rooms;
+use super::queue::get;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::http_client::Job;
@@ -43,7 +42,7 @@ pub fn find(
     if let Some(page) = of_this_computer(&session) {
         return Ok(Some(page + &key));
     }
-    let Some(rooms) = ask(&mut session, ROOMS, None, console)? else {
+    let Some(rooms) = get(&mut session, ROOMS, console)? else {
         return Ok(None);
     };
     let none =
@@ -61,7 +60,7 @@ fn of_this_computer(session: &Session) -> Option<String> {
     })
 }
 
-fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Value> {
+fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Rooms> {
     let job = Job {
         key: 0,
         addr,
@@ -75,11 +74,8 @@ fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Value> {
 }
 
 /// The page of the one that answers.
-fn page_of(rooms: &Value) -> Option<String> {
-    let here = rooms["rooms"]
-        .as_array()?
-        .iter()
-        .find(|room| room["is_here"] == true)?;
-    let page = here["page"].as_str()?;
+fn page_of(rooms: &Rooms) -> Option<String> {
+    let here = rooms.rooms.iter().find(|room| room.is_here)?;
+    let page = here.page.as_ref()?;
     Some(page.trim_end_matches('/').to_owned())
 }

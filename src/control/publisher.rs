@@ -9,8 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::artwork::Artwork;
-use super::news::{News, NewsBoard, Queue, Role, Room, Rooms, Song, SongState, ms_of};
+use super::news::{News, NewsBoard, Queue, Room, Rooms, ms_of};
+use super::songs::{Song, SongState};
 use super::view::NodeView;
+use crate::monitor::status::{Role, Unavailable};
 use lanradio_core::station::Node;
 use lanradio_core::station::mix::LIVE;
 use lanradio_sys::terminal::sanitize;
@@ -35,6 +37,7 @@ struct Edition {
     is_on_air: bool,
     plan: PlanDigest,
     artwork: Artwork,
+    announcements: usize,
     /// What plays, and where it began.
     playing: Option<(TrackId, FrameIndex)>,
 }
@@ -47,6 +50,7 @@ impl Edition {
             is_on_air: node.followed_term().is_some(),
             plan: node.programme().digest(),
             artwork: view.artwork.clone(),
+            announcements: announcements(node).count(),
             playing: node.current_song().map(began),
         }
     }
@@ -79,8 +83,8 @@ impl Publisher {
                 self.rooms_at = now;
                 let page = view.page;
                 let rooms = rooms(&view.engine.node, page);
-                let same = known.as_ref().filter(|known| **known.rooms == rooms);
-                same.map_or_else(|| Arc::new(rooms.into()), |same| Arc::clone(&same.rooms))
+                let same = known.as_ref().filter(|known| *known.rooms == rooms);
+                same.map_or_else(|| Arc::new(rooms), |same| Arc::clone(&same.rooms))
             }
         };
         let is_known =
@@ -127,6 +131,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
         cover: None,
         duration_ms: None,
         state: SongState::Playing,
+        unavailable: None,
     });
     let songs = songs.map(|track| {
         let (album, cover) = view.artwork.labels(&track.hints);
@@ -137,6 +142,7 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
             album,
             cover,
             duration_ms: track.expected_frames().map(ms_of),
+            unavailable: None,
             state: match track.id {
                 id if playing.is_some_and(|(playing, _)| playing == id) => SongState::Playing,
                 id if coming.contains(&id) || planned.contains(&id) => SongState::Waiting,
@@ -159,8 +165,22 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
             (false, true) => Repeat::All,
             (false, false) => Repeat::Off,
         },
+        announcements: announcements(node).count(),
+        unavailable: unavailable(node),
+        extent: None,
         at: now,
     }
+}
+
+/// The announcements that are playing or waiting, in order.
+pub(super) fn announcements(node: &Node) -> impl Iterator<Item = TrackId> {
+    let voices = node.programme().overlay().voices_from(node.play_position());
+    voices.map(|voice| voice.id)
+}
+
+/// The number of songs that cannot play. Such songs leave the playlist.
+pub(crate) fn unavailable(_: &Node) -> Unavailable {
+    Unavailable::default()
 }
 
 /// This node, with its page at `page_here`, and all that it knows.
@@ -171,11 +191,7 @@ pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
         name: sanitize(name),
         page: page(at),
         is_here: id == node.config().node,
-        role: match (Some(id) == leader, standby) {
-            (true, _) => Role::Leader,
-            (_, true) => Role::Standby,
-            (_, false) => Role::Listener,
-        },
+        role: Role::of(Some(id) == leader, standby),
         listens: volume.is_some(),
         volume_percent: volume.map(|volume| volume.percent),
         muted: volume.map(|volume| volume.is_muted),

@@ -3,12 +3,16 @@
 //! Every command goes to the leader. If the leader dies before it responds, the command is sent to its successor under the same id, so it
 //! runs only once.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::leader::{Unanswered, ask_leader};
+use super::leader::{CANCEL, QUEUE, Unanswered, ask_leader, parse, verbatim};
+use super::news::Queue;
+use super::songs::SongState;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
@@ -17,10 +21,13 @@ use crate::node::target::Target;
 use lanradio_sys::random;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::TrackId;
+use lanradio_wire::command::Repeat;
 
 /// For how long a leader is looked for that does what is asked.
 const PERSISTS: Duration = Duration::from_secs(6);
-const QUEUE: &str = "/api/v1/queue";
+/// The songs that one request fetches to turn numbers into ids.
+const WINDOW: usize = 200;
 
 /// What somebody wants. Songs are numbered from 1, as `lanradio queue` shows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,12 +66,12 @@ pub fn show(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let Some(queue) = ask(&mut session, QUEUE, None, console)? else {
+    let Some(body) = ask(&mut session, QUEUE, None, console)? else {
         return Ok(String::new());
     };
     match as_json {
-        true => Ok(format!("{queue}\n")),
-        false => Ok(listing(&queue)),
+        true => Ok(verbatim(&body)),
+        false => Ok(listing(&parse(&body)?)),
     }
 }
 
@@ -79,81 +86,136 @@ pub fn change(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let songs = match wish {
-        Wish::Play(_) | Wish::Remove(_) | Wish::Move(..) => {
-            let Some(queue) = ask(&mut session, QUEUE, None, console)? else {
+    let mut songs = Numbers::default();
+    for number in wish.numbers() {
+        if songs.lacks(number) {
+            let path = format!("{QUEUE}?offset={}&limit={WINDOW}", number.saturating_sub(1));
+            let Some(queue) = get(&mut session, &path, console)? else {
                 return Ok(());
             };
-            queue["songs"].as_array().cloned().unwrap_or_default()
+            songs.learn(&queue);
         }
-        _ => Vec::new(),
-    };
-    for (name, mut about) in commands(wish, &songs)? {
-        about["id"] = json!(format!("{:016x}", random::node_id()?));
+    }
+    for (name, about) in commands(wish, &songs)? {
         let path = format!("/api/v1/{name}");
-        if ask(&mut session, &path, Some(&about), console)?.is_none() {
+        if ask(&mut session, &path, Some(about), console)?.is_none() {
             return Ok(());
         }
     }
     Ok(())
 }
 
-/// The leader's answer; none if Ctrl-C came first.
-pub(crate) fn ask(
-    session: &mut Session,
-    path: &str,
-    body: Option<&Value>,
+/// Stops the announcement that is playing and drops those that are waiting.
+pub(crate) fn cancel_announcements(
+    config: &CommonConfig,
+    target: &Target,
     console: &mut dyn Console,
-) -> Result<Option<Value>, AppError> {
-    Ok(try_ask(session, path, body, console)?)
+) -> Result<(), AppError> {
+    #[derive(Deserialize)]
+    struct Done {
+        cancelled: usize,
+    }
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    if let Some(body) = ask(&mut session, CANCEL, Some(json!({})), console)? {
+        console.note(&match parse::<Done>(&body)?.cancelled {
+            1 => "cancelled the announcement".into(),
+            count => format!("cancelled {count} announcements"),
+        });
+    }
+    Ok(())
 }
 
-/// Like [`ask`], for callers that handle some failures themselves.
-pub(super) fn try_ask(
+/// Fetches a document from the leader; none if Ctrl-C came first.
+pub(super) fn get<T: DeserializeOwned>(
     session: &mut Session,
     path: &str,
-    body: Option<&Value>,
     console: &mut dyn Console,
-) -> Result<Option<Value>, Unanswered> {
+) -> Result<Option<T>, AppError> {
+    ask(session, path, None, console)?
+        .map(|body| parse(&body))
+        .transpose()
+}
+
+/// Sends a GET request, or a command with these arguments, and retries while the leader is silent. None if Ctrl-C came first.
+pub(super) fn ask(
+    session: &mut Session,
+    path: &str,
+    mut arguments: Option<Value>,
+    console: &mut dyn Console,
+) -> Result<Option<Vec<u8>>, Unanswered> {
+    if let Some(arguments) = &mut arguments {
+        let id = random::node_id().map_err(|error| Unanswered::For(error.into()))?;
+        arguments["id"] = json!(format!("{id:016x}"));
+    }
+    let body = arguments.map(|arguments| arguments.to_string().into_bytes());
     let until = session.clock.now() + PERSISTS;
     loop {
-        let body = body.map(|body| body.to_string().into_bytes());
-        match ask_leader(session, path, body, console) {
-            Ok(answer) => {
-                let read = |answer: Vec<u8>| serde_json::from_slice(&answer);
-                return answer.map(read).transpose().map_err(|error| {
-                    Unanswered::For(AppError::Refused(format!(
-                        "cannot read the sender's response: {error}"
-                    )))
-                });
-            }
+        match ask_leader(session, path, body.clone(), console) {
             // It may have died just now.
             Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
-            Err(unanswered) => return Err(unanswered),
+            answer => return answer,
         }
     }
 }
 
-/// The commands for a wish: their names, and what they are about.
-fn commands(wish: &Wish, songs: &[Value]) -> Result<Vec<(&'static str, Value)>, AppError> {
+impl Wish {
+    /// The numbers of the songs whose ids the command needs, in ascending order.
+    fn numbers(&self) -> BTreeSet<usize> {
+        match self {
+            Wish::Play(number) => [*number].into(),
+            Wish::Remove(numbers) => numbers.iter().copied().collect(),
+            Wish::Move(from, to) => [*from, *to, to.saturating_add(1)].into(),
+            Wish::Plain(_) | Wish::Seek(_) | Wish::Repeat(_) => [].into(),
+        }
+    }
+}
+
+/// The ids of songs by their numbers, for the parts of the queue that were fetched.
+#[derive(Default)]
+struct Numbers {
+    ids: BTreeMap<usize, TrackId>,
+    total: Option<usize>,
+}
+
+impl Numbers {
+    fn lacks(&self, number: usize) -> bool {
+        !self.ids.contains_key(&number) && self.total.is_none_or(|total| number <= total)
+    }
+
+    fn learn(&mut self, queue: &Queue) {
+        let (offset, total) = queue.extent.map_or((0, queue.songs.len()), |extent| {
+            (extent.offset, extent.total)
+        });
+        let songs = queue.songs.iter().zip(1..);
+        self.ids
+            .extend(songs.map(|(song, number)| (offset.saturating_add(number), song.id)));
+        self.total = Some(total);
+    }
+}
+
+/// The names and arguments of the API commands that carry out a wish.
+fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, AppError> {
     let song = |number: usize| {
-        let song = number.checked_sub(1).and_then(|at| songs.get(at));
-        song.map(|song| song["id"].clone()).ok_or_else(|| {
-            let count = songs.len();
-            let text =
-                format!("there is no song {number}: the queue has {count} (see lanradio queue)");
-            AppError::Refused(text)
-        })
+        songs
+            .ids
+            .get(&number)
+            .map(TrackId::to_string)
+            .ok_or_else(|| {
+                let count = songs.total.unwrap_or_default();
+                let text = format!(
+                    "there is no song {number}: the queue has {count} (see lanradio queue)"
+                );
+                AppError::Refused(text)
+            })
     };
     Ok(match wish {
         Wish::Plain(name) => vec![(*name, json!({}))],
         Wish::Play(number) => vec![("play", json!({ "song": song(*number)? }))],
         Wish::Seek(SeekTo::At(ms)) => vec![("seek", json!({ "to_ms": ms }))],
         Wish::Seek(SeekTo::By(ms)) => vec![("seek", json!({ "by_ms": ms }))],
-        Wish::Remove(numbers) => {
+        Wish::Remove(_) => {
             // The last one first: no song begins that is taken out a moment later.
-            let numbers: BTreeSet<usize> = numbers.iter().copied().collect();
-            let songs = numbers.into_iter().rev().map(song);
+            let songs = wish.numbers().into_iter().rev().map(song);
             let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
             songs
                 .map(|song| ("remove", json!({ "song": song })))
@@ -163,7 +225,7 @@ fn commands(wish: &Wish, songs: &[Value]) -> Result<Vec<(&'static str, Value)>, 
             song(*to)?;
             // Once it is gone from its place, those after it move up.
             let before = if to > from { to + 1 } else { *to };
-            let before = song(before).unwrap_or(Value::Null);
+            let before = song(before).ok();
             vec![("move", json!({ "song": song(*from)?, "before": before }))]
         }
         Wish::Repeat(mode) => vec![("repeat", json!({ "mode": mode }))],
@@ -171,30 +233,35 @@ fn commands(wish: &Wish, songs: &[Value]) -> Result<Vec<(&'static str, Value)>, 
 }
 
 /// The queue for people: a number before each song, an arrow before the one that plays.
-fn listing(queue: &Value) -> String {
-    let songs = queue["songs"].as_array().map_or(&[][..], Vec::as_slice);
-    let time = |ms: &Value| ms.as_u64().map(Duration::from_millis).map(of_length);
+fn listing(queue: &Queue) -> String {
+    let songs = &queue.songs;
+    let time = |ms: Option<u64>| ms.map(Duration::from_millis).map(of_length);
     let mut out = String::new();
     let width = songs.len().to_string().len();
     for (song, number) in songs.iter().zip(1..) {
-        let text = |field: &str| sanitize(song[field].as_str().unwrap_or_default());
-        let plays = song["state"] == "playing";
-        let arrow = if plays { "▶" } else { " " };
-        let title = title_of(&text("title"), &text("artist"));
-        let length = time(&song["duration_ms"]);
-        let position = time(&queue["position_ms"]).filter(|_| plays);
-        let times = Vec::from_iter(position.into_iter().chain(length)).join(" / ");
-        out += &format!("{arrow} {number:>width$}  {title}  {times}\n");
+        let plays = song.state == SongState::Playing;
+        let (mark, why) = match song.unavailable {
+            _ if plays => ("▶", String::new()),
+            Some(reason) => ("!", format!("  (unavailable: {})", reason.in_words())),
+            None => (" ", String::new()),
+        };
+        let title = title_of(&sanitize(&song.title), &sanitize(&song.artist));
+        let position = time(queue.position_ms).filter(|_| plays);
+        let times = Vec::from_iter(position.into_iter().chain(time(song.duration_ms))).join(" / ");
+        out += &format!("{mark} {number:>width$}  {title}  {times}{why}\n");
     }
+    out.extend(queue.unavailable.in_words().map(|words| words + "\n"));
     if songs.is_empty() {
         out += "the queue is empty\n";
     }
     let mut said = Vec::new();
-    if queue["paused"] == true {
-        said.push("paused (resume with lanradio play)".to_owned());
+    if queue.paused {
+        said.push("paused (resume with lanradio play)");
     }
-    if let Some(repeat @ ("all" | "one")) = queue["repeat"].as_str() {
-        said.push(format!("repeat: {repeat}"));
+    match queue.repeat {
+        Repeat::Off => {}
+        Repeat::All => said.push("repeat: all"),
+        Repeat::One => said.push("repeat: one"),
     }
     if !said.is_empty() {
         out += &format!("{}\n", said.join(" · "));
@@ -206,32 +273,70 @@ fn listing(queue: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn songs(count: usize) -> Vec<Value> {
-        (1..=count)
-            .map(|n| json!({ "id": n.to_string() }))
-            .collect()
+    fn id(number: usize) -> String {
+        format!("{number:032x}")
+    }
+
+    /// A queue as a released leader lists it.
+    fn released(songs: &[Value]) -> Queue {
+        let queue =
+            json!({ "songs": songs, "position_ms": 5_000, "paused": true, "repeat": "all" });
+        serde_json::from_value(queue).unwrap()
+    }
+
+    fn song(number: usize, title: &str, state: &str) -> Value {
+        json!({ "id": id(number), "title": title, "artist": "", "duration_ms": 61_000, "state": state })
+    }
+
+    fn songs(count: usize) -> Numbers {
+        let songs: Vec<_> = (1..=count).map(|n| song(n, "", "waiting")).collect();
+        let mut numbers = Numbers::default();
+        numbers.learn(&released(&songs));
+        numbers
+    }
+
+    #[test]
+    fn numbers_in_a_window_count_from_its_offset() {
+        let window = json!({ "songs": [song(7, "", "waiting")], "offset": 99_998, "total": 100_000, "waiting": 9 });
+        let mut numbers = Numbers::default();
+        numbers.learn(&serde_json::from_value(window).unwrap());
+        assert_eq!(
+            [1, 99_999, 100_000, 100_001].map(|n| numbers.lacks(n)),
+            [true, false, true, false]
+        );
+        let play = commands(&Wish::Play(99_999), &numbers).unwrap();
+        assert_eq!(play, [("play", json!({ "song": id(7) }))]);
+    }
+
+    #[test]
+    fn unavailable_songs_are_marked_and_counted() {
+        let mut lost = song(1, "lost", "waiting");
+        lost["unavailable"] = json!("no_copy");
+        let queue = json!({ "songs": [lost], "unavailable": { "songs": 1, "no_copy": 1 } });
+        let expected = "! 1  lost  1:01  (unavailable: no copy)\n1 song is unavailable: 1 that no computer has a copy of (add the music again)\n";
+        assert_eq!(listing(&serde_json::from_value(queue).unwrap()), expected);
     }
 
     #[test]
     fn songs_are_named_by_their_ids() {
         let about = |wish: &Wish| commands(wish, &songs(4)).map(|commands| json!(commands));
         let table = [
-            (Wish::Play(2), json!([["play", { "song": "2" }]])),
+            (Wish::Play(2), json!([["play", { "song": id(2) }]])),
             (
                 Wish::Remove(vec![1, 4, 1]),
-                json!([["remove", { "song": "4" }], ["remove", { "song": "1" }]]),
+                json!([["remove", { "song": id(4) }], ["remove", { "song": id(1) }]]),
             ),
             (
                 Wish::Move(1, 3),
-                json!([["move", { "song": "1", "before": "4" }]]),
+                json!([["move", { "song": id(1), "before": id(4) }]]),
             ),
             (
                 Wish::Move(1, 4),
-                json!([["move", { "song": "1", "before": null }]]),
+                json!([["move", { "song": id(1), "before": null }]]),
             ),
             (
                 Wish::Move(4, 2),
-                json!([["move", { "song": "4", "before": "2" }]]),
+                json!([["move", { "song": id(4), "before": id(2) }]]),
             ),
         ];
         for (wish, expected) in table {
@@ -250,13 +355,13 @@ mod tests {
 
     #[test]
     fn people_see_what_plays_and_what_comes() {
-        let song = |title: &str, state: &str| json!({ "id": "1", "title": title, "artist": "", "duration_ms": 61_000, "state": state });
-        let queue = json!({
-            "songs": [song("first", "played"), song("second", "playing"), song("third", "waiting")],
-            "position_ms": 5_000, "paused": true, "repeat": "all",
-        });
+        let queue = released(&[
+            song(1, "first", "played"),
+            song(2, "second", "playing"),
+            song(3, "third", "waiting"),
+        ]);
         let expected = "  1  first  1:01\n▶ 2  second  0:05 / 1:01\n  3  third  1:01\npaused (resume with lanradio play) · repeat: all\n";
         assert_eq!(listing(&queue), expected);
-        assert_eq!(listing(&json!({})), "the queue is empty\n");
+        assert_eq!(listing(&Queue::default()), "the queue is empty\n");
     }
 }

@@ -10,13 +10,15 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::oneshot;
 
 use super::error::RequestError;
+use super::json_list::JsonList;
 use super::news::NewsBoard;
+use super::songs::Selection;
 use crate::key::passphrase::Passphrase;
 use crate::sources::upload::uploads::Upload;
 use lanradio_media::picture::Picture;
 use lanradio_sys::host;
 use lanradio_sys::wait::Waker;
-use lanradio_wire::command::Change;
+use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, PlanDigest, Slot, StationId, TrackId};
@@ -144,13 +146,66 @@ impl NodeHandle {
             .min_by_key(|answer| !matches!(answer, Answer::Refused(..)));
         failure_first.unwrap_or(Answer::Refused(RequestError::NoRooms))
     }
+
+    /// Cancels one announcement, or all that are playing or waiting, and returns how many it has cancelled.
+    ///
+    /// # Errors
+    /// If the client lacks permission, there is no such announcement, or the leader refuses.
+    pub async fn cancel_announcements(
+        &self,
+        number: u64,
+        only: Option<TrackId>,
+        from: SocketAddr,
+        timeout: Duration,
+    ) -> Result<usize, RequestError> {
+        let ask = async |kind| match self.ask(kind, from, timeout).await {
+            Answer::Refused(error) => Err(error),
+            answer => Ok(answer),
+        };
+        let list = async || match ask(RequestKind::Announcements).await? {
+            Answer::Announcements(ids) => Ok(ids),
+            _ => Err(RequestError::Internal("expected announcements")),
+        };
+        ask(RequestKind::MayAnnounce).await?;
+        let mut cancelled = 0;
+        // The last one goes first, so that none starts to play in between.
+        for id in list().await?.into_iter().rev() {
+            if only.is_some_and(|only| only != id) {
+                continue;
+            }
+            let number = number ^ u128::from_be_bytes(id.0) as u64;
+            match ask(RequestKind::Change {
+                number,
+                change: Change::Remove(id),
+            })
+            .await
+            {
+                Ok(_) => cancelled += 1,
+                // Either the announcement has just ended, or the leader looks for the id only among its songs.
+                Err(RequestError::Command(Refusal::NoSuchSong)) => {
+                    if list().await?.contains(&id) {
+                        return Err(RequestError::CannotCancel);
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        match (cancelled, only) {
+            (0, None) => Err(RequestError::NoAnnouncement),
+            (0, Some(_)) => Err(RequestError::NoSuchAnnouncement),
+            _ => Ok(cancelled),
+        }
+    }
 }
 
 /// What a client wants.
 #[derive(Debug)]
 pub enum RequestKind {
     /// `GET /status`: the station, as JSON.
-    Status,
+    Status {
+        /// The most upcoming songs to list.
+        limit: Option<usize>,
+    },
     /// `GET /programme`: what plays and what comes, as JSON.
     Programme,
     /// `GET /plan/{digest}`: the plan of this name, as nodes exchange it.
@@ -166,8 +221,10 @@ pub enum RequestKind {
     File(TrackId),
     /// `POST /programme`: plays these after what plays now.
     Append(Vec<u8>),
-    /// `GET /api/v1/queue`: all songs, with those that were played.
-    Queue,
+    /// `GET /api/v1/queue`: the selected songs.
+    Queue(Selection),
+    /// The ids of the announcements that are playing or waiting.
+    Announcements,
     /// `GET /api/v1/rooms`: who is there, and how loud it is.
     Rooms,
     /// `GET /api/v1/songs/{id}/cover`: the picture of a song.
@@ -249,7 +306,7 @@ impl Request {
 }
 
 /// What a node says.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum Answer {
     /// Here it is.
     Content {
@@ -258,6 +315,10 @@ pub enum Answer {
         /// It.
         bytes: Vec<u8>,
     },
+    /// A JSON document that may be long.
+    List(JsonList),
+    /// The ids of announcements, in order.
+    Announcements(Vec<TrackId>),
     /// What is on air, if anything is.
     OnAir(Option<OnAir>),
     /// The room, command number and change for each room.
@@ -284,6 +345,20 @@ pub enum Answer {
     },
     /// The request failed.
     Refused(RequestError),
+}
+
+#[cfg(test)]
+impl Answer {
+    /// The JSON document that a client would receive.
+    pub(crate) fn into_json(self) -> Result<serde_json::Value, RequestError> {
+        let bytes = match self {
+            Answer::Content { bytes, .. } => bytes,
+            Answer::List(list) => list.flatten().collect(),
+            Answer::Refused(error) => return Err(error),
+            other => panic!("{other:?} is not JSON"),
+        };
+        Ok(serde_json::from_slice(&bytes).unwrap())
+    }
 }
 
 /// The frames that a stream or the web page asks for.

@@ -6,12 +6,12 @@ use serde_json::{Value, json};
 
 use super::error::RequestError;
 use super::leader::Unanswered;
-use super::queue::{ask, try_ask};
+use super::queue::{ask, get};
 use crate::console::Console;
 use crate::error::AppError;
+use crate::monitor::status::{NodeStatus, StationStatus};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
-use lanradio_sys::random;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
@@ -35,7 +35,7 @@ pub fn volume(
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let began = session.clock.now();
     let rooms = loop {
-        let Some(status) = ask(&mut session, "/status", None, console)? else {
+        let Some(status) = get(&mut session, "/status?limit=0", console)? else {
             return Ok(String::new());
         };
         let now = session.clock.now();
@@ -50,8 +50,7 @@ pub fn volume(
     if room.is_none() {
         let mut about = to_json(change);
         about["all"] = json!(true);
-        about["id"] = json!(format!("{:016x}", random::node_id()?));
-        match try_ask(&mut session, VOLUME, Some(&about), console) {
+        match ask(&mut session, VOLUME, Some(about), console) {
             // A released leader changes only one room per request.
             Err(Unanswered::NotUnderstood(_)) => {}
             asked => return Ok(asked.map(|_| String::new())?),
@@ -59,23 +58,22 @@ pub fn volume(
     }
     let mut outcome = Ok(String::new());
     for (id, mut about) in changes(&rooms, change) {
-        about["room"] = id;
-        about["id"] = json!(format!("{:016x}", random::node_id()?));
+        about["room"] = json!(id);
         // One that does not answer keeps no other from being turned.
-        let asked = ask(&mut session, VOLUME, Some(&about), console);
+        let asked = ask(&mut session, VOLUME, Some(about), console);
         outcome = outcome.and(asked.map(|_| String::new()));
     }
-    outcome
+    Ok(outcome?)
 }
 
-fn name(room: &Value) -> String {
-    sanitize(room["name"].as_str().unwrap_or_default())
+fn name(room: &NodeStatus) -> String {
+    sanitize(&room.name)
 }
 
 /// The nodes that are heard somewhere; of these, the one that is called so.
-fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
-    let nodes = status["nodes"].as_array().into_iter().flatten();
-    let all: Vec<Value> = (nodes.filter(|node| !node["volume_percent"].is_null()))
+fn rooms(status: &StationStatus, called: Option<&str>) -> Result<Vec<NodeStatus>, AppError> {
+    let nodes = status.nodes.iter();
+    let all: Vec<NodeStatus> = (nodes.filter(|node| node.volume_percent.is_some()))
         .cloned()
         .collect();
     if all.is_empty() {
@@ -84,9 +82,10 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
     let Some(called) = called else {
         return Ok(all);
     };
-    let is_it =
-        |room: &&Value| name(room).to_lowercase() == called.to_lowercase() || room["id"] == called;
-    let found: Vec<Value> = all.iter().filter(is_it).cloned().collect();
+    let is_it = |room: &&NodeStatus| {
+        name(room).to_lowercase() == called.to_lowercase() || room.id == called
+    };
+    let found: Vec<NodeStatus> = all.iter().filter(is_it).cloned().collect();
     match found.is_empty() {
         true => {
             let names: Vec<String> = all.iter().map(name).collect();
@@ -101,17 +100,17 @@ fn rooms(status: &Value, called: Option<&str>) -> Result<Vec<Value>, AppError> {
 }
 
 /// What each room is asked for.
-fn changes(rooms: &[Value], change: VolumeChange) -> Vec<(Value, Value)> {
-    let volume = |room: &Value| {
-        let percent = room["volume_percent"].as_u64().unwrap_or_default();
+fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, Value)> {
+    let volume = |room: &NodeStatus| {
+        let percent = room.volume_percent.unwrap_or_default();
         Volume {
-            percent: percent.min(MAX_VOLUME.into()) as u16,
-            is_muted: room["muted"] == true,
+            percent: percent.min(MAX_VOLUME),
+            is_muted: room.muted == Some(true),
         }
     };
     let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
     let changes = together(&volumes, change).into_iter();
-    let ids = rooms.iter().map(|room| room["id"].clone());
+    let ids = rooms.iter().map(|room| room.id.clone());
     ids.zip(changes.map(to_json)).collect()
 }
 
@@ -124,10 +123,18 @@ fn to_json(change: VolumeChange) -> Value {
     }
 }
 
-fn listing(rooms: &[Value]) -> String {
-    let line = |room: &Value| {
-        let muted = if room["muted"] == true { ", muted" } else { "" };
-        format!("{}: {} %{muted}\n", name(room), room["volume_percent"])
+fn listing(rooms: &[NodeStatus]) -> String {
+    let line = |room: &NodeStatus| {
+        let muted = if room.muted == Some(true) {
+            ", muted"
+        } else {
+            ""
+        };
+        format!(
+            "{}: {} %{muted}\n",
+            name(room),
+            room.volume_percent.unwrap_or_default()
+        )
     };
     rooms.iter().map(line).collect()
 }
@@ -136,12 +143,13 @@ fn listing(rooms: &[Value]) -> String {
 mod tests {
     use super::*;
 
-    fn status() -> Value {
-        json!({ "nodes": [
+    fn status() -> StationStatus {
+        serde_json::from_value(json!({ "nodes": [
             { "id": "1", "name": "Kitchen", "volume_percent": 80, "muted": false },
             { "id": "2", "name": "bar", "volume_percent": 40, "muted": true },
             { "id": "3", "name": "sender", "volume_percent": null, "muted": null },
-        ] })
+        ] }))
+        .unwrap()
     }
 
     #[test]

@@ -20,6 +20,7 @@ mod routes;
 mod tracks;
 mod upload;
 
+use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
@@ -30,19 +31,23 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, stream};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
+use tokio::task::yield_now;
 
 use super::error::RequestError;
 use super::everywhere;
+use super::json_list::JsonList;
 use super::lobby::Lobby;
 use super::request::{Answer, NodeHandle, RequestKind};
+use super::songs::track_id;
 use crate::event_loop::{EventLoop, Running};
 use door::Door;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
+use lanradio_wire::at_port;
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::{TrackId, at_port};
 use pace::Pace;
 use places::Places;
 
@@ -97,6 +102,8 @@ impl Default for Limits {
     }
 }
 
+/// JSON documents up to this size are sent in one piece.
+const UNSTREAMED_BYTES: usize = 1 << 20;
 /// How soon a growing track is asked for again.
 const GROW: Duration = Duration::from_millis(50);
 
@@ -295,11 +302,6 @@ struct Client {
     has_key: bool,
 }
 
-fn track_id(text: &str) -> Option<TrackId> {
-    let number = u128::from_str_radix(text, 16).ok()?;
-    (text.len() == 32).then(|| TrackId(number.to_be_bytes()))
-}
-
 fn refused(status: u16, why: &str) -> Response {
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let body = error_json(why);
@@ -336,7 +338,7 @@ impl Client {
     }
 
     async fn content(&self, kind: RequestKind) -> Response {
-        respond(self.ask(kind).await)
+        respond(self.ask(kind).await).await
     }
 
     async fn turn_all_rooms(&self, number: u64, change: VolumeChange) -> Response {
@@ -346,19 +348,38 @@ impl Client {
             node.turn_all_rooms(number, change, self.from, timeout)
                 .await,
         )
+        .await
     }
 }
 
-fn respond(answer: Answer) -> Response {
+async fn respond(answer: Answer) -> Response {
     match answer {
         Answer::Content { kind, bytes } => content(kind, bytes),
+        Answer::List(list) => long_json(list).await,
         Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
         Answer::Picture(picture) => cover::picture(picture),
-        Answer::File { .. } | Answer::OnAir(_) | Answer::Volumes(_) => {
+        Answer::File { .. } | Answer::OnAir(_) | Answer::Volumes(_) | Answer::Announcements(_) => {
             refused(500, "internal error: unexpected type of response")
         }
         Answer::Refused(error) => failed(&error),
     }
+}
+
+/// Sends a short document with its length, and streams a long one. Other clients have their turn between the pieces.
+async fn long_json(mut list: JsonList) -> Response {
+    let mut start = Vec::new();
+    while start.len() < UNSTREAMED_BYTES {
+        let Some(piece) = list.next() else {
+            return content(JSON, start);
+        };
+        start.extend(piece);
+        yield_now().await;
+    }
+    let pieces = stream::iter([start].into_iter().chain(list)).then(|piece| async {
+        yield_now().await;
+        Ok::<_, Infallible>(piece)
+    });
+    content(JSON, Body::from_stream(pieces))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The `lanradio stations` command, which lists the stations on air on the network.
 
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 
 use crate::console::{Console, title_of};
 use crate::error::AppError;
@@ -31,7 +32,7 @@ pub fn run(
             }
         },
     );
-    let mut stations: Vec<Value> = session.directory.on_air().map(to_json).collect();
+    let mut stations: Vec<Station> = session.directory.on_air().map(Station::of).collect();
     // A leader of the first release lists nothing.
     if let Some(beat) = heard.filter(|beat| {
         session
@@ -43,7 +44,7 @@ pub fn run(
             .clone()
             .map(|song| (song.title, song.artist))
             .unwrap_or_default();
-        let mut station = to_json(&Listing {
+        let mut station = Station::of(&Listing {
             name: String::new(),
             group: config.group,
             station: beat.station,
@@ -54,10 +55,10 @@ pub fn run(
             has_key: false,
             is_over: false,
         });
-        station["listeners"] = Value::Null;
+        station.listeners = None;
         stations.push(station);
     }
-    stations.sort_by_key(|station| station["name"].as_str().map(str::to_lowercase));
+    stations.sort_by_key(|station| station.name.as_deref().map(str::to_lowercase));
     Ok(match as_json {
         true => format!("{}\n", json!({ "stations": stations })),
         false if stations.is_empty() => format!("nothing is on air on {}\n", session.interface()),
@@ -65,27 +66,45 @@ pub fn run(
     })
 }
 
-fn to_json(listing: &Listing) -> Value {
-    json!({
-        "name": Some(sanitize(&listing.name)).filter(|name| !name.is_empty()),
-        "group": listing.group.to_string(), "station": listing.station.to_string(), "sent_by": sanitize(&listing.leader),
-        "title": sanitize(&listing.title), "artist": sanitize(&listing.artist),
-        "listeners": listing.listeners, "key": listing.has_key,
-    })
+/// One entry of the list.
+#[derive(Serialize)]
+struct Station {
+    name: Option<String>,
+    group: String,
+    station: String,
+    sent_by: String,
+    title: String,
+    artist: String,
+    listeners: Option<u64>,
+    key: bool,
 }
 
-fn table(stations: &[Value]) -> String {
+impl Station {
+    fn of(listing: &Listing) -> Station {
+        Station {
+            name: Some(sanitize(&listing.name)).filter(|name| !name.is_empty()),
+            group: listing.group.to_string(),
+            station: listing.station.to_string(),
+            sent_by: sanitize(&listing.leader),
+            title: sanitize(&listing.title),
+            artist: sanitize(&listing.artist),
+            listeners: Some(listing.listeners.into()),
+            key: listing.has_key,
+        }
+    }
+}
+
+fn table(stations: &[Station]) -> String {
     let mut rows = vec![["name", "group", "listeners", "passphrase", "playing"].map(String::from)];
     rows.extend(stations.iter().map(|station| {
-        let text = |field: &str| station[field].as_str().unwrap_or("–");
         [
-            text("name").into(),
-            text("group").into(),
-            station["listeners"]
-                .as_u64()
+            station.name.as_deref().unwrap_or("–").into(),
+            station.group.clone(),
+            station
+                .listeners
                 .map_or("–".into(), |count| count.to_string()),
-            if station["key"] == true { "yes" } else { "no" }.into(),
-            title_of(text("title"), text("artist")),
+            if station.key { "yes" } else { "no" }.into(),
+            title_of(&station.title, &station.artist),
         ]
     }));
     aligned(&rows, [2; 5]).collect()

@@ -1,11 +1,10 @@
 //! Detailed figures for one listener, printed below its row in the `status` table.
 //!
-//! They are read from the leader's JSON, which may come from another release. Missing and zero values are left out.
+//! Missing and zero values are left out.
 
 use std::time::Duration;
 
-use serde_json::Value;
-
+use super::status::Health;
 use lanradio_core::playout::histogram::BURST_BUCKETS;
 use lanradio_wire::FRAME;
 
@@ -15,69 +14,67 @@ const INDENT: usize = 4;
 const COLUMNS: usize = 80;
 
 /// The figures that are not in the table, each kind of them on a line of its own.
-pub(crate) fn lines(node: &Value) -> String {
+pub(crate) fn lines(health: &Health) -> String {
+    let counters = &health.counters;
     let mut out = String::new();
     // What was on air before a listener tuned in is fetched like a repair, and was never lost.
-    let has_lost = node["longest_burst"].as_u64() != Some(0);
+    let has_lost = counters.longest_burst != Some(0);
     let repaired = |part: Option<String>| part.filter(|_| has_lost);
-    let gaps = match node["concealed"].as_u64() {
+    let gaps = match counters.concealed {
         Some(1) => "heard as a gap",
         _ => "heard as gaps",
     };
     let frames = [
-        counted(&node["received"], "received"),
-        repaired(counted(&node["repaired"], "repaired")),
-        counted(&node["late"], "late"),
-        counted(&node["lost"], "lost"),
-        counted(&node["concealed"], gaps),
+        counted(counters.received, "received"),
+        repaired(counted(counters.repaired, "repaired")),
+        counted(counters.late, "late"),
+        counted(counters.lost, "lost"),
+        counted(counters.concealed, gaps),
     ];
     out += &line("frames", frames);
-    let by = &node["repaired_by"];
+    let by = counters.repaired_by.unwrap_or_default();
     let ways = [
-        counted(&by["replica"], "from its own copy"),
-        counted(&by["unicast"], "by unicast"),
-        counted(&by["multicast"], "by multicast"),
+        counted(Some(by.replica), "from its own copy"),
+        counted(Some(by.unicast), "by unicast"),
+        counted(Some(by.multicast), "by multicast"),
     ];
     out += &line("repaired", ways.map(repaired));
     let within = [
-        ("repair_ms_p50", "median"),
-        ("repair_ms_p99", "99th percentile"),
+        (counters.repair_ms_p50, "median"),
+        (counters.repair_ms_p99, "99th percentile"),
     ];
-    let within = within.map(|(field, share)| {
-        let ms = node[field].as_f64()?;
-        Some(format!("{} ({share})", of_ms(ms)))
-    });
+    let within = within.map(|(ms, share)| Some(format!("{} ({share})", of_ms(ms?))));
     out += &line("repaired in", within);
-    let bursts =
-        BURST_BUCKETS.map(|class| counted(&node["loss_bursts"][class], &format!("× {class}")));
-    let longest = node["longest_burst"].as_u64().filter(|frames| *frames > 0);
+    let bursts_of = |class: &str| counters.loss_bursts.as_ref()?.get(class).copied();
+    let bursts = BURST_BUCKETS.map(|class| counted(bursts_of(class), &format!("× {class}")));
+    let longest = counters.longest_burst.filter(|frames| *frames > 0);
     let longest = longest.map(|frames| {
-        let ms = FRAME.as_secs_f64() * 1e3 * frames as f64;
+        let ms = FRAME.as_secs_f64() * 1e3 * f64::from(frames);
         format!("longest {frames} ({})", of_ms(ms))
     });
     out += &line("lost in a row", bursts.into_iter().chain([longest]));
-    let jitter = node["jitter_ms"].as_f64().filter(|ms| *ms > 0.0);
+    let jitter = health.jitter_ms.filter(|ms| *ms > 0.0);
     let packets = [
-        counted(&node["duplicate"], "duplicated"),
-        counted(&node["reordered"], "out of order"),
-        counted(&node["rejected"], "rejected"),
+        counted(counters.duplicate, "duplicated"),
+        counted(counters.reordered, "out of order"),
+        counted(counters.rejected, "rejected"),
         jitter.map(|ms| format!("jitter {}", of_ms(ms))),
     ];
     out += &line("packets", packets);
-    let dry = match node["underruns"].as_u64() {
+    let dry = match counters.underruns {
         None | Some(0) => None,
         Some(1) => Some("stuttered once".into()),
         Some(times) => Some(format!("stuttered {times} times")),
     };
-    let drift = node["drift_ppm"].as_f64().filter(|ppm| ppm.abs() >= 0.05);
+    let drift = health.drift_ppm.filter(|ppm| ppm.abs() >= 0.05);
     let drift = drift.map(|ppm| format!("drift {ppm:+.1} ppm"));
     out += &line("sound device", [dry, drift]);
     out
 }
 
 /// So many of something; nothing if there is none.
-fn counted(count: &Value, what: &str) -> Option<String> {
-    let count = count.as_u64().filter(|count| *count > 0)?;
+fn counted(count: Option<u64>, what: &str) -> Option<String> {
+    let count = count.filter(|count| *count > 0)?;
     Some(format!("{count} {what}"))
 }
 
@@ -149,7 +146,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::monitor::listener_health::report_json;
+    use crate::monitor::listener_health::health;
     use lanradio_wire::report::{Bursts, RepairTimes, Report, Timing, Totals};
 
     fn suffering() -> Report {
@@ -183,7 +180,7 @@ mod tests {
 
     #[test]
     fn each_kind_of_figure_has_its_line() {
-        let said = lines(&report_json(Some(&suffering()), Some(1.0)));
+        let said = lines(&health(Some((&suffering(), 1.0))));
         let expected = "    frames         30412 received, 3710 repaired
     repaired       12 from its own copy, 3600 by unicast, 98 by multicast
     repaired in    4.2 ms (median), 34 ms (99th percentile)
@@ -196,12 +193,13 @@ mod tests {
 
     #[test]
     fn what_is_zero_or_not_told_is_left_out() {
-        let none = report_json(Some(&Report::default()), Some(1.0));
-        let old = json!({"name": "bar", "repaired_by": 5, "loss_bursts": {"1": "\u{1b}", "x": 7}});
-        for node in [none, old, report_json(None, None)] {
-            assert_eq!(lines(&node), "", "{node}");
+        let none = health(Some((&Report::default(), 1.0)));
+        let old = serde_json::from_value(json!({"name": "bar", "loss_bursts": {"1": 0, "x": 7}}))
+            .unwrap();
+        for node in [none, old, health(None)] {
+            assert_eq!(lines(&node), "", "{node:?}");
         }
-        let one = json!({"repaired_by": {"unicast": 1}});
+        let one = serde_json::from_value(json!({"repaired_by": {"unicast": 1}})).unwrap();
         assert_eq!(lines(&one), "    repaired       1 by unicast\n");
     }
 
@@ -217,7 +215,7 @@ mod tests {
         report.totals.repaired_by_replica = 1 << 47;
         report.totals.repaired_by_unicast = 1 << 47;
         report.totals.repaired_by_multicast = 1 << 47;
-        let said = lines(&report_json(Some(&report.bounded()), Some(1.0)));
+        let said = lines(&health(Some((&report.bounded(), 1.0))));
         for line in said.lines() {
             assert!(line.chars().count() <= COLUMNS, "{line}");
         }

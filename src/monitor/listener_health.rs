@@ -2,9 +2,7 @@
 //!
 //! They are derived from the node's reports, for `status` and for the leader's status line.
 
-use serde_json::{Value, json};
-
-use super::events::{counters_json, to_ms};
+use super::status::{Counters, Health, to_ms};
 use crate::console::{Audience, Severity, Trouble};
 use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
@@ -113,36 +111,34 @@ fn percent(value: f64) -> String {
     }
 }
 
-/// What `status --json` has of a report: all null without one.
-pub fn report_json(report: Option<&Report>, age_s: Option<f64>) -> Value {
-    let of = |field: fn(&Report) -> Value| report.map_or(Value::Null, field);
-    let heard = report.filter(|report| report.listens);
-    let share = |share: fn(&Lately) -> Option<f64>| {
-        let value = heard.and_then(|report| share(&report.lately));
-        value.map(|value| (value * 100.0).round() / 100.0)
+/// A node's health for `GET /status`, from its latest report and the age of that report in seconds.
+pub(crate) fn health(report: Option<(&Report, f64)>) -> Health {
+    let Some((report, age_s)) = report else {
+        return Health {
+            fares: Some("has not reported yet".into()),
+            ..Health::default()
+        };
     };
-    let mut all = counters_json(report.unwrap_or(&Report::default()));
-    if let (Value::Object(counters), None) = (&mut all, report) {
-        counters.values_mut().for_each(|value| *value = Value::Null);
+    let share = |percent: Option<f64>| {
+        percent
+            .filter(|_| report.listens)
+            .map(|percent| (percent * 100.0).round() / 100.0)
+    };
+    Health {
+        counters: Counters::of(report),
+        replica_percent: Some(report.replica_percent),
+        buffer_ms: Some(report.buffer_ms),
+        listens: Some(report.listens),
+        jitter_ms: Some(to_ms(report.jitter_us)),
+        sync_us: report.timing.map(|timing| timing.sync_us),
+        drift_ppm: report.timing.map(|timing| to_ppm(timing.drift_ppb)),
+        loss_percent: share(report.lately.loss_percent()),
+        concealed_percent: share(not_heard_percent(&report.lately)),
+        suffers: Some(report.suffers()),
+        silent: Some(report.is_silent()),
+        fares: Some(in_words(report)),
+        report_age_s: Some((age_s * 10.0).round() / 10.0),
     }
-    let more = json!({
-        "replica_percent": of(|report| report.replica_percent.into()),
-        "buffer_ms": of(|report| report.buffer_ms.into()),
-        "listens": of(|report| report.listens.into()),
-        "jitter_ms": of(|report| to_ms(report.jitter_us).into()),
-        "sync_us": of(|report| report.timing.map(|timing| timing.sync_us).into()),
-        "drift_ppm": of(|report| report.timing.map(|timing| to_ppm(timing.drift_ppb)).into()),
-        "loss_percent": share(Lately::loss_percent),
-        "concealed_percent": share(not_heard_percent),
-        "suffers": of(|report| report.suffers().into()),
-        "silent": of(|report| report.is_silent().into()),
-        "fares": report.map_or_else(|| "has not reported yet".into(), in_words),
-        "report_age_s": age_s.map(|age_s| (age_s * 10.0).round() / 10.0),
-    });
-    if let (Value::Object(all), Value::Object(more)) = (&mut all, more) {
-        all.extend(more);
-    }
-    all
 }
 
 /// Parts per billion as parts per million, to a hundredth.
@@ -182,10 +178,16 @@ fn count<'a>(listeners: impl Iterator<Item = (&'a str, Report)>) -> Audience {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
     use crate::monitor::events::{StatsState, stats_json};
     use lanradio_core::playout::Statistics;
     use lanradio_wire::report::{Bursts, RepairTimes, Timing};
+
+    fn report_json(report: Option<&Report>, age_s: Option<f64>) -> Value {
+        json!(health(report.zip(age_s)))
+    }
 
     fn lately(frames: u32, missed: u32, concealed: u32, late: u32) -> Report {
         Report {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use crate::control::publisher::unavailable;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::report::Report;
@@ -82,6 +83,18 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         "build_info",
         "The version of lanradio.",
         [(label("version", env!("CARGO_PKG_VERSION")), 1.0)],
+    );
+    let unavailable = unavailable(node);
+    let reasons = [
+        ("sender_gone", unavailable.sender_gone),
+        ("file_missing", unavailable.file_missing),
+        ("no_copy", unavailable.no_copy),
+    ];
+    family(
+        &mut out,
+        "songs_unavailable",
+        "Songs in the queue that cannot play, by reason.",
+        reasons.map(|(reason, count)| (label("reason", reason), count as f64)),
     );
     let rejected = rejected
         .into_iter()

@@ -6,4 +6,5 @@ pub mod events;
 pub mod health_details;
 pub mod listener_health;
 pub(crate) mod metrics;
+pub mod status;
 pub(crate) mod table;

@@ -1,15 +1,14 @@
 //! The table that `status` prints: what is playing, the listeners and their health.
 //!
-//! It is built from the leader's JSON, which may come from another release. Missing fields are left out or shown as a dash.
+//! The status may come from another release. Missing fields are left out or shown as a dash.
 
 use std::cmp::Ordering;
 use std::time::Duration;
 
-use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
-use super::absences;
 use super::health_details::{self, clock, of_length, of_signed_ms};
+use super::status::{NodeStatus, SongSummary, StationStatus};
 use crate::console::title_of;
 use lanradio_sys::terminal::sanitize;
 
@@ -18,91 +17,89 @@ const COLUMNS: [&str; 7] = ["", "name", "role", "copied", "buffer", "sync", "hea
 /// Blanks after each of them.
 const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 0];
 /// Of what comes so many titles are named, unless everything is asked for.
-const TITLES: usize = 5;
+pub(crate) const TITLES: usize = 5;
 
 /// The status for people; with `everything`, all figures of all listeners.
-pub(crate) fn table(status: &Value, everything: bool) -> String {
-    let mut out = match &status["playing"] {
-        Value::Null => "nothing is playing\n".into(),
-        playing => {
-            let time = |field: &str| playing[field].as_u64().map(Duration::from_millis);
-            let length = time("duration_ms").map(|length| format!(" / {}", of_length(length)));
-            let paused = if status["paused"] == true {
-                " · paused"
-            } else {
-                ""
-            };
+pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
+    let mut out = match &status.playing {
+        None => "nothing is playing\n".into(),
+        Some(playing) => {
+            let length = playing.song.duration_ms.map(Duration::from_millis);
             format!(
-                "♪ {}  {}{}{paused}\n",
-                title(playing),
-                clock(time("position_ms").unwrap_or_default()),
-                length.unwrap_or_default()
+                "♪ {}  {}{}{}\n",
+                title(&playing.song),
+                clock(Duration::from_millis(playing.position_ms)),
+                length
+                    .map(|length| format!(" / {}", of_length(length)))
+                    .unwrap_or_default(),
+                if status.paused { " · paused" } else { "" }
             )
         }
     };
-    let queue: Vec<&Value> = status["queue"].as_array().into_iter().flatten().collect();
-    let named = if everything { queue.len() } else { TITLES };
-    for (at, track) in queue.iter().take(named).enumerate() {
+    let named = if everything {
+        status.queue.len()
+    } else {
+        TITLES
+    };
+    for (at, song) in status.queue.iter().take(named).enumerate() {
         let when = if at == 0 { "next" } else { "then" };
-        out += &format!("  {when}: {}\n", title(track));
+        out += &format!("  {when}: {}\n", title(song));
     }
-    if queue.len() > named {
-        out += &format!("  and {} more\n", queue.len() - named);
+    let waiting = status.waiting.unwrap_or(status.queue.len());
+    if waiting > named {
+        out += &format!("  and {} more\n", waiting - named);
     }
-    let nodes: Vec<&Value> = status["nodes"].as_array().into_iter().flatten().collect();
-    let missing = status["missing"].as_array().map_or(&[][..], Vec::as_slice);
-    out += &format!(
-        "sent by {}{}\n",
-        text(&status["name"]),
-        summary(&nodes, missing.len())
+    out += &format!("sent by {}{}\n", sanitize(&status.name), summary(status));
+    out.extend(
+        status
+            .unavailable
+            .in_words()
+            .map(|words| format!("! {words}\n")),
     );
-    out.extend(missing.iter().map(|absence| {
-        format!(
-            "! {} (or run lanradio dismiss)\n",
-            absences::in_words(absence)
-        )
-    }));
-    if everything {
-        let (station, term) = (text(&status["station"]), &status["term"]["counter"]);
-        out += &format!(
-            "station {station}, term {term}, quorum {}\n",
-            status["quorum"]
-        );
+    for missing in &status.missing {
+        out += &format!("! {} (or run lanradio dismiss)\n", missing.in_words());
     }
-    out + "\n" + &node_table(nodes, everything)
+    if everything {
+        let (station, term) = (sanitize(&status.station), status.term.counter);
+        out += &format!("station {station}, term {term}, quorum {}\n", status.quorum);
+    }
+    out + "\n" + &node_table(status.nodes.iter().collect(), everything)
 }
 
-fn title(track: &Value) -> String {
-    let of = |field: &str| sanitize(track[field].as_str().unwrap_or_default());
-    title_of(&of("title"), &of("artist"))
+fn title(song: &SongSummary) -> String {
+    title_of(&sanitize(&song.title), &sanitize(&song.artist))
 }
 
 /// How many listen, and how many of them have trouble; nothing if nobody has reported.
-fn summary(nodes: &[&Value], missing: usize) -> String {
-    let count = |field: &str| nodes.iter().filter(|node| is(field, node)).count();
-    match (count("listens"), count("suffers")) {
+fn summary(status: &StationStatus) -> String {
+    let count = |is: fn(&NodeStatus) -> bool| status.nodes.iter().filter(|node| is(node)).count();
+    let missing = status.missing.len();
+    match (count(listens), count(suffers)) {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
+        (listening, 0) if status.unavailable.songs > 0 => format!(" · {listening} listening"),
         (listening, 0) => format!(" · {listening} listening, all well"),
         (listening, troubled) => format!(" · {listening} listening, {troubled} with problems (!)"),
     }
 }
 
-fn is(field: &str, node: &Value) -> bool {
-    node[field].as_bool() == Some(true)
+fn listens(node: &NodeStatus) -> bool {
+    node.health.listens == Some(true)
+}
+
+fn suffers(node: &NodeStatus) -> bool {
+    node.health.suffers == Some(true)
 }
 
 /// A row for each node, and figures below those that have trouble. These come first, the worst on top.
-fn node_table(mut nodes: Vec<&Value>, everything: bool) -> String {
-    let explains = |node| is("suffers", node) || everything && is("listens", node);
-    let heard = |node: &Value| node["concealed_percent"].as_f64().unwrap_or(0.0);
-    nodes.sort_by(|a, b| {
-        let rank = |node| (is("suffers", node), heard(node));
-        rank(b).partial_cmp(&rank(a)).unwrap_or(Ordering::Equal)
-    });
+fn node_table(mut nodes: Vec<&NodeStatus>, everything: bool) -> String {
+    let explains = |node| suffers(node) || everything && listens(node);
+    let rank = |node: &NodeStatus| (suffers(node), node.health.concealed_percent.unwrap_or(0.0));
+    nodes.sort_by(|a, b| rank(b).partial_cmp(&rank(a)).unwrap_or(Ordering::Equal));
     let mut rows = vec![COLUMNS.map(String::from)];
     rows.extend(nodes.iter().map(|node| row(node)));
-    let explained = (nodes.iter()).map(|node| explains(node).then(|| health_details::lines(node)));
+    let explained =
+        (nodes.iter()).map(|node| explains(node).then(|| health_details::lines(&node.health)));
     let lines = aligned(&rows, GAPS).zip(std::iter::once(None).chain(explained));
     lines
         .map(|(line, explained)| line + &explained.unwrap_or_default())
@@ -126,41 +123,35 @@ pub(crate) fn aligned<const N: usize>(
     })
 }
 
-fn row(node: &Value) -> [String; COLUMNS.len()] {
-    let number = |name: &str, unit: &str| {
-        let number = node[name].as_u64();
-        number.map_or("–".into(), |number| format!("{number} {unit}"))
-    };
-    let sync = node["sync_us"].as_i64();
-    let sync = sync.map(|us| of_signed_ms(us as f64 / 1e3));
-    // Who takes over first is the first one.
-    let place = node["rank"].as_u64().map(|rank| format!(" {}", rank + 1));
+fn row(node: &NodeStatus) -> [String; COLUMNS.len()] {
+    let health = &node.health;
+    let or_dash = |cell: Option<String>| cell.unwrap_or_else(|| "–".into());
+    let place = node.rank.map(|rank| format!(" {}", rank.saturating_add(1)));
     [
-        if is("suffers", node) { "!" } else { "" }.into(),
-        text(&node["name"]),
-        text(&node["role"]) + &place.unwrap_or_default(),
-        number("replica_percent", "%"),
-        number("buffer_ms", "ms"),
-        sync.unwrap_or("–".into()),
-        text(&node["fares"]),
+        if suffers(node) { "!" } else { "" }.into(),
+        sanitize(&node.name),
+        node.role.name().to_owned() + &place.unwrap_or_default(),
+        or_dash(health.replica_percent.map(|percent| format!("{percent} %"))),
+        or_dash(health.buffer_ms.map(|ms| format!("{ms} ms"))),
+        or_dash(health.sync_us.map(|us| of_signed_ms(f64::from(us) / 1e3))),
+        or_dash(health.fares.as_deref().map(sanitize)),
     ]
-}
-
-/// Text of the leader's, or a dash.
-fn text(value: &Value) -> String {
-    sanitize(value.as_str().unwrap_or("–"))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
-    use crate::monitor::listener_health::{report_json, silenced};
+    use crate::monitor::listener_health::{health, silenced};
     use lanradio_wire::report::{Lately, Report, Timing};
 
+    fn read(status: Value) -> StationStatus {
+        serde_json::from_value(status).unwrap()
+    }
+
     fn node(name: &str, role: &str, report: Option<&Report>) -> Value {
-        let mut node = report_json(report, report.map(|_| 1.0));
+        let mut node = json!(health(report.zip(Some(1.0))));
         for (field, value) in [("name", name), ("role", role)] {
             node[field] = value.into();
         }
@@ -201,9 +192,9 @@ mod tests {
     }
 
     fn lines(nodes: &[Value], everything: bool) -> Vec<String> {
-        let status = json!({
+        let status = read(json!({
             "station": "0badcafe", "name": "kitchen", "term": {"counter": 1}, "quorum": 1, "playing": null, "queue": [], "nodes": nodes,
-        });
+        }));
         table(&status, everything)
             .lines()
             .map(String::from)
@@ -274,10 +265,10 @@ mod tests {
     fn what_plays_and_comes_is_named_and_a_long_list_is_counted() {
         let track = |title: &str| json!({"title": title, "artist": "", "duration_ms": 1_000});
         let queue: Vec<_> = (1..=8).map(|n| track(&format!("Song {n}"))).collect();
-        let status = json!({
+        let status = read(json!({
             "playing": {"title": "Girl from Ipanema", "artist": "Stan\u{7} Getz", "position_ms": 3_608_000, "duration_ms": null},
             "queue": queue, "name": "kitchen", "nodes": [],
-        });
+        }));
         let said = table(&status, false);
         let begins = "♪ Girl from Ipanema – Stan Getz  1:00:08\n  next: Song 1\n";
         assert!(said.starts_with(begins), "{said}");
@@ -302,8 +293,20 @@ mod tests {
                 .iter()
                 .map(|report| node("n", "listener", Some(report)));
             let nodes: Vec<_> = nodes.collect();
-            assert_eq!(summary(&nodes.iter().collect::<Vec<_>>(), 0), said);
+            assert_eq!(summary(&read(json!({ "nodes": nodes }))), said);
         }
+    }
+
+    #[test]
+    fn unavailable_songs_are_counted_and_all_is_not_well() {
+        let status = read(json!({
+            "name": "bar", "nodes": [node("bar", "leader", Some(&listener(0, 0)))], "waiting": 100_000, "queue": [],
+            "unavailable": { "songs": 195, "sender_gone": 193, "file_missing": 2 },
+        }));
+        let expected = "  and 99995 more\nsent by bar · 1 listening\n! 195 songs are unavailable: \
+            193 whose sender is gone (start lanradio send there again), 2 whose file is missing (check the sender's disk or folder)\n";
+        let table = table(&status, false);
+        assert!(table.contains(expected), "{table}");
     }
 
     #[test]

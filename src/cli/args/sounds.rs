@@ -14,6 +14,7 @@ Examples:
   lanradio announce --chime closing.mp3    a recording of up to a minute
   lanradio announce --input                speak, then press Ctrl-C
   espeak-ng --stdout 'Lunch!' | lanradio announce -
+  lanradio announce --cancel               stop a wrong announcement
 ";
 
 /// What `send` has before the queue, and after it.
@@ -61,6 +62,9 @@ pub struct AnnounceArgs {
     /// Play a chime first.
     #[arg(long, env = "LANRADIO_CHIME", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub chime: bool,
+    /// Stop the announcement that is playing, and drop those that are waiting.
+    #[arg(long, env = "LANRADIO_CANCEL", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub cancel: bool,
     /// How it is encoded.
     #[command(flatten)]
     pub encoder: EncoderArgs,

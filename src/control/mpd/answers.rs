@@ -5,7 +5,7 @@ use super::orders::places;
 use super::songs;
 use super::view::View;
 use crate::control::mpd::protocol::{Ack, Command, OneLine, Order};
-use crate::control::news::SongState;
+use crate::control::songs::SongState;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use super::view::Entry;
 use crate::control::mpd::protocol::{OneLine, Tag};
-use crate::control::news::Song;
+use crate::control::songs::Song;
 
 /// The lines of an answer.
 #[derive(Debug, Default, PartialEq, Eq)]

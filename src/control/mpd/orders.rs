@@ -8,7 +8,7 @@ use super::lines::file;
 use super::view::View;
 use crate::control::error::RequestError;
 use crate::control::mpd::protocol::{Ack, AckCode, Command, Order, Place, Songs};
-use crate::control::news::SongState;
+use crate::control::songs::SongState;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, TrackId};

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::lines::{Lines, file};
 use super::view::View;
 use crate::control::mpd::protocol::{Filter, Query, Tag, Tags};
-use crate::control::news::Song;
+use crate::control::songs::Song;
 use lanradio_wire::time::Instant;
 
 /// Songs that are looked for, by their places in the queue.

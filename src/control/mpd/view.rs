@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::control::mpd::protocol::Subsystem;
-use crate::control::news::{News, Queue, Room, Song, SongState};
+use crate::control::news::{News, Queue, Room};
+use crate::control::songs::{Song, SongState};
 use lanradio_core::station::playlist::MAX_TRACKS;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
@@ -76,8 +77,8 @@ impl View {
 
     /// Where the song is that plays, or with which a pause ends.
     pub(super) fn current(&self) -> Option<usize> {
-        let mut songs = self.queue().songs.iter();
-        songs.position(|song| song.state == SongState::Playing)
+        let mut states = self.queue().songs.states().iter();
+        states.position(|state| *state == SongState::Playing)
     }
 
     /// The audible rooms and their output ids. An id is the row number, as in MPD: ncmpcpp sends the row instead of the listed id.
@@ -161,11 +162,9 @@ fn heard(news: &News) -> impl Iterator<Item = &Room> + Clone {
 
 /// Whether clients are told the same of both songs.
 fn reads_like(song: &Song, other: &Song) -> bool {
-    let state = other.state;
-    Song {
-        state,
-        ..song.clone()
-    } == *other
+    (song.id, &song.title, &song.artist) == (other.id, &other.title, &other.artist)
+        && (&song.album, &song.cover, song.duration_ms)
+            == (&other.album, &other.cover, other.duration_ms)
 }
 
 /// A position that is so far from where it was to be was sought by somebody.
@@ -223,7 +222,8 @@ pub(super) mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::control::news::{Role, Rooms};
+    use crate::control::news::Rooms;
+    use crate::monitor::status::Role;
     use lanradio_wire::command::Repeat;
 
     /// A queue of songs with these letters, of which the one in capitals plays, and has done so for 41 s.
@@ -239,6 +239,7 @@ pub(super) mod tests {
             },
             album: None,
             cover: None,
+            unavailable: None,
             duration_ms: (!letter.eq_ignore_ascii_case(&'x')).then_some(203_402),
             state: match playing {
                 Some(playing) if at < playing => SongState::Played,
@@ -271,7 +272,7 @@ pub(super) mod tests {
     pub(in crate::control::mpd) fn news(queue: Queue, rooms: Vec<Room>) -> News {
         News {
             queue: Arc::new(queue),
-            rooms: Arc::new(Rooms { rooms }.into()),
+            rooms: Arc::new(Rooms { rooms }),
         }
     }
 

@@ -5,10 +5,12 @@ use axum::extract::{Path, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
 
 use super::body::{Unread, read};
 use super::guard::is_form;
-use super::{Client, RequestKind, refused, track_id};
+use super::{Client, JSON, RequestKind, content, failed, refused, track_id};
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -17,6 +19,8 @@ use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
 /// Bytes of a body.
 const MAX_BYTES: usize = 1_024;
+/// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
+const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 /// What can be asked for.
 const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
 
@@ -46,32 +50,76 @@ pub(super) async fn command(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    if is_form(&headers) {
-        return refused(
-            415,
-            "commands must be JSON; send Content-Type: application/json, as curl --json does",
-        );
-    }
-    let idle = client.shared.limits.idle;
-    let bytes = match tokio::time::timeout(idle, read(body, MAX_BYTES)).await {
-        Ok(Ok(bytes)) => bytes,
-        Ok(Err(Unread::TooLong)) => {
-            return refused(413, "the request body is too long for a command");
-        }
-        Ok(Err(Unread::Broken)) | Err(_) => {
-            return refused(400, "the request body is incomplete; send it again");
-        }
+    let about = match arguments(&client, &headers, body).await {
+        Ok(about) => about,
+        Err((status, why)) => return refused(status, &why),
     };
-    let read = match bytes.is_empty() {
-        true => Ok(About::default()),
-        false => serde_json::from_slice::<About>(&bytes).map_err(|error| error.to_string()),
-    };
-    match read.and_then(|about| asked(&name, about)) {
+    match asked(&name, about) {
         Ok(RequestKind::PlanVolumes { number, change }) => {
             client.turn_all_rooms(number, change).await
         }
         Ok(kind) => client.content(kind).await,
         Err(why) => refused(400, &why),
+    }
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct CancelArguments {
+    id: Option<String>,
+    announcement: Option<String>,
+}
+
+/// `POST /api/v1/announce/cancel`.
+pub(super) async fn cancel(
+    State(client): State<Client>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    let CancelArguments { id, announcement } = match arguments(&client, &headers, body).await {
+        Ok(arguments) => arguments,
+        Err((status, why)) => return refused(status, &why),
+    };
+    let (number, only) = match (number(id.as_deref()), announcement.as_deref().map(track_id)) {
+        (Err(why), _) => return refused(400, &why),
+        (_, Some(None)) => {
+            return refused(400, "announcement must be an id from POST /api/v1/announce");
+        }
+        (Ok(number), only) => (number, only.flatten()),
+    };
+    let (node, timeout) = (
+        client.shared.node.for_client(client.has_key),
+        client.shared.limits.command,
+    );
+    match node
+        .cancel_announcements(number, only, client.from, timeout)
+        .await
+    {
+        Ok(count) => content(
+            JSON,
+            json!({ "done": true, "cancelled": count }).to_string(),
+        ),
+        Err(error) => failed(&error),
+    }
+}
+
+/// Reads a command's JSON body, which may be empty. An error is an HTTP status and its reason.
+async fn arguments<T: Default + DeserializeOwned>(
+    client: &Client,
+    headers: &HeaderMap,
+    body: Body,
+) -> Result<T, (u16, String)> {
+    if is_form(headers) {
+        let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
+        return Err((415, why.into()));
+    }
+    match tokio::time::timeout(client.shared.limits.idle, read(body, MAX_BYTES)).await {
+        Ok(Ok(bytes)) if bytes.is_empty() => Ok(T::default()),
+        Ok(Ok(bytes)) => serde_json::from_slice(&bytes).map_err(|error| (400, error.to_string())),
+        Ok(Err(Unread::TooLong)) => Err((413, "the request body is too long for a command".into())),
+        Ok(Err(Unread::Broken)) | Err(_) => {
+            Err((400, "the request body is incomplete; send it again".into()))
+        }
     }
 }
 
@@ -122,7 +170,10 @@ fn change(name: &str, body: &About) -> Result<Change, String> {
     let named = || -> Result<TrackId, String> {
         song.ok_or_else(|| format!("{name} needs a song: set song to an id from GET /api/v1/queue"))
     };
-    let frames_of = |ms: u64| ms.saturating_mul(1_000) / FRAME_MICROS;
+    let frames_of = |ms: u64| match ms {
+        0..=MAX_SEEK_MS => Ok(ms * 1_000 / FRAME_MICROS),
+        _ => Err("no song is longer than a year; give to_ms or by_ms in milliseconds"),
+    };
     Ok(match name {
         "next" => Change::Next(song),
         "previous" => Change::Previous,
@@ -131,9 +182,9 @@ fn change(name: &str, body: &About) -> Result<Change, String> {
             None => Change::Resume,
         },
         "seek" => match (body.to_ms, body.by_ms) {
-            (Some(ms), None) => Change::Seek(frames_of(ms)),
+            (Some(ms), None) => Change::Seek(frames_of(ms)?),
             (None, Some(ms)) => {
-                let frames = frames_of(ms.unsigned_abs()) as i64;
+                let frames = frames_of(ms.unsigned_abs())? as i64;
                 Change::SeekBy(if ms < 0 { -frames } else { frames })
             }
             _ => return Err("seek needs to_ms or by_ms: a time in milliseconds".into()),
@@ -178,6 +229,16 @@ mod tests {
                 Ok(Change::SeekBy(-250)),
             ),
             ("seek", "{}".into(), Err("to_ms")),
+            (
+                "seek",
+                format!(r#"{{"to_ms":{}}}"#, u64::MAX),
+                Err("a year"),
+            ),
+            (
+                "seek",
+                format!(r#"{{"by_ms":{}}}"#, i64::MIN),
+                Err("a year"),
+            ),
             ("remove", "{}".into(), Err("needs a song")),
             ("remove", about("abc"), Err("GET /api/v1/queue")),
             ("move", about(id), Ok(Change::Move { song, before: None })),

@@ -12,6 +12,7 @@ use axum::response::Response;
 
 use super::places::is_for_nodes;
 use super::{Limits, body, content, refused};
+use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::request::NodeHandle;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random::{self, RandomError};
@@ -22,8 +23,6 @@ use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 pub(crate) const NONCE: &str = "/nonce";
 /// What is the same at every station.
 const PUBLIC: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
-/// More than any answer that a node asks for.
-const MAX_ANSWER_BYTES: usize = 8 << 20;
 
 /// On what terms a request is served.
 #[derive(Clone, Copy)]
@@ -169,7 +168,7 @@ async fn tagged(response: Response, signed: Signed) -> Response {
         return response;
     }
     let (mut head, body) = response.into_parts();
-    let Ok(bytes) = to_bytes(body, MAX_ANSWER_BYTES).await else {
+    let Ok(bytes) = to_bytes(body, MAX_LIST_BYTES).await else {
         return refused(500, "the response is too long to sign");
     };
     if let Ok(tag) = HeaderValue::from_str(&signed.answer_tag(&bytes).to_hex()) {

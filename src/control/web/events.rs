@@ -1,18 +1,19 @@
 //! Server-sent events (`EventSource` in browsers) that notify web pages of changes.
 
 use std::convert::Infallible;
+use std::iter::once;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::{Body, Bytes};
-use axum::extract::State;
+use axum::body::Body;
+use axum::extract::{Query, State};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 
 use super::{Client, content};
 use crate::control::news::{News, Watcher};
+use crate::control::songs::Selection;
 use lanradio_sys::clock::Clock;
-use lanradio_wire::time::Instant;
 
 /// How soon a browser connects again, and the beginning of each stream.
 const RETRY: &str = "retry: 1000\n\n";
@@ -20,17 +21,19 @@ const RETRY: &str = "retry: 1000\n\n";
 const ALIVE: &str = "event: alive\ndata: {}\n\n";
 /// How often.
 const ALIVE_EVERY: Duration = Duration::from_secs(5);
-/// Bytes that are sent at once: other pages have their turn between them.
-const PIECE_BYTES: usize = 64 << 10;
 
 /// `GET /api/v1/events`.
-pub(super) async fn events(State(client): State<Client>) -> Response {
+pub(super) async fn events(
+    State(client): State<Client>,
+    Query(selection): Query<Selection>,
+) -> Response {
     let reader = Reader {
         watcher: client.shared.node.news.watch(),
         client,
+        selection,
         known: None,
         clock: Clock::new(),
-        unsent: vec![Bytes::from_static(RETRY.as_bytes())],
+        unsent: Box::new(once(RETRY.into())),
     };
     let pieces = futures_util::stream::unfold(reader, |mut reader| async {
         let piece = reader.next_piece().await?;
@@ -43,50 +46,65 @@ pub(super) async fn events(State(client): State<Client>) -> Response {
     response
 }
 
-/// A page that watches.
+type Pieces = Box<dyn Iterator<Item = Vec<u8>> + Send + Sync>;
+
+/// One client of the stream. A slow one skips the changes that happen while it reads an event.
 struct Reader {
     client: Client,
     watcher: Watcher,
+    selection: Selection,
     known: Option<News>,
     clock: Clock,
-    /// The last piece goes out first.
-    unsent: Vec<Bytes>,
+    unsent: Pieces,
 }
 
 impl Reader {
-    /// What is to be sent next; none when the node is gone.
-    async fn next_piece(&mut self) -> Option<Bytes> {
-        while self.unsent.is_empty() {
-            let news = tokio::time::timeout(ALIVE_EVERY, self.watcher.next()).await;
-            let Ok(news) = news else {
-                return Some(Bytes::from_static(ALIVE.as_bytes()));
+    /// The next bytes to send; none when the node is gone.
+    async fn next_piece(&mut self) -> Option<Vec<u8>> {
+        loop {
+            // Other clients have their turn between the pieces.
+            tokio::task::yield_now().await;
+            match self.unsent.next() {
+                Some(piece) if piece.is_empty() => continue,
+                Some(piece) => return Some(piece),
+                None => {}
+            }
+            let Ok(news) = tokio::time::timeout(ALIVE_EVERY, self.watcher.next()).await else {
+                return Some(ALIVE.into());
             };
-            let news = news?;
-            self.unsent = pieces(&news, self.known.as_ref(), self.clock.now());
-            self.unsent.reverse();
-            self.known = Some(news);
+            self.unsent = self.events(news?);
         }
-        let piece = self.unsent.last_mut()?;
-        match piece.len() > PIECE_BYTES {
-            true => Some(piece.split_to(PIECE_BYTES)),
-            false => self.unsent.pop(),
-        }
+    }
+
+    /// The events for what has changed since the last call.
+    fn events(&mut self, news: News) -> Pieces {
+        let known = self.known.replace(news.clone());
+        let known = known.as_ref();
+        let has_queue = known.is_some_and(|known| Arc::ptr_eq(&known.queue, &news.queue));
+        let has_rooms = known.is_some_and(|known| Arc::ptr_eq(&known.rooms, &news.rooms));
+        let queue = (!has_queue).then(|| {
+            event(
+                "queue",
+                news.queue.to_json(&self.selection, self.clock.now()),
+            )
+        });
+        let rooms = (!has_rooms).then(|| {
+            event(
+                "rooms",
+                once(serde_json::to_vec(&*news.rooms).unwrap_or_default()),
+            )
+        });
+        Box::new(
+            queue
+                .into_iter()
+                .flatten()
+                .chain(rooms.into_iter().flatten()),
+        )
     }
 }
 
-/// The events that tell what is not known yet.
-fn pieces(news: &News, known: Option<&News>, now: Instant) -> Vec<Bytes> {
-    let mut pieces = Vec::new();
-    let mut event = |name: &str, data: &[Bytes]| {
-        pieces.push(format!("event: {name}\ndata: ").into());
-        pieces.extend_from_slice(data);
-        pieces.push(Bytes::from_static(b"\n\n"));
-    };
-    if known.is_none_or(|known| !Arc::ptr_eq(&known.queue, &news.queue)) {
-        event("queue", &news.queue.json_at(now));
-    }
-    if known.is_none_or(|known| !Arc::ptr_eq(&known.rooms, &news.rooms)) {
-        event("rooms", &[news.rooms.json()]);
-    }
-    pieces
+fn event(name: &'static str, data: impl Iterator<Item = Vec<u8>>) -> impl Iterator<Item = Vec<u8>> {
+    once(format!("event: {name}\ndata: ").into())
+        .chain(data)
+        .chain(once("\n\n".into()))
 }

@@ -29,7 +29,7 @@ pub(super) fn router(client: Client) -> Router {
         .route("/qr.svg", get(page::qr_code))
         .route(
             "/status",
-            get(|client| ask(client, RequestKind::Status)),
+            get(|client, Query(Limit { limit })| ask(client, RequestKind::Status { limit })),
         )
         .route(
             "/stop",
@@ -42,7 +42,7 @@ pub(super) fn router(client: Client) -> Router {
         )
         .route(
             "/api/v1/queue",
-            get(|client| ask(client, RequestKind::Queue)),
+            get(|client, Query(selection)| ask(client, RequestKind::Queue(selection))),
         )
         .route(
             "/api/v1/rooms",
@@ -55,6 +55,7 @@ pub(super) fn router(client: Client) -> Router {
         .route("/api/v1/time", get(listening::time))
         .route("/api/v1/sound", get(listening::sound))
         .route("/api/v1/announce", post(upload::announce).put(upload::announce))
+        .route("/api/v1/announce/cancel", post(commands::cancel))
         .route("/api/v1/events", get(events::events))
         .route("/api/v1/songs", post(upload::upload))
         .route("/api/v1/songs/{name}", put(upload::upload))
@@ -80,6 +81,11 @@ pub(super) fn router(client: Client) -> Router {
 
 async fn ask(State(client): State<Client>, kind: RequestKind) -> Response {
     client.content(kind).await
+}
+
+#[derive(serde::Deserialize)]
+struct Limit {
+    limit: Option<usize>,
 }
 
 #[derive(serde::Deserialize)]

@@ -4,8 +4,11 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
 use super::*;
-use crate::control::news::{News, Queue, Role, Room, Rooms};
+use crate::control::news::{News, Queue, Room, Rooms};
+use crate::control::songs::Songs;
+use crate::control::songs::tests::{song, states};
 use crate::key::passphrase::Passphrase;
+use crate::monitor::status::Role;
 use crate::node::http_client::{self, FetchError, Home, Job, fetch};
 use crate::sources::upload::uploads::{Place, Told};
 use lanradio_sys::clock::Clock;
@@ -13,7 +16,9 @@ use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::NodeId;
 use lanradio_wire::PlanDigest;
+use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
+use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::keys::{Key, Keyring};
 use lanradio_wire::signature::sign;
 
@@ -102,7 +107,16 @@ fn each_path_asks_its_question() {
     let id = "000102030405060708090a0b0c0d0e0f";
     let track = TrackId(std::array::from_fn(|n| n as u8));
     let table = [
-        ("/status".to_string(), None, RequestKind::Status),
+        (
+            "/status".to_string(),
+            None,
+            RequestKind::Status { limit: None },
+        ),
+        (
+            "/status?limit=5".into(),
+            None,
+            RequestKind::Status { limit: Some(5) },
+        ),
         ("/programme".into(), None, RequestKind::Programme),
         (
             "/plan/00abcd".into(),
@@ -492,6 +506,139 @@ fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
     assert_eq!(status(r#"{"all":true,"room":"bar","percent":0}"#), 400);
 }
 
+/// A node with these announcements that responds to `Remove` with `outcome`, and the ids that it was asked to remove.
+fn announcing(
+    voices: &[u8],
+    outcome: Result<(), Refusal>,
+) -> (HttpServer, crossbeam_channel::Receiver<u8>) {
+    let voices: Vec<_> = voices.iter().map(|voice| TrackId([*voice; 16])).collect();
+    let (removed, ids) = crossbeam_channel::unbounded();
+    let server = serve(Limits::default(), move |kind| match kind {
+        RequestKind::Announcements => Some(Answer::Announcements(voices.clone())),
+        RequestKind::Change {
+            change: Change::Remove(id),
+            ..
+        } => {
+            removed.send(id.0[0]).unwrap();
+            outcome.map_or_else(
+                |refusal| Some(Answer::Refused(refusal.into())),
+                |()| says("{}"),
+            )
+        }
+        _ => says("{}"),
+    });
+    (server, ids)
+}
+
+fn cancel(server: &HttpServer, body: &str) -> Result<String, (u16, String)> {
+    match ask(server, "/api/v1/announce/cancel", Some(body.as_bytes())) {
+        Ok(body) => Ok(String::from_utf8(body).unwrap()),
+        Err(FetchError::Refused { status, why, .. }) => Err((status, why)),
+        Err(error) => panic!("{error}"),
+    }
+}
+
+#[test]
+fn cancel_removes_all_announcements_from_the_last_or_only_the_named_one() {
+    let (server, removed) = announcing(&[1, 2, 3], Ok(()));
+    let named = |byte: &str| format!(r#"{{"announcement":"{}"}}"#, byte.repeat(16));
+    assert_eq!(
+        cancel(&server, "").unwrap(),
+        r#"{"cancelled":3,"done":true}"#
+    );
+    assert_eq!(
+        cancel(&server, &named("02")).unwrap(),
+        r#"{"cancelled":1,"done":true}"#
+    );
+    assert_eq!(cancel(&server, &named("09")).unwrap_err().0, 409);
+    assert_eq!(cancel(&server, &named("x")).unwrap_err().0, 400);
+    assert_eq!(Vec::from_iter(removed.try_iter()), [3, 2, 1, 2]);
+}
+
+#[test]
+fn cancel_says_why_it_fails() {
+    let refusal = |error: RequestError| Err((error.http_status(), error.to_string()));
+    let (idle, _removed) = announcing(&[], Ok(()));
+    assert_eq!(cancel(&idle, ""), refusal(RequestError::NoAnnouncement));
+    let (released, _removed) = announcing(&[1], Err(Refusal::NoSuchSong));
+    assert_eq!(cancel(&released, ""), refusal(RequestError::CannotCancel));
+    let for_guests = serve(Limits::default(), |kind| match kind {
+        RequestKind::MayAnnounce => Some(Answer::Refused(RequestError::Forbidden("no"))),
+        _ => Some(Answer::Announcements(Vec::new())),
+    });
+    assert_eq!(cancel(&for_guests, ""), Err((403, "no".into())));
+}
+
+#[test]
+fn invalid_input_gets_400_without_a_request_to_the_node() {
+    let server = serve(Limits::default(), |_| says("asked"));
+    for (path, body) in [
+        ("/api/v1/seek", Some(r#"{"to_ms":1000000000000000000}"#)),
+        ("/api/v1/seek", Some(r#"{"by_ms":-1000000000000000000}"#)),
+        ("/api/v1/seek", Some(r#"{"to_ms":-1}"#)),
+        ("/api/v1/seek", Some(r#"{"to_ms":1e30}"#)),
+        ("/api/v1/volume", Some(r#"{"by":-32768}"#)),
+        (
+            "/api/v1/play",
+            Some(r#"{"song":"+0000000000000000000000000000001"}"#),
+        ),
+        ("/api/v1/queue?offset=-1", None),
+        ("/api/v1/events?around=x", None),
+        ("/status?limit=many", None),
+    ] {
+        assert_eq!(
+            status_of(ask(&server, path, body.map(str::as_bytes))),
+            400,
+            "{path} {body:?}"
+        );
+    }
+}
+
+#[test]
+fn a_full_queue_arrives_whole_with_and_without_a_signature() {
+    let queue = Queue {
+        songs: Songs::new(states(100_000, 3), song),
+        ..Queue::default()
+    };
+    for passphrase in [
+        None,
+        Some(Passphrase::from(Keyring::from(Key::new([1; 32])))),
+    ] {
+        let queue = queue.clone();
+        let server = serve_behind(
+            passphrase.clone(),
+            Limits::default(),
+            move |kind| match kind {
+                RequestKind::Queue(selection) => {
+                    Some(Answer::List(queue.to_json(selection, queue.at)))
+                }
+                _ => None,
+            },
+        );
+        let addr = server.local_addr();
+        let job = Job {
+            key: 1,
+            addr,
+            path: "/api/v1/queue".into(),
+            body: None,
+            limit_bytes: usize::MAX,
+            patience: PATIENCE,
+        };
+        let home = Home {
+            addr,
+            media_port: u16::MAX,
+        };
+        let body = http_client::Client::new(passphrase)
+            .fetch(home, &job, u32::MAX)
+            .unwrap();
+        let read: Queue = serde_json::from_slice(&body).unwrap();
+        assert_eq!(
+            (read.songs.len(), &*read.songs[99_999].title),
+            (100_000, "Song 99999")
+        );
+    }
+}
+
 #[test]
 fn only_the_stream_may_load_media() {
     let server = serve(Limits::default(), |_| says("fine"));
@@ -545,10 +692,7 @@ fn who_watches_is_told_what_changes() {
     };
     let begun = read_until("retry: 1000\n\n");
     assert!(begun.contains("content-type: text/event-stream"), "{begun}");
-    let (queue, rooms) = (
-        Arc::new(Queue::default()),
-        Arc::new(Rooms::default().into()),
-    );
+    let (queue, rooms) = (Arc::new(Queue::default()), Arc::new(Rooms::default()));
     node.news.write(News {
         queue: Arc::clone(&queue),
         rooms,

@@ -66,7 +66,7 @@ impl Client {
             } => (bytes, next, complete),
             Answer::Refused(error) => return failed(&error),
             Answer::Content { kind, bytes } => return content(kind, bytes),
-            Answer::File { .. } | Answer::Picture(_) | Answer::OnAir(_) | Answer::Volumes(_) => {
+            _ => {
                 return refused(500, "internal error: expected frames");
             }
         };

@@ -13,3 +13,17 @@ $('voice').onchange = async () => {
     setText($('announced'), 'The connection was lost. Choose the recording again.');
   }
 };
+
+function showAnnouncements({ announcements }) {
+  $('cancel').hidden = !announcements;
+  setText($('cancel'), announcements > 1 ? `Stop ${announcements} announcements` : 'Stop the announcement');
+}
+
+$('cancel').onclick = () => {
+  setText($('announced'), '');
+  ask('announce/cancel', {}, queue => {
+    const isOther = queue.announcements > 0;
+    queue.announcements = 0;
+    return isOther;
+  });
+};

@@ -28,7 +28,7 @@ function askInstead(command, about, from, to) {
 $('skip').onclick = () => {
   const queue = wanted('queue');
   const song = playingOf(queue).id;
-  const next = coming(queue)[0] ?? (queue.repeat === 'all' ? queue.songs[0] : undefined);
+  const next = coming(queue).find(song => !song.unavailable) ?? (queue.repeat === 'all' ? queue.songs[0] : undefined);
   askInstead('next', { song }, song, next?.id);
 };
 $('back').onclick = () => {

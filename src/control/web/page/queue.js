@@ -2,12 +2,37 @@
 
 /** So many songs are shown at first. */
 const SHOWN = 50;
+/** The most songs that are shown. The search finds the others. */
+const MOST_SHOWN = 4000;
 /** With more than so many there is a field to find one. */
 const MANY = 15;
+
+/** For each reason why a song cannot play: its label, and how the summary counts it. */
+const REASONS = {
+  sender_gone: ['sender gone', 'whose sender is gone'],
+  file_missing: ['file missing', 'whose file is missing'],
+  no_copy: ['no copy', 'that no computer has a copy of'],
+};
 
 let shownAtMost = SHOWN;
 /** The song whose buttons are shown. */
 let opened = null;
+
+/** The node's results for the search field. They are used when the page has only a part of the queue. */
+let searched = null;
+
+function searchSoon() {
+  searchSoon.timer ??= setTimeout(async () => {
+    const find = $('find').value.trim();
+    const query = new URLSearchParams({ find, limit: shownAtMost + 1 });
+    searched = find && told.queue.isPartial
+      ? await signed('GET', `/api/v1/queue?${query}`).then(fetch).then(answer => answer.json()).then(queue => queue.songs, () => null)
+      : null;
+    searchSoon.timer = null;
+    if (find !== $('find').value.trim()) searchSoon();
+    if (find) show('queue');
+  }, 250);
+}
 
 /** What comes, in its order. Where the queue begins again, that stands before the song that plays. */
 function coming({ songs }) {
@@ -74,43 +99,67 @@ function showSong(row, song) {
   const isOpen = song.id === opened;
   const isChanging = isPending(wish => wish.about.song === song.id);
   // There may be thousands, and most stay as they are.
-  const looks = [song.title, song.artist, song.duration_ms, song.state, isOpen, isChanging].join('\n');
+  const looks = [song.title, song.artist, song.duration_ms, song.state, song.unavailable, isOpen, isChanging].join('\n');
   if (row.looks === looks) return;
   row.looks = looks;
   const [button, actions] = row.children;
   setText(button.querySelector('b'), song.title || 'Untitled');
-  setText(button.querySelector('.wide .soft'), song.artist);
+  const why = song.unavailable && `Unavailable: ${REASONS[song.unavailable][0]}`;
+  setText(button.querySelector('.wide .soft'), [song.artist, why].filter(Boolean).join(' · '));
+  button.classList.toggle('unavailable', Boolean(why));
   setText(button.lastElementChild, song.duration_ms === null ? '' : time(song.duration_ms));
   button.classList.toggle('pending', isChanging);
   button.setAttribute('aria-expanded', isOpen);
   if (actions && !isOpen) actions.remove();
   if (actions || !isOpen) return;
-  const names = Object.keys(song.state === 'waiting' ? ACTIONS : PLAY_ACTIONS);
+  // A search result from beyond the page's part of the queue has no known neighbours.
+  const place = placeOf(song.id);
+  const hasNeighbours = !told.queue.beyond || (place >= 0 && place < around - 2);
+  const names = Object.keys(song.state === 'waiting' ? ACTIONS : PLAY_ACTIONS).filter(name => hasNeighbours || !['Up', 'Down'].includes(name));
   const buttons = names.map(name => make('button', { type: 'button', onclick: () => ACTIONS[name](song.id, row) }, name));
   row.append(make('div', { className: 'actions', role: 'group', 'aria-label': song.title }, ...buttons));
+}
+
+function showUnavailable(counts) {
+  const number = count => count.toLocaleString('en');
+  const reasons = Object.entries(REASONS).filter(([key]) => counts[key]).map(([key, [, why]]) => `${number(counts[key])} ${why}`);
+  $('unavailable').hidden = !counts.songs;
+  setText($('unavailable'), `${number(counts.songs)} ${counts.songs === 1 ? 'song is' : 'songs are'} unavailable: ${reasons.join(', ')}.`);
 }
 
 function showQueue(queue) {
   const all = coming(queue);
   const words = $('find').value.toLowerCase().split(/\s+/).filter(Boolean);
   const isFound = ({ title, artist, album }) => words.every(word => `${title} ${artist} ${album ?? ''}`.toLowerCase().includes(word));
-  const found = all.filter(isFound);
+  const found = (words.length && queue.isPartial && searched ? searched : all).filter(isFound);
+  const count = all.length && all.length + queue.beyond;
   const played = queue.songs.filter(song => song.state === 'played').reverse();
-  setText($('count'), all.length ? all.length.toLocaleString('en') : '');
+  setText($('count'), count ? count.toLocaleString('en') : '');
+  showUnavailable(queue.unavailable);
   $('find').hidden = all.length <= MANY && !words.length;
   fill($('songs'), found.slice(0, shownAtMost), makeSong, showSong);
-  const after = queue.repeat === 'all' ? 'Then the queue repeats.' : all.length ? '' : 'No more songs in the queue.';
+  const after = count > shownAtMost && shownAtMost === MOST_SHOWN ? 'Use the search to find later songs.'
+    : queue.repeat === 'all' ? 'Then the queue repeats.' : all.length ? '' : 'No more songs in the queue.';
   setText($('after'), words.length && !found.length ? 'No songs found.' : after);
-  $('more').hidden = found.length <= shownAtMost;
+  $('more').hidden = found.length <= shownAtMost || shownAtMost === MOST_SHOWN;
   $('clear').hidden = !all.length;
   $('clear').classList.toggle('pending', isPending(wish => wish.command === 'clear'));
   $('before').hidden = !played.length;
   fill($('played'), $('before').open ? played : [], makeSong, showSong);
 }
 
-$('find').oninput = $('before').ontoggle = () => show('queue');
+$('before').ontoggle = () => show('queue');
+$('find').oninput = () => {
+  searchSoon();
+  show('queue');
+};
 $('more').onclick = () => {
-  shownAtMost *= 4;
+  shownAtMost = Math.min(shownAtMost * 4, MOST_SHOWN);
+  if (around < shownAtMost + 2) {
+    around = shownAtMost + 2;
+    listen();
+  }
+  searchSoon();
   show('queue');
 };
 /** It cannot be taken back, so it takes two clicks. */

@@ -17,13 +17,14 @@ const PROBE_TIMEOUT = 2000;
 
 /** What the node said last. A position is as old as `at`. */
 const told = {
-  queue: { songs: [], position_ms: null, paused: false, repeat: 'off', at: now() },
+  queue: { songs: [], position_ms: null, paused: false, repeat: 'off', announcements: 0, unavailable: { songs: 0 }, beyond: 0, at: now() },
   rooms: { rooms: [] },
 };
 const showTopic = {
   queue(queue) {
     showNow(queue);
     showQueue(queue);
+    showAnnouncements(queue);
   },
   rooms: showRooms,
 };
@@ -101,6 +102,8 @@ const isPending = test => wishes.some(test);
 
 // --- News ---
 
+/** The node sends this many upcoming and played songs each; `beyond` counts the other upcoming ones. */
+let around = 500;
 let news = null;
 let heardAt = now();
 
@@ -112,7 +115,7 @@ async function listen() {
   let events;
   try {
     if (!await isLetIn()) return;
-    events = await signed('GET', '/api/v1/events');
+    events = await signed('GET', `/api/v1/events?around=${around}`);
   } catch {
     return findNode();
   }
@@ -123,7 +126,9 @@ async function listen() {
     if (heed) heed(JSON.parse(event.data));
   });
   on('queue', queue => {
-    told.queue = { ...queue, at: now() };
+    const beyond = queue.waiting - queue.songs.filter(song => song.state === 'waiting').length;
+    told.queue = { ...queue, beyond, isPartial: queue.total > queue.songs.length, at: now() };
+    searchSoon();
     settle('queue');
   });
   on('rooms', ({ rooms }) => {

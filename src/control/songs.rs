@@ -1,0 +1,269 @@
+//! The songs of the queue as the API lists them, and the selection of a part of a long queue.
+
+use std::fmt::{self, Display};
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::monitor::status::Reason;
+use lanradio_wire::TrackId;
+
+/// One song of the queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Song {
+    /// Identifies the song in commands.
+    #[serde(serialize_with = "as_text", deserialize_with = "id_from_text")]
+    pub id: TrackId,
+    /// From the file's tags, or its name.
+    pub title: String,
+    /// May be empty.
+    pub artist: String,
+    /// From the file's tags.
+    pub album: Option<String>,
+    /// The path of its artwork in the HTTP API.
+    pub cover: Option<String>,
+    /// Its length, if known.
+    pub duration_ms: Option<u64>,
+    /// Whether it has had its turn.
+    pub state: SongState,
+    /// Why it cannot play; none if it can.
+    pub unavailable: Option<Reason>,
+}
+
+/// Whether a song has had its turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum SongState {
+    /// It is over.
+    Played,
+    /// It is on air, or paused.
+    Playing,
+    /// It is still to come.
+    Waiting,
+}
+
+/// A snapshot of the queue that builds each [`Song`] on demand, on the reader's thread. Clones are cheap.
+///
+/// Dereferencing builds all songs, once.
+#[derive(Clone, Deserialize)]
+#[serde(from = "Vec<Song>")]
+pub struct Songs(Arc<Snapshot>);
+
+struct Snapshot {
+    states: Vec<SongState>,
+    build: Box<dyn Fn(usize, SongState) -> Song + Send + Sync>,
+    all: OnceLock<Vec<Song>>,
+}
+
+impl Songs {
+    /// One song for each of `states`; `build` makes the song at an index.
+    pub(crate) fn new(
+        states: Vec<SongState>,
+        build: impl Fn(usize, SongState) -> Song + Send + Sync + 'static,
+    ) -> Songs {
+        let (build, all) = (Box::new(build), OnceLock::new());
+        Songs(Arc::new(Snapshot { states, build, all }))
+    }
+
+    /// The state of each song, without building any.
+    pub(crate) fn states(&self) -> &[SongState] {
+        &self.0.states
+    }
+
+    fn build(&self, at: usize) -> Song {
+        (self.0.build)(at, self.0.states[at])
+    }
+
+    /// The selected songs in queue order, with a `None` for each one that the search rejects.
+    pub(crate) fn select(
+        &self,
+        selection: &Selection,
+    ) -> impl Iterator<Item = Option<Song>> + Send + Sync + use<> {
+        let candidates: Box<dyn Iterator<Item = usize> + Send + Sync> = match selection.around {
+            Some(count) => Box::new(self.around(count).into_iter()),
+            None => Box::new(0..self.states().len()),
+        };
+        let words: Vec<String> = selection
+            .find
+            .split_whitespace()
+            .map(str::to_lowercase)
+            .collect();
+        // Without a search, songs before the offset need not be built.
+        let (unseen, mut to_skip) = match words.is_empty() {
+            true => (selection.offset, 0),
+            false => (0, selection.offset),
+        };
+        let (songs, mut left) = (self.clone(), selection.limit.unwrap_or(usize::MAX));
+        candidates.skip(unseen).map_while(move |at| {
+            let song = (left > 0).then(|| songs.build(at))?;
+            if !song.has_words(&words) {
+                return Some(None);
+            }
+            if to_skip > 0 {
+                to_skip -= 1;
+                return Some(None);
+            }
+            left -= 1;
+            Some(Some(song))
+        })
+    }
+
+    /// The indices of the current song, the next `count` songs and the last `count` played ones. In a loop, the next ones wrap around.
+    fn around(&self, count: usize) -> Vec<usize> {
+        let states = self.states();
+        let playing = states.iter().position(|state| *state == SongState::Playing);
+        let start = playing.unwrap_or(0);
+        let in_play_order = || (start..states.len()).chain(0..start);
+        let is = |state| move |at: &usize| states[*at] == state;
+        let waiting = in_play_order().filter(is(SongState::Waiting)).take(count);
+        let played = in_play_order()
+            .rev()
+            .filter(is(SongState::Played))
+            .take(count);
+        let mut indices: Vec<usize> = played.chain(playing).chain(waiting).collect();
+        indices.sort_unstable();
+        indices
+    }
+}
+
+impl Song {
+    fn has_words(&self, words: &[String]) -> bool {
+        words.is_empty() || {
+            let album = self.album.as_deref().unwrap_or_default();
+            let text = format!("{} {} {album}", self.title, self.artist).to_lowercase();
+            words.iter().all(|word| text.contains(word))
+        }
+    }
+}
+
+impl Deref for Songs {
+    type Target = [Song];
+
+    fn deref(&self) -> &[Song] {
+        let build_all = || (0..self.states().len()).map(|at| self.build(at)).collect();
+        self.0.all.get_or_init(build_all)
+    }
+}
+
+impl From<Vec<Song>> for Songs {
+    fn from(songs: Vec<Song>) -> Songs {
+        let states = songs.iter().map(|song| song.state).collect();
+        Songs::new(states, move |at, _| songs[at].clone())
+    }
+}
+
+impl Default for Songs {
+    fn default() -> Songs {
+        Vec::new().into()
+    }
+}
+
+impl fmt::Debug for Songs {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{} songs", self.states().len())
+    }
+}
+
+/// The query parameters that select a part of the queue. The default selects all of it.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Selection {
+    /// Only the current song, and this many upcoming and played songs each.
+    pub around: Option<usize>,
+    /// Only songs whose title, artist or album contain all of these words.
+    pub find: String,
+    /// The number of those songs to skip.
+    pub offset: usize,
+    /// The most songs to list.
+    pub limit: Option<usize>,
+}
+
+/// Parses a song's id: 32 hexadecimal digits.
+pub(crate) fn track_id(text: &str) -> Option<TrackId> {
+    let number = u128::from_str_radix(text, 16).ok()?;
+    (text.len() == 32 && !text.starts_with('+')).then(|| TrackId(number.to_be_bytes()))
+}
+
+/// Serialises an id as a string.
+pub(crate) fn as_text<S: Serializer>(id: &impl Display, to: S) -> Result<S::Ok, S::Error> {
+    to.collect_str(id)
+}
+
+fn id_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<TrackId, D::Error> {
+    track_id(&String::deserialize(from)?).ok_or_else(|| D::Error::custom("invalid song id"))
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use super::*;
+
+    /// The song with this number, as title and as id.
+    pub(crate) fn song(number: usize, state: SongState) -> Song {
+        Song {
+            id: TrackId((number as u128).to_be_bytes()),
+            title: format!("Song {number}"),
+            artist: String::new(),
+            album: None,
+            cover: None,
+            duration_ms: Some(61_000),
+            state,
+            unavailable: None,
+        }
+    }
+
+    /// `count` songs, numbered from 0, of which one is playing.
+    pub(crate) fn states(count: usize, playing: usize) -> Vec<SongState> {
+        let mut states = vec![SongState::Waiting; count];
+        states[..playing].fill(SongState::Played);
+        states[playing] = SongState::Playing;
+        states
+    }
+
+    fn numbers(songs: &Songs, selection: serde_json::Value) -> Vec<u128> {
+        let selected = songs.select(&serde_json::from_value(selection).unwrap());
+        selected
+            .flatten()
+            .map(|song| u128::from_be_bytes(song.id.0))
+            .collect()
+    }
+
+    #[test]
+    fn a_window_of_a_long_queue_builds_only_its_own_songs() {
+        use serde_json::json;
+        static BUILT: AtomicUsize = AtomicUsize::new(0);
+        let songs = Songs::new(states(100_000, 50_000), |at, state| {
+            BUILT.fetch_add(1, Ordering::Relaxed);
+            song(at, state)
+        });
+        assert_eq!(
+            numbers(&songs, json!({ "offset": 99_998, "limit": 5 })),
+            [99_998, 99_999]
+        );
+        assert_eq!(
+            numbers(&songs, json!({ "around": 1 })),
+            [49_999, 50_000, 50_001]
+        );
+        assert_eq!(numbers(&songs, json!({ "offset": usize::MAX })), [0; 0]);
+        assert_eq!(numbers(&songs, json!({ "limit": 0 })), [0; 0]);
+        assert_eq!(BUILT.load(Ordering::Relaxed), 5);
+        let search = json!({ "find": "9999 SONG", "offset": 1, "limit": 2 });
+        assert_eq!(numbers(&songs, search), [19_999, 29_999]);
+    }
+
+    #[test]
+    fn upcoming_songs_wrap_around_in_a_loop() {
+        use SongState::{Played, Playing, Waiting};
+        let songs = Songs::new(
+            vec![Waiting, Waiting, Played, Played, Played, Playing, Waiting],
+            song,
+        );
+        assert_eq!(
+            numbers(&songs, serde_json::json!({ "around": 2 })),
+            [0, 3, 4, 5, 6]
+        );
+    }
+}
