@@ -7,9 +7,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::console::title_of;
-use crate::monitor::absences;
 use crate::monitor::events::{StatsState, stats_json, term_json};
 use crate::monitor::health_details::clock;
+use crate::monitor::status::{Missing, Unavailable};
 use crate::output::device::speaker::DeviceNews;
 use lanradio_core::playout::Statistics;
 use lanradio_core::station::attendance::Change;
@@ -55,6 +55,12 @@ pub(crate) enum Notice {
         reason: &'static str,
     },
     Paused(bool),
+    /// The number of songs that cannot play has changed.
+    Unavailable {
+        now: Unavailable,
+        /// The user has been warned already. The counts change often while a folder disappears or returns.
+        is_known: bool,
+    },
     Volume(Volume),
     /// Other nodes hold all of a song that this node sends.
     Safe {
@@ -143,6 +149,11 @@ impl Notice {
             Notice::OffAir { reason } => Note(off_air(reason).into()),
             Notice::Paused(true) => Note("paused (resume with lanradio play)".into()),
             Notice::Paused(false) => Note("resumed".into()),
+            Notice::Unavailable { now, is_known } => match now.in_words() {
+                None => Note("no songs are unavailable any more".into()),
+                Some(words) if *is_known => Detail(words),
+                Some(words) => Warning(words),
+            },
             Notice::Volume(volume) if volume.is_muted => Note("muted".into()),
             Notice::Volume(volume) => Note(format!("volume {} %", volume.percent)),
             Notice::Safe { title, artist, other_computers, is_first, .. } => {
@@ -207,6 +218,7 @@ impl Notice {
             ),
             Notice::OffAir { reason } => ("off_air", json!({ "reason": reason })),
             Notice::Paused(paused) => ("paused", json!({ "paused": paused })),
+            Notice::Unavailable { now, .. } => ("unavailable", json!(now)),
             Notice::Volume(volume) => (
                 "volume",
                 json!({ "percent": volume.percent, "muted": volume.is_muted }),
@@ -302,9 +314,7 @@ fn attendance_line(change: &Change, wall: Clock) -> Line {
         Change::Quit(_, name) | Change::Lost(_, name) => {
             Line::Detail(format!("{name} stopped listening"))
         }
-        Change::Missing(absence) => {
-            Line::Warning(absences::in_words(&absences::to_json(absence, wall)))
-        }
+        Change::Missing(absence) => Line::Warning(Missing::of(absence, wall).in_words()),
         Change::Back(absence) => {
             let after = clock(Duration::from_secs(absence.for_s.into()));
             Line::Note(format!("{} is back after {after}", absence.name))
@@ -326,7 +336,7 @@ fn attendance_event(change: &Change, wall: Clock) -> (&'static str, Value) {
         ),
         Change::Quit(node, name) => left(node, name, "quit"),
         Change::Lost(node, name) => left(node, name, "lost"),
-        Change::Missing(absence) => ("missing", absences::to_json(absence, wall)),
-        Change::Back(absence) => ("returned", absences::to_json(absence, wall)),
+        Change::Missing(absence) => ("missing", json!(Missing::of(absence, wall))),
+        Change::Back(absence) => ("returned", json!(Missing::of(absence, wall))),
     }
 }

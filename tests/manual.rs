@@ -90,24 +90,15 @@ fn flags_that_the_manual_names_exist() {
 
 #[test]
 fn every_event_has_its_row() {
-    fn sources(folder: &Path, found: &mut String) {
-        for entry in fs::read_dir(folder).unwrap() {
-            let path = entry.unwrap().path();
-            match path.is_dir() {
-                true => sources(&path, found),
-                false => *found += &fs::read_to_string(path).unwrap_or_default(),
-            }
-        }
-    }
-    let mut source = String::new();
-    sources(&root().join("src"), &mut source);
+    let source = fs::read_to_string(root().join("src/notice.rs")).unwrap();
     let source: String = source.split_whitespace().collect();
-    let written = ["events.write(\"", "self.write(\""];
-    let names = written.iter().flat_map(|call| {
-        let calls = source.split(call).skip(1);
-        calls.filter_map(|rest| rest.split('"').next())
-    });
-    let names: BTreeSet<&str> = names.collect();
+    // An event is a pair of its name and its fields.
+    let pairs = source
+        .split("(\"")
+        .skip(1)
+        .filter_map(|rest| rest.split_once('"'));
+    let pairs = pairs.filter(|(_, rest)| rest.starts_with(",json!") || rest.starts_with(",fields"));
+    let names: BTreeSet<&str> = pairs.map(|(name, _)| name).collect();
     assert!(names.contains("track") && names.len() > 10, "{names:?}");
     let page = fs::read_to_string(root().join("docs/events-and-api.md")).unwrap();
     let missing: Vec<_> = names
@@ -163,8 +154,10 @@ fn meant(expression: &str) -> Option<Amounts> {
 
 #[test]
 fn constants_of_the_protocol_are_those_of_the_code() {
-    let page = fs::read_to_string(root().join("docs/protocol.md")).unwrap();
-    let rows = page.lines().filter(|line| line.contains(".rs` |"));
+    let pages = ["docs/protocol.md", "docs/queue-protocol.md"];
+    let pages = pages.map(|page| fs::read_to_string(root().join(page)).unwrap());
+    let lines = pages.iter().flat_map(|page| page.lines());
+    let rows = lines.filter(|line| line.contains(".rs` |"));
     let rows: Vec<&str> = rows.collect();
     let mut wrong = Vec::new();
     for row in &rows {

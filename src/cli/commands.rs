@@ -130,11 +130,15 @@ pub(super) fn run(
         }
         Command::Listen(args) => {
             let room = room(&args.remotes, source("volume") > Source::Default);
-            listen::in_room(
+            listen::with_encoder(
                 &listen_config(args),
                 &target()?,
                 room,
-                &remotes(&args.remotes, &args.loudness),
+                &remotes(&args.remotes, &args.encoder.loudness),
+                EncoderConfig {
+                    bitrate_kbps: args.encoder.bitrate,
+                    complexity: args.encoder.complexity,
+                },
                 console,
             )
         }

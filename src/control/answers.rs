@@ -5,14 +5,15 @@
 use serde_json::{Value, json};
 
 use super::error::RequestError;
-use super::publisher;
 use super::status::status;
 use super::view::NodeView;
+use super::{listing, publisher};
 use crate::control::request::{Answer, RequestKind};
-use lanradio_core::station::Frames;
-use lanradio_core::station::playlist::MAX_TRACKS;
+use lanradio_core::station::plan::Origin;
+use lanradio_core::station::queue::MAX_ENTRIES;
+use lanradio_core::station::{Frames, Node};
 use lanradio_wire::TrackId;
-use lanradio_wire::apart::{BEGINNING, ENDING, pieces_of};
+use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::control::EndReason;
 
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
@@ -27,13 +28,21 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
             status(view, *limit).map_or_else(Answer::Refused, Answer::List)
         }
         RequestKind::Dismiss(name) => dismiss(view, name.as_deref()),
-        RequestKind::Programme => content(programme(view)),
-        RequestKind::Queue(selection) => with_queue(view, || {
-            Answer::List(publisher::queue(view).to_json(selection, now))
-        }),
-        RequestKind::Announcements => with_queue(view, || {
-            Answer::Announcements(publisher::announcements(&view.engine.node).collect())
-        }),
+        RequestKind::Programme => Answer::List(listing::programme(&view.engine.node)),
+        RequestKind::Queue(_) | RequestKind::Announcements
+            if view.engine.node.followed_term().is_none() =>
+        {
+            Answer::Refused(RequestError::NoStation)
+        }
+        RequestKind::Queue(_)
+            if view.engine.node.term().is_none()
+                && !view.engine.node.config().standby
+                && !view.engine.node.plan().has_whole_queue() =>
+        {
+            Answer::Refused(RequestError::NoQueueCopy)
+        }
+        RequestKind::Queue(selection) => Answer::List(listing::queue(view).to_json(selection, now)),
+        RequestKind::Announcements => announcements(&view.engine.node),
         RequestKind::Rooms => content(json!(publisher::rooms(&view.engine.node, view.page))),
         RequestKind::Cover(song) => cover(view, *song),
         RequestKind::Change { .. }
@@ -57,14 +66,18 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
         }
         RequestKind::MayUpload => may_upload(view),
         RequestKind::MayAnnounce => content(json!({})),
-        RequestKind::Plan(digest) => match view.engine.node.plan_bytes(*digest) {
+        RequestKind::Plan(request) => match view.engine.node.plan_bytes(*request, now) {
             Some(bytes) => Answer::Content {
                 kind: "application/octet-stream",
                 bytes,
             },
-            None => Answer::Refused(RequestError::NoSuchPlan(*digest)),
+            None => Answer::Refused(RequestError::NoSuchPlan(request.digest)),
         },
-        RequestKind::Frames { track, from } => frames(view, *track, *from),
+        RequestKind::Frames {
+            track,
+            from,
+            is_exact,
+        } => frames(view, *track, *from, *is_exact),
         RequestKind::File(track) => file(view, *track),
         RequestKind::Stop => {
             if view.engine.node.handle_stop(EndReason::Stopped, now) {
@@ -73,10 +86,12 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
                 Answer::Refused(RequestError::NotLeader)
             }
         }
-        RequestKind::Append(bytes) => match view.engine.node.handle_submission(bytes, now) {
-            Ok(()) => content(json!({ "accepted": true })),
-            Err(error) => Answer::Refused(error.into()),
-        },
+        RequestKind::Append(format, bytes) => {
+            match view.engine.node.handle_proposal(*format, bytes, now) {
+                Ok(()) => content(json!({ "accepted": true })),
+                Err(error) => Answer::Refused(error.into()),
+            }
+        }
     }
 }
 
@@ -92,9 +107,9 @@ fn dismiss(view: &mut NodeView<'_>, name: Option<&str>) -> Answer {
 
 /// Before somebody sends all of a song.
 fn may_upload(view: &NodeView<'_>) -> Answer {
-    let songs = view.engine.node.programme().list().tracks().len();
-    if songs >= MAX_TRACKS {
-        Answer::Refused(RequestError::QueueFull(MAX_TRACKS))
+    let songs = view.engine.node.plan().queue().len();
+    if songs >= MAX_ENTRIES {
+        Answer::Refused(RequestError::QueueFull(MAX_ENTRIES))
     } else {
         content(json!({}))
     }
@@ -107,19 +122,29 @@ pub(crate) fn content(value: Value) -> Answer {
     }
 }
 
-fn frames(view: &NodeView<'_>, track: TrackId, from: u64) -> Answer {
-    let library = view.library;
-    let listed = view.engine.node.programme().listed(track);
-    if listed.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
+fn announcements(node: &Node) -> Answer {
+    if node.term().is_none() && *node.plan().origin() == Origin::Empty {
+        return Answer::Refused(RequestError::NoQueueCopy);
+    }
+    Answer::Announcements(listing::announcements(node).collect())
+}
+
+fn frames(view: &NodeView<'_>, track: TrackId, from: u64, is_exact: bool) -> Answer {
+    let (library, queue) = (view.library, view.engine.node.plan().queue());
+    let entry = if is_exact {
+        queue.by_encoding(track)
+    } else {
+        queue.resolve(track)
+    };
+    if entry.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
         return Answer::Refused(RequestError::NoSuchTrack(track));
     }
-    // A track as a file has its pieces, too.
-    let held = match listed {
-        Some(_) if from >= ENDING => pieces_of(track),
-        _ => track,
-    };
-    let (bytes, next) = library.blocks(held, from, PIECE_BYTES);
-    let length = listed.and_then(|listed| listed.frames);
+    let (bytes, next) = library.blocks(
+        entry.map_or(track, |entry| entry.encoding),
+        from,
+        PIECE_BYTES,
+    );
+    let length = entry.and_then(|entry| entry.frames());
     Answer::Frames {
         bytes,
         next,
@@ -127,65 +152,41 @@ fn frames(view: &NodeView<'_>, track: TrackId, from: u64) -> Answer {
     }
 }
 
+/// The packets of a song as it sounds alone: its joints replace the frames that it shares with its neighbours.
 fn file(view: &NodeView<'_>, track: TrackId) -> Answer {
-    let Some(listed) = view.engine.node.programme().listed(track) else {
+    let Some(entry) = view.engine.node.plan().queue().resolve(track) else {
         return Answer::Refused(RequestError::NoSuchTrack(track));
     };
-    let held = view.library.held_from(track, 0);
-    let Some(frames) = listed.frames.filter(|frames| held >= *frames) else {
+    let held = view.library.held_from(entry.encoding, 0);
+    let Some(frames) = entry
+        .frames()
+        .filter(|frames| held >= *frames && *frames > 0)
+    else {
         return Answer::Refused(RequestError::Incomplete { track, held });
     };
-    // As it sounds alone.
-    let alone = |from| from..from + view.library.held_from(pieces_of(track), from);
-    let (beginning, ending) = (alone(BEGINNING), alone(ENDING));
-    let replaced = (beginning.end - beginning.start).min(frames);
-    let parts = [beginning, replaced..frames, ending].into_iter();
+    let joint = |joint| {
+        let (id, first) = Asset::Joint(entry.encoding, joint).address(0);
+        (id, first..first + view.library.held_from(id, first))
+    };
+    let beginning = joint(Joint::Beginning);
+    let replaced = (beginning.1.end - beginning.1.start).min(frames);
+    let parts = [
+        beginning,
+        (entry.encoding, replaced..frames),
+        joint(Joint::Ending),
+    ]
+    .into_iter();
     Answer::File {
-        title: listed.title.clone(),
-        artist: listed.artist.clone(),
-        parts: parts.filter(|part| !part.is_empty()).collect(),
+        title: entry.label.title.to_string(),
+        artist: entry.label.artist.to_string(),
+        parts: parts.filter(|(_, frames)| !frames.is_empty()).collect(),
     }
-}
-
-/// `GET /programme`.
-fn programme(view: &NodeView<'_>) -> Value {
-    let programme = view.engine.node.programme();
-    let played = view.engine.node.play_position();
-    let entries = programme.songs_from(played).map(|entry| {
-        json!({
-            "track": entry.track.to_string(), "title": entry.title, "artist": entry.artist,
-            "first_frame": entry.first.0, "frames": entry.frames,
-        })
-    });
-    let waiting = programme.list().waiting().map(|track| {
-        json!({
-            "track": track.id.to_string(), "title": track.title, "artist": track.artist,
-            "first_frame": null, "frames": track.frames,
-        })
-    });
-    json!({
-        "version": programme.version(), "looped": programme.list().is_looped(),
-        "tracks": entries.chain(waiting).collect::<Vec<_>>(),
-    })
 }
 
 fn cover(view: &NodeView<'_>, song: TrackId) -> Answer {
-    let listed = view.engine.node.programme().listed(song);
-    let cover = listed.and_then(|song| song.hints.cover);
-    match cover.and_then(|cover| view.library.picture(cover)) {
+    let entry = view.engine.node.plan().queue().resolve(song);
+    match entry.and_then(|entry| view.library.picture(entry.label.cover?)) {
         Some(picture) => Answer::Picture(picture),
         None => Answer::Refused(RequestError::NoArtwork(song)),
     }
-}
-
-/// Calls `answer` if this node knows the queue.
-fn with_queue(view: &NodeView<'_>, answer: impl FnOnce() -> Answer) -> Answer {
-    let node = &view.engine.node;
-    if node.followed_term().is_none() {
-        return Answer::Refused(RequestError::NoStation);
-    }
-    if node.term().is_none() && !node.config().standby {
-        return Answer::Refused(RequestError::NoQueueCopy);
-    }
-    answer()
 }

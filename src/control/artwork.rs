@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lanradio_core::station::Node;
-use lanradio_core::station::hints::Hints;
+use lanradio_core::station::queue::Label;
 use lanradio_media::library::Library;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
@@ -17,9 +17,9 @@ impl Artwork {
     /// Indexes the pictures that have arrived, and drops those that no song needs. Call it once a second.
     pub(crate) fn refresh(&mut self, node: &Node, library: &mut Library) {
         let (mut needed, mut songs) = (BTreeSet::new(), BTreeMap::new());
-        for (song, cover) in node.covers() {
-            if library.has(song) && needed.insert(cover.id) {
-                songs.extend(library.picture(cover).map(|_| (cover.id, song)));
+        for (entry, cover) in node.covers() {
+            if library.has(entry.encoding) && needed.insert(cover.id) {
+                songs.extend(library.picture(cover).map(|_| (cover.id, entry.id.into())));
             }
         }
         library.retain_pictures(|id| needed.contains(&id));
@@ -29,9 +29,9 @@ impl Artwork {
     }
 
     /// A song's album, and the path of its artwork if this node holds the picture.
-    pub(crate) fn labels(&self, hints: &Hints) -> (Option<String>, Option<String>) {
-        let album = Some(sanitize(&hints.album)).filter(|album| !album.is_empty());
-        let song = hints.cover.and_then(|cover| self.0.get(&cover.id));
+    pub(crate) fn labels(&self, label: &Label) -> (Option<String>, Option<String>) {
+        let album = Some(sanitize(&label.album)).filter(|album| !album.is_empty());
+        let song = label.cover.and_then(|cover| self.0.get(&cover.id));
         (album, song.copied().map(cover_path))
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! HTTP derives its status and MPD its ACK code from the [`ErrorClass`].
 
-use lanradio_core::station::node::SubmissionError;
+use lanradio_core::station::queue::ProposalError;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::{PlanDigest, TrackId};
 
@@ -45,7 +45,7 @@ pub enum RequestError {
     )]
     CannotCancel,
     #[error(transparent)]
-    Submission(#[from] SubmissionError),
+    Proposal(#[from] ProposalError),
     #[error(transparent)]
     Command(#[from] Refusal),
     #[error("too many pending requests; try again")]
@@ -82,7 +82,7 @@ impl RequestError {
     /// The kind of error.
     pub fn class(&self) -> ErrorClass {
         match self {
-            Self::Submission(SubmissionError::Malformed(_)) => ErrorClass::Invalid,
+            Self::Proposal(ProposalError::Malformed(_)) => ErrorClass::Invalid,
             Self::Forbidden(_) => ErrorClass::Forbidden,
             Self::NoStation
             | Self::NothingOnAir
@@ -104,7 +104,7 @@ impl RequestError {
             | Self::NoAnnouncement
             | Self::NoSuchAnnouncement
             | Self::CannotCancel
-            | Self::Submission(_)
+            | Self::Proposal(_)
             | Self::Command(_) => ErrorClass::Conflict,
             Self::Internal(_) => ErrorClass::Internal,
         }

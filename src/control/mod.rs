@@ -8,6 +8,7 @@ pub mod error;
 pub(crate) mod everywhere;
 pub mod json_list;
 pub mod leader;
+pub(crate) mod listing;
 pub(crate) mod lobby;
 pub mod mpd;
 pub mod neighbours;

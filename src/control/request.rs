@@ -15,6 +15,8 @@ use super::news::NewsBoard;
 use super::songs::Selection;
 use crate::key::passphrase::Passphrase;
 use crate::sources::upload::uploads::Upload;
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_sys::host;
 use lanradio_sys::wait::Waker;
@@ -25,6 +27,8 @@ use lanradio_wire::{NodeId, PlanDigest, Slot, StationId, TrackId};
 
 /// Limit on pending requests: more than the servers admit clients.
 const MAX_REQUESTS: usize = 256;
+/// How long a node may take to fetch the plan.
+const PLAN_WITHIN: Duration = Duration::from_secs(2);
 /// Rooms that are changed at a time: well below the node's limit on pending commands.
 const ROOMS_AT_A_TIME: usize = 16;
 
@@ -167,9 +171,21 @@ impl NodeHandle {
             _ => Err(RequestError::Internal("expected announcements")),
         };
         ask(RequestKind::MayAnnounce).await?;
+        // A node that is no standby fetches the timeline only while somebody watches.
+        let mut watcher = self.news.watch();
+        let announcements = loop {
+            match list().await {
+                Err(RequestError::NoQueueCopy)
+                    if matches!(
+                        tokio::time::timeout(PLAN_WITHIN, watcher.next()).await,
+                        Ok(Some(_))
+                    ) => {}
+                listed => break listed?,
+            }
+        };
         let mut cancelled = 0;
         // The last one goes first, so that none starts to play in between.
-        for id in list().await?.into_iter().rev() {
+        for id in announcements.into_iter().rev() {
             if only.is_some_and(|only| only != id) {
                 continue;
             }
@@ -209,18 +225,20 @@ pub enum RequestKind {
     /// `GET /programme`: what plays and what comes, as JSON.
     Programme,
     /// `GET /plan/{digest}`: the plan of this name, as nodes exchange it.
-    Plan(PlanDigest),
+    Plan(PlanRequest),
     /// `GET /tracks/{id}?from=N`: blocks of frames.
     Frames {
         /// Which track.
         track: TrackId,
         /// From which frame on.
         from: u64,
+        /// `track` names an encoding. Otherwise it may also name a song, which stands for its current encoding.
+        is_exact: bool,
     },
     /// `GET /tracks/{id}.opus`: the track as an Ogg Opus file.
     File(TrackId),
-    /// `POST /programme`: plays these after what plays now.
-    Append(Vec<u8>),
+    /// `POST /queue` and `POST /programme`: another node proposes changes to the queue.
+    Append(ProposalFormat, Vec<u8>),
     /// `GET /api/v1/queue`: the selected songs.
     Queue(Selection),
     /// The ids of the announcements that are playing or waiting.
@@ -331,8 +349,8 @@ pub enum Answer {
         title: String,
         /// Who plays; may be empty.
         artist: String,
-        /// Which frames of its track it has, in their order.
-        parts: Vec<Range<u64>>,
+        /// The addresses of its packets, in order.
+        parts: Vec<(TrackId, Range<u64>)>,
     },
     /// Some frames.
     Frames {

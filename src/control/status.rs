@@ -4,14 +4,14 @@ use std::net::SocketAddr;
 
 use super::error::RequestError;
 use super::json_list::JsonList;
+use super::listing::{self, summary};
 use super::news::ms_of;
-use super::publisher;
 use super::view::NodeView;
 use crate::monitor::listener_health::health;
 use crate::monitor::status::{
     Missing, NodeStatus, Playing, Role, SongSummary, StationStatus, TermStatus,
 };
-use lanradio_core::station::playlist::ListedTrack;
+use lanradio_core::station::plan::{OnAir, Song};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::NodeId;
@@ -28,8 +28,14 @@ pub(super) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
     let (Some(term), Some(quorum), Some(buffer)) = station else {
         return Err(RequestError::NoStation);
     };
-    let (programme, position) = (node.programme(), node.play_position());
-    let (playing, upcoming) = songs(view);
+    let plan = node.plan();
+    let (playing, scheduled) = scheduled(view);
+    // A paused or newly chosen song is still at the cursor.
+    let current = node.current_song().and_then(|(what, _)| what.song());
+    let cued = current.filter(|id| plan.queue().cued().is_some_and(|(cued, _)| cued == *id));
+    let mut waiting = listing::available(node).filter(|entry| Some(entry.id) != cued);
+    let limit = limit.unwrap_or(usize::MAX);
+    let listed: Vec<_> = waiting.by_ref().take(limit).cloned().collect();
     let missing = view.engine.attendance.missing(view.now);
     let status = StationStatus {
         station: node.config().station.to_string(),
@@ -42,72 +48,63 @@ pub(super) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
         quorum,
         buffer_ms: buffer.as_millis() as u64,
         playing,
-        paused: programme.wishes().paused,
-        live: programme.is_live_at(position),
-        announcements: publisher::announcements(node).count(),
+        paused: plan.queue().is_paused(),
+        live: plan
+            .on_air_at(node.play_position())
+            .is_some_and(|(what, _)| what == OnAir::Live),
+        announcements: listing::announcements(node).count(),
         queue: Vec::new(),
-        waiting: Some(upcoming.len()),
-        unavailable: publisher::unavailable(node),
+        waiting: Some(scheduled.len() + listed.len() + waiting.count()),
+        unavailable: listing::unavailable(node),
         nodes: nodes(view, term.leader),
         missing: missing
             .map(|absence| Missing::of(&absence, Clock::new()))
             .collect(),
     };
-    let upcoming = upcoming.into_iter().take(limit.unwrap_or(usize::MAX));
+    let artwork = view.artwork.clone();
+    let listed = listed
+        .into_iter()
+        .map(move |entry| summary(&entry, &artwork));
+    let upcoming = scheduled.into_iter().chain(listed).take(limit);
     Ok(JsonList::new(&status, "queue", upcoming.map(Some)))
 }
 
-/// The current song and the upcoming ones.
-fn songs(view: &NodeView<'_>) -> (Option<Playing>, Vec<SongSummary>) {
+/// The current song, and those that the timeline has after it.
+fn scheduled(view: &NodeView<'_>) -> (Option<Playing>, Vec<SongSummary>) {
     let node = &view.engine.node;
-    let (programme, position) = (node.programme(), node.play_position());
-    let summary = |listed: Option<&ListedTrack>, title: &str, artist: &str, frames: Option<u64>| {
-        let (album, cover) = listed
-            .map(|track| view.artwork.labels(&track.hints))
-            .unwrap_or_default();
-        let frames = frames.or(listed.and_then(ListedTrack::expected_frames));
-        SongSummary {
-            title: sanitize(title),
-            artist: sanitize(artist),
-            album,
-            cover,
-            duration_ms: frames.map(ms_of),
-        }
+    let Some((current, frames)) = node.current_song() else {
+        return (None, Vec::new());
     };
-    let of_track = |track: &ListedTrack| summary(Some(track), &track.title, &track.artist, None);
-    let mut planned = programme.songs_from(position);
-    let paused = programme.wishes().paused;
-    let entry = (!paused || programme.is_live())
-        .then(|| planned.next())
-        .flatten();
-    let current = node.current_song();
-    let listed =
-        current.and_then(|(song, frames)| Some((of_track(programme.listed(song)?), frames)));
-    // The first release's plans list no songs, and a song may have left the list.
-    let playing = listed.or(entry.map(|entry| {
-        (
-            summary(None, &entry.title, &entry.artist, entry.frames),
-            position.since(entry.first),
-        )
-    }));
-    let planned = planned.map(|entry| {
-        summary(
-            programme.listed(entry.track),
-            &entry.title,
-            &entry.artist,
-            entry.frames,
-        )
+    let of_entry = |what: OnAir| {
+        Some(summary(
+            node.plan().queue().get(what.song()?)?,
+            view.artwork,
+        ))
+    };
+    // Live sound has no entry, and a song may have been removed.
+    let of_song = |song: Song<'_>| {
+        of_entry(song.what).unwrap_or_else(|| SongSummary {
+            title: sanitize(song.title),
+            artist: sanitize(song.artist),
+            duration_ms: song.frames.map(ms_of),
+            ..SongSummary::default()
+        })
+    };
+    let mut songs = node
+        .plan()
+        .songs_from(node.play_position())
+        .skip_while(|song| song.what != current);
+    let song = songs.next().map(of_song).or_else(|| of_entry(current));
+    let playing = song.map(|song| Playing {
+        song,
+        position_ms: ms_of(frames),
     });
-    let waiting = programme
-        .list()
-        .waiting()
-        .skip(usize::from(paused && current.is_some()));
     (
-        playing.map(|(song, frames)| Playing {
-            song,
-            position_ms: ms_of(frames),
-        }),
-        planned.chain(waiting.map(of_track)).collect(),
+        playing,
+        songs
+            .filter(|song| song.what != OnAir::Silence)
+            .map(of_song)
+            .collect(),
     )
 }
 

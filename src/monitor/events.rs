@@ -3,7 +3,6 @@
 //! The format is the same for every command (`docs/events-and-api.md`). Lines are written by a separate thread, so a slow reader never
 //! blocks the node.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,14 +11,14 @@ use crossbeam_channel::{Receiver, bounded};
 use serde_json::{Map, Value, json};
 
 use crate::monitor::event_log::{EventLog, EventLogError};
-use lanradio_core::playout::histogram::BURST_BUCKETS;
+use crate::monitor::status::Counters;
 use lanradio_core::playout::statistics::Statistics;
 use lanradio_sys::Written;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::lines::{Lines, Marker};
 use lanradio_sys::thread::ThreadError;
 use lanradio_wire::Term;
-use lanradio_wire::report::{Lately, Report};
+use lanradio_wire::report::Lately;
 
 /// Writes events, or nothing if nobody asked for them.
 pub struct Events {
@@ -129,7 +128,7 @@ fn missed(clock: Clock, count: u64) -> String {
 
 /// The once-a-second `stats`: totals since start, the state of the buffer, and who leads.
 pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
-    let mut stats = counters_json(&statistics.report(Lately::default()));
+    let mut stats = json!(Counters::of(&statistics.report(Lately::default())));
     let more = json!({
         "rejected_by": statistics.rejected,
         "buffer_ms": state.buffer_ms,
@@ -143,32 +142,6 @@ pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
         stats.extend(more);
     }
     stats
-}
-
-/// What a node has counted since its start: a part of `stats`, and of what `status --json` says of each node.
-pub(crate) fn counters_json(report: &Report) -> Value {
-    let (totals, repair) = (&report.totals, report.repair);
-    let bursts = BURST_BUCKETS.into_iter().zip(report.bursts.0);
-    json!({
-        "received": totals.received,
-        "late": totals.late,
-        "lost": totals.lost,
-        "repaired": totals.repaired(),
-        "repaired_by": {
-            "replica": totals.repaired_by_replica,
-            "unicast": totals.repaired_by_unicast,
-            "multicast": totals.repaired_by_multicast,
-        },
-        "concealed": totals.concealed,
-        "duplicate": totals.duplicate,
-        "reordered": totals.reordered,
-        "underruns": totals.underruns,
-        "rejected": totals.rejected,
-        "loss_bursts": bursts.collect::<BTreeMap<_, _>>(),
-        "longest_burst": report.longest_burst,
-        "repair_ms_p50": repair.map(|times| to_ms(times.p50_us)),
-        "repair_ms_p99": repair.map(|times| to_ms(times.p99_us)),
-    })
 }
 
 /// What `stats` says beside the counters.
@@ -185,11 +158,6 @@ pub struct StatsState {
     pub sync_us: Option<f64>,
     /// The term that is followed.
     pub term: Option<Term>,
-}
-
-/// Microseconds as milliseconds, to a hundredth.
-pub fn to_ms(us: u32) -> f64 {
-    (f64::from(us) / 10.0).round() / 100.0
 }
 
 /// A term as every event writes it.

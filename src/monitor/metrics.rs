@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use crate::control::publisher::unavailable;
+use crate::control::listing::unavailable;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::report::Report;

@@ -1,6 +1,5 @@
 //! Monitoring: the `status` table, events and Prometheus metrics.
 
-pub(crate) mod absences;
 pub mod event_log;
 pub mod events;
 pub mod health_details;

@@ -24,8 +24,6 @@ use crate::control::remotes::Remotes;
 use crate::error::AppError;
 use crate::notice::{Line, Notice};
 use crate::output::loudspeaker::Loudspeaker;
-use crate::sources::upload::uploads::Upload;
-use crate::sources::upload::worker::{AddUpload, Uploads};
 use lanradio_core::engine;
 use lanradio_core::playout::player;
 use lanradio_core::station::node;
@@ -35,6 +33,8 @@ use lanradio_sys::{host, random, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;
 
+/// The buffer of a station that a node without `--buffer` founds for an upload.
+pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 /// Copying uses at most a third of a 100 Mbit/s network.
 const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
 /// A failure to send within this time of the previous one is not reported again.
@@ -51,24 +51,20 @@ pub(crate) struct NodeConfig {
     pub(crate) remotes: Remotes,
     /// The station's buffer, if this node founds it.
     pub(crate) buffer: Duration,
-    pub(crate) looped: bool,
     /// `None` if the node does not receive the stream.
     pub(crate) player: Option<player::Config>,
-    pub(crate) add_upload: AddUpload,
 }
 
 impl NodeConfig {
     /// A node that receives and repairs the stream in order to pass it on.
-    pub(crate) fn passing_on(standby: bool, add_upload: AddUpload) -> NodeConfig {
+    pub(crate) fn passing_on(standby: bool) -> NodeConfig {
         NodeConfig {
             standby,
             priority: 0,
             cache_bytes: host::cache_mib() << 20,
             remotes: Remotes::default(),
-            buffer: Duration::ZERO,
-            looped: false,
+            buffer: DEFAULT_BUFFER,
             player: Some(player::Config::default()),
-            add_upload,
         }
     }
 }
@@ -91,8 +87,6 @@ pub(crate) struct Driver<'a> {
     /// How many stations the user was last asked to choose from.
     reported_choices: usize,
     send_failed_at: Option<Instant>,
-    uploads: Option<Uploads>,
-    add_upload: (AddUpload, bool),
 }
 
 impl<'a> Driver<'a> {
@@ -123,7 +117,6 @@ impl<'a> Driver<'a> {
             http_port: servers.api_port(session.sockets.local_addr().ip()),
             seed: random::seed()?,
             buffer: config.buffer,
-            looped: config.looped,
             first_frame,
         };
         let member = MemberConfig {
@@ -158,8 +151,6 @@ impl<'a> Driver<'a> {
             publicity: publicity::Publicity::default(),
             reported_choices: 0,
             send_failed_at: None,
-            uploads: None,
-            add_upload: (config.add_upload, config.remotes.levels),
         };
         driver.report_servers();
         driver.read_keyboard();
@@ -330,7 +321,6 @@ impl<'a> Driver<'a> {
                 request.answer(answer);
             }
             (Output::ReleasePorts, _) => self.servers.release_ports(),
-            (Output::Upload(upload), _) => self.upload(upload),
             (Output::Rejoin, _) => {
                 let moved = session.rejoin(self.console);
                 self.handle_moved(moved);
@@ -351,6 +341,7 @@ impl<'a> Driver<'a> {
                 | Output::Volume(_),
                 None,
             ) => {}
+            (Output::Upload(_), _) => {}
             (Output::Crossing(crossing), _) => self.crossings.push(crossing),
             (Output::Interrupt, _) => signals::interrupt(),
             (Output::Notice(notice), _) => self.report(&notice),
@@ -363,16 +354,6 @@ impl<'a> Driver<'a> {
                 "cannot send on {}: {error}; the music resumes when the network is back",
                 self.session.interface()
             )));
-        }
-    }
-
-    fn upload(&mut self, upload: Box<Upload>) {
-        if self.uploads.is_none() {
-            let holds = self.participant.member.engine.node.config().standby;
-            self.uploads = Uploads::start(self.add_upload.0, holds, self.add_upload.1).ok();
-        }
-        if let Some(uploads) = &self.uploads {
-            uploads.take(upload, self.session.config_beside());
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::driver::{Driver, NodeConfig};
+use super::driver::{DEFAULT_BUFFER, Driver, NodeConfig};
 use super::participant::{Role, Sources};
 use super::session::{CommonConfig, Session};
 use super::target::Target;
@@ -12,8 +12,9 @@ use crate::error::AppError;
 use crate::output::loudspeaker::Loudspeaker;
 pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
-use crate::sources::upload::temporary_node;
+use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{BufferChoice, Config};
+use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
 
 /// What to do about a device that is not there.
@@ -69,6 +70,25 @@ pub fn in_room(
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
+    with_encoder(
+        config,
+        target,
+        room,
+        remotes,
+        EncoderConfig::default(),
+        console,
+    )
+}
+
+/// The same with the encoder settings for uploads. [`ListenConfig`] is released, so it cannot gain a field for them.
+pub(crate) fn with_encoder(
+    config: &ListenConfig,
+    target: &Target,
+    room: Room,
+    remotes: &Remotes,
+    encoder: EncoderConfig,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
     config.output.check()?;
     let mut memory = room.memory(&config.output);
     let begun = Session::await_network(&config.common, target, Join::ALL, config.timeout, console)?;
@@ -88,13 +108,11 @@ pub fn in_room(
         BufferChoice::Auto { max, .. } => (None, Some(max)),
     };
     let node = NodeConfig {
-        add_upload: temporary_node::add,
         standby: config.standby,
         priority: config.priority,
         cache_bytes: config.cache_bytes,
         remotes: remotes.clone(),
-        buffer: own.unwrap_or_default(),
-        looped: false,
+        buffer: own.unwrap_or(DEFAULT_BUFFER),
         player: Some(Config {
             buffer: config.buffer,
             delay_us: config.delay_us,
@@ -107,7 +125,17 @@ pub fn in_room(
         once: config.once,
         timeout: config.timeout,
     };
-    let mut driver = Driver::start(session, node, role, Sources::default(), console)?;
+    let mut driver = Driver::start(
+        session,
+        node,
+        role,
+        Sources::for_uploads(Encoding {
+            config: encoder,
+            levels: remotes.levels,
+            has_fallback: false,
+        }),
+        console,
+    )?;
     driver.speaker = Some(speaker);
     driver
         .participant

@@ -10,7 +10,7 @@ mod on_air;
 mod requests;
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -27,6 +27,7 @@ use lanradio_core::playout::{Statistics, external_rtp, player};
 use lanradio_core::station::attendance::Change;
 use lanradio_core::station::node::{self, Event};
 use lanradio_core::station::outlet::Crossing;
+use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::random::Random;
 use lanradio_media::library::Library;
 use lanradio_media::mixer::{Desk, Mixer};
@@ -56,7 +57,7 @@ pub(crate) enum Output {
     Answer(Request, Answer),
     /// Close the ports of the web page and MPD, which the next command may want before this one has exited.
     ReleasePorts,
-    /// Add this upload to the station.
+    /// The participant takes this itself, and passes it to its sources.
     Upload(Box<Upload>),
     /// Join the multicast groups again.
     Rejoin,
@@ -121,9 +122,13 @@ pub(crate) struct Member {
     pub(crate) library: Library,
     /// Renders live sound and announcements.
     pub(crate) mixer: RefCell<Mixer>,
-    /// The files from which this node's own tracks are encoded.
-    pub(crate) files: BTreeMap<TrackId, PathBuf>,
+    /// The files from which this node's own songs are encoded.
+    pub(crate) files: BTreeMap<EntryId, PathBuf>,
+    /// The packets that were encoded here, and are dropped once the node has no use for them.
+    pub(crate) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,
+    /// Where the next check of `files` against the queue continues.
+    last_checked_file: Option<EntryId>,
     artwork: Artwork,
     copies: Copies,
     /// Requests that wait for the leader's answer, with their command numbers. The engine limits how many there are.
@@ -142,7 +147,9 @@ impl Member {
             library: Library::new(config.cache_bytes),
             mixer: RefCell::default(),
             files: BTreeMap::new(),
+            encodings: BTreeSet::new(),
             network,
+            last_checked_file: None,
             artwork: Artwork::default(),
             copies: Copies::default(),
             commands: Vec::new(),
@@ -165,7 +172,7 @@ impl Member {
             node::Output::Control { to, message } => self.emit(Output::Control { to, message }),
             // The engine has passed it to the player.
             node::Output::Repair(_) => {}
-            node::Output::Submit { to, bytes } => self.submit(to, bytes),
+            node::Output::Propose { to, format, bytes } => self.propose(to, format, bytes),
             node::Output::Fetch(fetch) => self.fetch(fetch),
             node::Output::Event(event) => return self.handle_event(event),
         }
@@ -229,6 +236,11 @@ impl Member {
     fn handle_event(&mut self, event: Event) -> Option<Event> {
         match event {
             Event::Commanded { number, outcome } => self.answer_command(number, outcome),
+            Event::Renamed { from, to } => {
+                if let Some(file) = self.files.remove(&from) {
+                    self.files.insert(to, file);
+                }
+            }
             Event::Volume(volume) => {
                 self.emit(Output::Volume(volume));
                 self.notify(Notice::Volume(volume));

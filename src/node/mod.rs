@@ -10,6 +10,7 @@ pub mod listen;
 pub(crate) mod member;
 pub(crate) mod participant;
 pub mod send;
-pub(crate) mod sender;
 pub mod session;
 pub mod target;
+#[cfg(test)]
+mod tests;

@@ -11,6 +11,7 @@ mod adding;
 mod bridging;
 mod events;
 mod keys;
+mod sources;
 mod status_report;
 mod waiting;
 
@@ -18,18 +19,16 @@ use std::time::Duration;
 
 use super::member::{Member, Output};
 use crate::error::AppError;
-use crate::sources::announcement::Announcement;
-use crate::sources::live::live_source::LiveSource;
-use crate::sources::music_source::MusicSource;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
+use lanradio_wire::StationId;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, StationId};
 
+use adding::Audience;
 pub use adding::Place;
-pub(crate) use adding::{Added, Adding};
 pub(crate) use bridging::BridgeSide;
+pub(crate) use sources::Sources;
 use status_report::Reported;
 pub(crate) use status_report::SpeakerState;
 
@@ -50,7 +49,7 @@ pub(crate) enum Role {
     /// `send`.
     Send,
     /// `add`, which leaves once other nodes hold its songs.
-    Add(Adding),
+    Add(Place),
     /// `announce`, which leaves once its announcement has played.
     Announce,
     /// One side of `bridge`.
@@ -62,14 +61,6 @@ impl Role {
     pub(crate) fn sends(&self) -> bool {
         matches!(self, Role::Send | Role::Add(_) | Role::Announce)
     }
-}
-
-/// The sound that a command brings to the station.
-#[derive(Default)]
-pub(crate) struct Sources {
-    pub(crate) music: Option<MusicSource>,
-    pub(crate) live: Option<LiveSource>,
-    pub(crate) announcement: Option<Announcement>,
 }
 
 /// How far a command is from its end.
@@ -96,6 +87,7 @@ pub(crate) struct Participant {
     role: Role,
     sources: Sources,
     phase: Phase,
+    audience: Audience,
     /// When the program started, which may be long before it had a network.
     started: Instant,
     /// By then, a station that is on air has been heard.
@@ -116,13 +108,15 @@ pub(crate) struct Participant {
 
 impl Participant {
     pub(crate) fn new(
-        member: Member,
+        mut member: Member,
         role: Role,
         sources: Sources,
         started: Instant,
         now: Instant,
     ) -> Participant {
+        member.mixer.get_mut().config = sources.music.encoding.config;
         Participant {
+            audience: Audience::of(&role, now),
             member,
             speaker: None,
             role,
@@ -152,7 +146,8 @@ impl Participant {
     /// Takes what the encoders and inputs have produced, and gives them more work.
     pub(crate) fn handle_sources(&mut self, now: Instant) {
         self.now = now;
-        if let Err(error) = self.feed() {
+        self.place_songs();
+        if let Err(error) = self.sources.feed(&mut self.member, now) {
             self.end(Err(error));
         }
     }
@@ -190,10 +185,7 @@ impl Participant {
         if let Some(live) = &mut self.sources.live {
             live.end(&mut self.member, now);
         }
-        if let Some(music) = &mut self.sources.music {
-            music.handle_stop();
-            music.end_standard_input(&mut self.member);
-        }
+        self.sources.music.handle_leave(&mut self.member);
         self.leave();
     }
 
@@ -214,8 +206,7 @@ impl Participant {
         };
         let deadlines = [
             self.member.engine.poll_timeout(),
-            (self.sources.music.as_ref()).and_then(|music| music.poll_timeout(now)),
-            self.is_speaking().then_some(now + FRAME),
+            self.sources.poll_timeout(now),
             self.timeout().map(|timeout| self.started + timeout),
             bridge,
         ];
@@ -270,26 +261,13 @@ impl Participant {
     /// The command's result.
     ///
     /// # Errors
-    /// If no station was heard in time, another one is in the way, or a source has failed.
+    /// If no station was heard in time, another one is in the way, a source has failed, or no room has heard `add` or `announce`.
     pub(crate) fn into_outcome(self) -> Result<(), AppError> {
+        let audience = self.check_audience();
         if let Phase::Done(outcome) = self.phase {
             outcome?;
         }
-        self.sources.music.map_or(Ok(()), |music| music.outcome())
-    }
-
-    fn feed(&mut self) -> Result<(), AppError> {
-        let (member, now) = (&mut self.member, self.now);
-        if let Some(music) = &mut self.sources.music {
-            music.feed(member, now)?;
-        }
-        if let Some(live) = &mut self.sources.live {
-            live.feed(member, now)?;
-        }
-        if let Some(announcement) = &mut self.sources.announcement {
-            announcement.feed(member, now)?;
-        }
-        Ok(())
+        self.sources.outcome().and(audience)
     }
 
     /// Runs once all outputs are taken: does the work of each second, and decides whether the command ends.
@@ -300,6 +278,7 @@ impl Participant {
             }
             return;
         }
+        self.watch_audience();
         if self.now >= self.next_tick {
             self.next_tick = self.now + SECOND;
             self.tick();
@@ -311,7 +290,7 @@ impl Participant {
         {
             self.leave();
         }
-        if self.has_nothing_to_play() {
+        if self.role.sends() && self.sources.is_empty() {
             self.end(Ok(()));
         }
         let expired = |timeout: &Duration| self.now >= self.started + *timeout;
@@ -373,12 +352,12 @@ impl Participant {
 
     /// Leaves once this node's own music has been heard to its end, while the music of others continues.
     fn leave_after_own_music(&mut self) {
-        let Some(music) = self.sources.music.as_ref().filter(|_| !self.is_speaking()) else {
+        if !self.role.sends() || self.sources.is_speaking() || self.is_looking_for_rooms() {
             return;
-        };
-        let node = &mut self.member.engine.node;
+        }
+        let node = &self.member.engine.node;
         let leads = node.has_led_to_own_end();
-        let is_over = !music.is_open() && (node.has_followed_to_own_end() || leads);
+        let is_over = !self.sources.music.is_open() && (node.has_followed_to_own_end() || leads);
         self.own_end = is_over.then(|| self.own_end.unwrap_or(self.now));
         let heard_after = self.buffer() + SECOND;
         if self
@@ -390,39 +369,6 @@ impl Participant {
                 false => self.end(Ok(())),
             }
         }
-    }
-
-    fn leave_when_added(&mut self) {
-        match self.has_added() {
-            Ok(true) if matches!(self.phase, Phase::Running) => {
-                (self.member).note("added; the station no longer needs this computer to play it");
-                self.leave();
-            }
-            Ok(_) => {}
-            Err(error) => self.end(Err(error)),
-        }
-    }
-
-    /// Every file turned out to be unplayable before anything was sent.
-    fn has_nothing_to_play(&self) -> bool {
-        let Sources {
-            music: Some(music),
-            live: None,
-            announcement: None,
-        } = &self.sources
-        else {
-            return false;
-        };
-        !music.is_open() && music.tracks() == 0
-    }
-
-    /// Whether live sound or an announcement may still come from here.
-    fn is_speaking(&self) -> bool {
-        let Sources {
-            live, announcement, ..
-        } = &self.sources;
-        live.as_ref().is_some_and(LiveSource::is_open)
-            || announcement.as_ref().is_some_and(Announcement::is_open)
     }
 
     /// The listener's `--timeout`, as long as it applies.

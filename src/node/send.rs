@@ -1,22 +1,87 @@
 //! The `send`, `add` and `announce` commands: nodes that bring audio to a station.
 
-use super::participant::Adding;
+use std::path::PathBuf;
+use std::rc::Rc;
+use std::time::Duration;
+
+use super::driver::{Driver, NodeConfig};
 pub use super::participant::Place;
-use super::sender::{self, Errand};
-pub use super::sender::{Options, SendConfig};
+use super::participant::{Role, Sources};
+use super::session::{CommonConfig, Session};
 use super::target::Target;
 use crate::console::Console;
+use crate::control::remotes::Remotes;
 use crate::error::AppError;
+use crate::output::device::sound::DeviceChoice;
+use crate::output::loudspeaker::Loudspeaker;
+use crate::output::room::Room;
+use crate::output::writer::OutputConfig;
 use crate::sources::announcement::Announcement;
-pub use crate::sources::announcement::Speech;
+use crate::sources::encoder::Encoding;
 pub use crate::sources::live::capture::Input;
+use crate::sources::live::live_source::LiveSource;
 use crate::sources::live::sample_format::SampleFormat;
-use crate::sources::upload::temporary_node;
+use crate::sources::song_list::Songs;
+pub use crate::sources::voice::Speech;
+use crate::sources::voice::Voice;
+use crate::sources::workers::Threads;
+use lanradio_core::playout::player;
+use lanradio_media::opus::EncoderConfig;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::{host, random, system};
+use lanradio_wire::TrackId;
 
-/// Runs until the programme has been heard to its end, or Ctrl-C.
+/// The remedy for a missing device. A sender knows only the default one.
+const NO_DEVICE: &str = "to send without playing here, omit --listen; to use another device, also run `lanradio listen --output NAME`";
+
+/// What `send` was asked to do.
+#[derive(Clone, Debug)]
+pub struct SendConfig {
+    /// What all commands share.
+    pub common: CommonConfig,
+    /// Files in order; `-` is standard input.
+    pub files: Vec<PathBuf>,
+    /// Play the list for ever.
+    pub looped: bool,
+    /// Bitrate and effort.
+    pub encoder: EncoderConfig,
+    /// The station's buffer.
+    pub buffer: Duration,
+    /// What is on air is played here, too.
+    pub listens: bool,
+}
+
+/// The settings beyond [`SendConfig`], which cannot grow because programs build it by its fields.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// Its music replaces the music of senders that are gone.
+    pub replaces: bool,
+    /// All songs are brought to the same loudness.
+    pub levels: bool,
+    /// Sound that comes before the queue.
+    pub live: Option<Input>,
+    /// Files that play when there is nothing else.
+    pub fallback: Vec<PathBuf>,
+    /// The volume here, if it listens.
+    pub room: Room,
+    /// The web page and MPD.
+    pub remotes: Remotes,
+}
+
+impl Options {
+    fn encoding(&self, config: EncoderConfig) -> Encoding {
+        Encoding {
+            config,
+            levels: self.levels,
+            has_fallback: !self.fallback.is_empty(),
+        }
+    }
+}
+
+/// Runs until the music has been heard to its end, or until Ctrl-C.
 ///
 /// # Errors
-/// If it cannot begin, if another station is on air, or if a file could not be played.
+/// If it cannot start, if another station is in the way, or if a file could not be played.
 pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppError> {
     run_with(config, &Target::default(), &Options::default(), console)
 }
@@ -42,20 +107,19 @@ pub(crate) fn run_with_format(
     live_format: SampleFormat,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    sender::start(
+    start(
         config,
         target,
         options,
-        Errand::Send { live_format },
-        temporary_node::add,
+        (Role::Send, None, live_format),
         console,
     )
 }
 
-/// Adds the files to what is on air, and is done when others have copied them. If nothing is on air, they play at those who listen.
+/// Adds the files to the queue, and returns when other nodes have copied them. If nothing is on air, it starts a station.
 ///
 /// # Errors
-/// As above.
+/// As above, and if no room is listening.
 pub fn add(
     config: &SendConfig,
     target: &Target,
@@ -63,20 +127,19 @@ pub fn add(
     place: Place,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    sender::start(
+    start(
         config,
         target,
         options,
-        Errand::Add(Adding::new(place, Box::new(|_| {}))),
-        temporary_node::add,
+        (Role::Add(place), None, SampleFormat::default()),
         console,
     )
 }
 
-/// Speaks over what is on air, after a chime if it `chimes`, and is done when that was heard.
+/// Speaks over what is on air, after a chime if it `chimes`, and returns when that has been heard.
 ///
 /// # Errors
-/// As above, and if the station does not take it.
+/// As above, and if the station does not accept the announcement or somebody cancels it.
 pub fn announce(
     config: &SendConfig,
     target: &Target,
@@ -84,14 +147,73 @@ pub fn announce(
     (speech, chimes): (&Speech, bool),
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let encoding = options.encoding(config.encoder);
-    let announcement = Announcement::start(speech, None, chimes, encoding, Box::new(|_, _| {}))?;
-    sender::start(
+    let voice = Voice::open(speech, chimes, options.encoding(config.encoder))?;
+    let announcement = Announcement::new(TrackId(random::track_id()?), voice, None);
+    start(
         config,
         target,
         options,
-        Errand::Announce(announcement),
-        temporary_node::add,
+        (Role::Announce, Some(announcement), SampleFormat::default()),
         console,
     )
+}
+
+fn start(
+    config: &SendConfig,
+    target: &Target,
+    options: &Options,
+    (role, announcement, live_format): (Role, Option<Announcement>, SampleFormat),
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let mut sources = Sources::new(options.encoding(config.encoder), Rc::new(Threads));
+    let songs = Songs {
+        files: config.files.clone(),
+        fallback: options.fallback.clone(),
+        is_new: matches!(role, Role::Add(_)),
+        name: None,
+    };
+    sources.music.list(songs, config.looped)?;
+    sources.announcement = announcement;
+    let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
+    let mut memory = config.listens.then(|| room.memory(&device)).flatten();
+    let Some(session) = Session::await_network(&config.common, target, Join::ALL, None, console)?
+    else {
+        return Ok(());
+    };
+    if let Some(input) = &options.live {
+        sources.live = Some(LiveSource::start(
+            input,
+            live_format,
+            config.listens,
+            console,
+        )?);
+    }
+    let volume = room.first_volume(100, memory.as_mut(), &session.name, console);
+    let open = || Loudspeaker::open(&device, (volume, memory), NO_DEVICE, session.waiter.waker());
+    let speaker = config.listens.then(open).transpose()?;
+    let node = NodeConfig {
+        // An announcer has no use for the music, but with a quorum only a standby can found a station.
+        standby: !matches!(role, Role::Announce) || config.common.quorum.is_some(),
+        priority: 0,
+        cache_bytes: host::cache_mib() << 20,
+        remotes: options.remotes.clone(),
+        buffer: config.buffer,
+        player: speaker.as_ref().map(|speaker| player::Config {
+            default_buffer: config.buffer,
+            output_latency: speaker.output.output_latency(),
+            batches: speaker.output.takes_early(),
+            ..player::Config::default()
+        }),
+    };
+    let mut driver = Driver::start(session, node, role, sources, console)?;
+    driver.participant.check_buffer(config.buffer);
+    let node = &mut driver.participant.member.engine.node;
+    if speaker.is_some() {
+        node.set_volume(volume, room.most);
+    }
+    if options.replaces {
+        node.replace_lists();
+    }
+    driver.speaker = speaker;
+    system::awake(|| driver.run())
 }

@@ -12,7 +12,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::target::{Station, Target};
+use super::target::Target;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::events::Events;
@@ -32,6 +32,8 @@ use lanradio_sys::{host, random};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 use starting::{Network, Start};
+#[cfg(test)]
+pub(crate) use strangers::Mismatch;
 pub(crate) use strangers::Stranger;
 use strangers::Strangers;
 
@@ -276,29 +278,6 @@ impl Session {
     pub fn warn(&mut self, console: &mut dyn Console, text: &str) {
         console.warn(text);
         self.events.warning(text);
-    }
-
-    /// What another node of this computer has to know to take part in the same station.
-    pub fn config_beside(&self) -> (CommonConfig, Target) {
-        let name = self.target.station.name().map(str::to_owned);
-        let group = if name.is_some() {
-            self.config.group
-        } else {
-            self.group
-        };
-        let config = CommonConfig {
-            group,
-            events: None,
-            http: None,
-            ..self.config.clone()
-        };
-        (
-            config,
-            Target {
-                station: name.map_or(Station::OfGroup, Station::Named),
-                ..self.target.clone()
-            },
-        )
     }
 
     /// Asks another node by HTTP, and waits for the answer.

@@ -11,7 +11,7 @@ use crate::node::participant::{BridgeSide, Role, Sources};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 use crate::notice::Notice;
-use crate::sources::upload::temporary_node;
+use crate::sources::encoder::Encoding;
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::wait::Waker;
@@ -103,9 +103,15 @@ fn side(
         return Ok(());
     };
     let (clock, waker) = (session.clock, session.waiter.waker());
-    let node = NodeConfig::passing_on(false, temporary_node::add);
+    let node = NodeConfig::passing_on(false);
     let role = Role::Bridge(Box::new(BridgeSide::new(clock.now())));
-    let mut driver = Driver::start(session, node, role, Sources::default(), console)?;
+    let mut driver = Driver::start(
+        session,
+        node,
+        role,
+        Sources::for_uploads(Encoding::default()),
+        console,
+    )?;
     let _other_has_ended = to_other.send(BridgeMessage::Ready(waker));
     let mut other: Option<Waker> = None;
     while !driver.participant.is_done() {

@@ -10,7 +10,7 @@ use crate::node::participant::{Role, Sources};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 pub use crate::outlets::icecast::Mount;
-use crate::sources::upload::temporary_node;
+use crate::sources::encoder::Encoding;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::{system, terminal};
 
@@ -38,12 +38,18 @@ pub fn run(
     if target.passphrase.is_none() {
         session.warn(console, "the Icecast password is shared with standbys, and without a passphrase any computer on this network can become a standby; set a passphrase with lanradio key");
     }
-    let node = NodeConfig::passing_on(true, temporary_node::add);
+    let node = NodeConfig::passing_on(true);
     let role = Role::Listen {
         once: false,
         timeout: None,
     };
-    let mut driver = Driver::start(session, node, role, Sources::default(), console)?;
+    let mut driver = Driver::start(
+        session,
+        node,
+        role,
+        Sources::for_uploads(Encoding::default()),
+        console,
+    )?;
     driver.begin_relay(&mount)?;
     system::awake(|| driver.run())
 }

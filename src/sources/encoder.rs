@@ -92,6 +92,8 @@ pub enum Encoded {
     Read,
     /// The track has no more frames.
     TrackEnd,
+    /// A file cannot be opened, for this reason. It may be back later.
+    Unopened(String),
     /// A file was not played, or not to its end.
     Problem {
         /// What to tell the user: the file, what is wrong, what to do.
@@ -125,7 +127,12 @@ impl Encoder {
                 None => encode((track, file), encoding, &asked, &to),
             };
         })?;
-        Ok(Encoder { encoded, next })
+        Ok(Encoder::from_channels(encoded, next))
+    }
+
+    /// The handle of an encoder that is at the other end of these channels.
+    pub(crate) fn from_channels(encoded: Receiver<Encoded>, next: Sender<Next>) -> Encoder {
+        Encoder { encoded, next }
     }
 
     /// What it has to say. If the channel is closed before [`Encoded::End`], the thread has panicked.
@@ -152,7 +159,7 @@ fn encode(
             skipped: true,
         };
         match (encoding.open(&file), &mut sound) {
-            (Err(why), _) => to.send(skipped(why))?,
+            (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&file))))?,
             (Ok(source), Some(sound)) => {
                 sound.go_on(Track::new(track, &file, &source), source, to)?
             }
@@ -369,7 +376,7 @@ pub(crate) fn name(file: &Path) -> String {
 }
 
 /// What is shown of music without tags: its file's name without the ending.
-fn stem(file: &Path) -> String {
+pub(super) fn stem(file: &Path) -> String {
     if is_stdin(file) {
         return "stream".into();
     }

@@ -11,4 +11,5 @@ pub(crate) mod music_source;
 pub mod radio;
 pub mod song_list;
 pub mod upload;
+pub(crate) mod voice;
 pub(crate) mod workers;

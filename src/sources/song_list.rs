@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
-use super::encoder::{is_stdin, name, open, title_of};
+use super::encoder::{is_stdin, name, open, stem, title_of};
 use crate::error::AppError;
 use crate::sources::files::origin::Origins;
 use crate::sources::radio;
-use lanradio_core::station::hints::Origin;
+use lanradio_core::station::queue::{EntryId, Label, SourceId};
+use lanradio_media::track_encoder::frames_of;
 use lanradio_sys::{random, thread};
-use lanradio_wire::TrackId;
 
 /// Songs that wait to be listed. The thread waits, too, when there are more.
 const CHANNEL_SONGS: usize = 64;
@@ -22,28 +22,28 @@ const CHANNEL_SONGS: usize = 64;
 #[derive(Debug)]
 pub enum Found {
     /// A song.
-    Song {
-        /// Drawn at random.
-        id: TrackId,
-        /// Where it is.
-        file: PathBuf,
-        /// By what it is known again.
-        origin: Option<Origin>,
-        /// Its title, else the file's name.
-        title: String,
-        /// Its artist, may be empty.
-        artist: String,
-        /// What it is a part of, may be empty.
-        album: String,
-        /// Its length in samples at 48 kHz, if the file says; it may be an estimate.
-        samples: Option<u64>,
-        /// It plays only when there is nothing else.
-        is_fallback: bool,
-    },
+    Song(Song),
     /// Whatever comes through standard input: nobody can look into it beforehand.
-    Pipe(TrackId),
+    Pipe(EntryId),
     /// Nothing that can be played: what to tell the user.
     Nothing(String),
+}
+
+/// A file or an address that can be queued.
+#[derive(Debug)]
+pub struct Song {
+    /// Drawn at random.
+    pub id: EntryId,
+    /// Where it is.
+    pub file: PathBuf,
+    /// Lets a restarted sender recognise it.
+    pub source: Option<SourceId>,
+    /// Its tags and its length, which may be an estimate.
+    pub label: Label,
+    /// It plays only when there is nothing else.
+    pub is_fallback: bool,
+    /// Why it cannot be opened, if its disk has gone away during the scan.
+    pub missing: Option<String>,
 }
 
 /// What somebody wants to send.
@@ -82,38 +82,50 @@ fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
     let from = pipe.unwrap_or(files.len());
     let fallback = from..from + songs.fallback.len();
     files.splice(from..from, songs.fallback);
+    let mut last_opened: Option<PathBuf> = None;
     for (at, file) in files.into_iter().enumerate() {
-        let is_fallback = fallback.contains(&at);
-        let called = called.unwrap_or(&file).to_owned();
-        let found = match random::track_id().map(TrackId) {
+        let called = called.unwrap_or(&file);
+        let song = |id, label| Song {
+            id,
+            file: file.clone(),
+            source: None,
+            label,
+            is_fallback: fallback.contains(&at),
+            missing: None,
+        };
+        let found = match random::track_id().map(EntryId) {
             Err(error) => Found::Nothing(format!("{}: {error}", name(&file))),
             Ok(id) if is_stdin(&file) => Found::Pipe(id),
-            Ok(id) if radio::address_of(&file).is_some() => Found::Song {
-                id,
-                title: name(&file),
-                file,
-                origin: None,
-                artist: String::new(),
-                album: String::new(),
-                samples: None,
-                is_fallback,
-            },
-            Ok(id) => match open(&file) {
-                Err(why) => Found::Nothing(format!("{}: {why}", name(&called))),
+            Ok(id) if radio::address_of(&file).is_some() => {
+                Found::Song(song(id, Label::new(&name(&file), "")))
+            }
+            Ok(id) => match open(&file).map_err(|why| format!("{}: {why}", name(called))) {
                 Ok(source) => {
-                    let (title, artist) = title_of(&called, &source);
-                    let origin = origins.of(&file).filter(|_| !songs.is_new);
-                    Found::Song {
-                        id,
-                        file,
-                        origin,
-                        title,
-                        artist,
-                        album: source.all_tags().album.clone().unwrap_or_default(),
-                        samples: source.known_samples(),
-                        is_fallback,
-                    }
+                    let (title, artist) = title_of(called, &source);
+                    let label = Label {
+                        album: source
+                            .all_tags()
+                            .album
+                            .as_deref()
+                            .unwrap_or_default()
+                            .into(),
+                        expected_frames: source.known_samples().map_or(0, frames_of),
+                        ..Label::new(&title, &artist)
+                    };
+                    last_opened = Some(file.clone());
+                    Found::Song(Song {
+                        source: origins.of(&file).filter(|_| !songs.is_new),
+                        ..song(id, label)
+                    })
                 }
+                // A file that was there a moment ago has gone too, so the fault is the disk's and not this file's.
+                Err(why) if last_opened.as_ref().is_some_and(|last| !last.exists()) => {
+                    Found::Song(Song {
+                        missing: Some(why),
+                        ..song(id, Label::new(&stem(&file), ""))
+                    })
+                }
+                Err(why) => Found::Nothing(why),
             },
         };
         to.send(found).ok()?;

@@ -5,24 +5,37 @@
 
 use std::path::PathBuf;
 
-use crossbeam_channel::Receiver;
+use crossbeam_channel::{Receiver, bounded};
 
-use super::encoder::{Encoder, Encoding};
+use super::encoder::{Encoder, Encoding, open};
 use super::song_list::{self, Found, Songs};
+use super::voice::{self, Voice};
 use crate::error::AppError;
+use lanradio_core::station::queue::EntryId;
+use lanradio_sys::thread;
 use lanradio_wire::TrackId;
 
 /// Starts work that may block. Each method fails only if the system has no thread for it.
 pub(crate) trait Workers {
     /// Reads the tags of files, in order.
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError>;
-    /// Encodes a file, an address or standard input.
+    /// Encodes a file, an address or standard input. The encoder's messages call it `track`.
     fn encode(
         &self,
         track: TrackId,
         file: PathBuf,
         encoding: Encoding,
     ) -> Result<Encoder, AppError>;
+    /// Encodes a recorded announcement. Errors call it `name`.
+    fn encode_voice(
+        &self,
+        file: PathBuf,
+        name: String,
+        chimes: bool,
+        encoding: Encoding,
+    ) -> Result<Voice, AppError>;
+    /// Reports the songs whose files can be opened.
+    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError>;
 }
 
 /// Runs each piece of work on a thread of its own.
@@ -40,5 +53,28 @@ impl Workers for Threads {
         encoding: Encoding,
     ) -> Result<Encoder, AppError> {
         Encoder::start(track, file, encoding)
+    }
+
+    fn encode_voice(
+        &self,
+        file: PathBuf,
+        name: String,
+        chimes: bool,
+        encoding: Encoding,
+    ) -> Result<Voice, AppError> {
+        let (to, packets) = bounded(1);
+        thread::spawn("voice", move || {
+            _ = to.send(voice::encode(&file, &name, chimes, encoding))
+        })?;
+        Ok(Voice::recording(packets))
+    }
+
+    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError> {
+        let (to, back) = bounded(files.len());
+        thread::spawn("probe", move || {
+            let mut back = files.into_iter().filter(|(_, file)| open(file).is_ok());
+            let _stopped = back.try_for_each(|(song, _)| to.send(song));
+        })?;
+        Ok(back)
     }
 }

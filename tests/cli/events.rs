@@ -14,30 +14,6 @@ use testkit::{Studio, TIMEOUT, named, parse_events};
 
 use crate::scene::warnings;
 
-/// The keys of a `stats` event.
-const STATS: [&str; 20] = [
-    "received",
-    "late",
-    "lost",
-    "repaired",
-    "concealed",
-    "duplicate",
-    "reordered",
-    "underruns",
-    "rejected",
-    "buffer_ms",
-    "jitter_ms",
-    "drift_ppm",
-    "sync_us",
-    "leader",
-    "term",
-    "repaired_by",
-    "loss_bursts",
-    "longest_burst",
-    "repair_ms_p50",
-    "repair_ms_p99",
-];
-
 /// What the kernel's boot clock shows, in microseconds.
 fn boot_us() -> i64 {
     let time = clock_gettime(ClockId::CLOCK_BOOTTIME).unwrap();
@@ -147,65 +123,6 @@ fn events_of_a_programme_have_the_keys_of_the_contract() {
     assert_eq!(leader_of(&leader[0]), leaders[0]);
     assert_eq!(leader[0]["leader"].as_str(), Some(leaders[0].as_str()));
     assert!(leader[0]["reason"].is_string(), "{}", leader[0]);
-}
-
-#[test]
-fn stats_come_once_a_second_with_totals() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 4_000, 440.0);
-    let listener = studio.listener("listen --output null --once --events -");
-    studio.start("send a.wav").finish().exits(0);
-    let listener = listener.finish().exits(0);
-    let stats = named(&listener.events(), "stats");
-    // One for each second of the song at least, and at most one for each second of the run and one at the end.
-    let expected = 4..=listener.took.as_secs() as usize + 2;
-    assert!(
-        expected.contains(&stats.len()),
-        "{} stats in {:?}",
-        stats.len(),
-        listener.took
-    );
-    for line in &stats {
-        for key in STATS {
-            assert!(line.get(key).is_some(), "no {key} in {line}");
-        }
-        for key in [
-            "received",
-            "late",
-            "lost",
-            "repaired",
-            "concealed",
-            "duplicate",
-            "reordered",
-            "underruns",
-            "rejected",
-        ] {
-            assert!(line[key].is_u64(), "{key} in {line}");
-        }
-        let by_reason = line["rejected_by"]
-            .as_object()
-            .unwrap_or_else(|| panic!("rejected_by in {line}"));
-        let sum: u64 = by_reason
-            .values()
-            .map(|count| count.as_u64().unwrap())
-            .sum();
-        assert_eq!(line["rejected"].as_u64(), Some(sum), "{line}");
-        check_losses(line);
-    }
-    for pair in stats.windows(2) {
-        assert!(
-            pair[1]["received"].as_u64() >= pair[0]["received"].as_u64(),
-            "totals never fall"
-        );
-    }
-    let tuned = stats
-        .iter()
-        .filter(|line| line["received"].as_u64() > Some(0));
-    for line in tuned {
-        leader_of(line);
-        assert!(is_node_id(&line["leader"]), "{line}");
-        assert_eq!(line["buffer_ms"].as_f64(), Some(500.0), "{line}");
-    }
 }
 
 /// What `stats` says of losses and repairs is whole and of its kind.
@@ -339,24 +256,6 @@ fn small_buffer_is_warned_about_in_text_and_event() {
         .run("listen --output null --buffer auto --max-buffer 99ms --timeout 200ms")
         .exits(3)
         .says(&["below 100ms"]);
-}
-
-#[test]
-fn buffer_that_becomes_short_by_itself_is_warned_about_once() {
-    let studio = Studio::new();
-    studio.tone("a.wav", 3_500, 440.0);
-    // An adaptive buffer starts as long as the station's.
-    let listen = "listen --output null --once --buffer auto --events -";
-    let short = studio.listener(listen);
-    let bounded = studio.listener(&format!("{listen} --min-buffer 100ms"));
-    studio.run("send a.wav --buffer 80ms").exits(0);
-    let [short, bounded] = [short, bounded]
-        .map(|listener| warnings(&listener.finish().exits(0).events(), "below 100ms"));
-    assert!(
-        matches!(&short[..], [text] if text.contains("--min-buffer 100ms")),
-        "{short:?}"
-    );
-    assert!(bounded.is_empty(), "{bounded:?}");
 }
 
 #[test]

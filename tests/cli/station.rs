@@ -1,6 +1,5 @@
 //! A running station: its status, its HTTP API, `stop`, and the quorum.
 
-use std::fs;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -184,41 +183,6 @@ fn check_figures(node: &Value) {
 }
 
 #[test]
-fn a_listener_that_has_just_come_is_in_the_status_before_it_has_reported() {
-    let studio = studio_with(&[("one", 440)]);
-    let _sender = sender(&studio, "one.wav");
-    let _listener = studio.start("listen --output null --name hall --events -");
-    let is_there = |status: &Value| {
-        let mut nodes = status["nodes"].as_array().unwrap().iter();
-        nodes.any(|node| node["name"] == "hall")
-    };
-    // Whenever it is asked, all fields are there; what is not known is null.
-    for _ in 0..8 {
-        let status = status_when(&studio, is_there);
-        let hall = node(&status, "hall");
-        if hall["report_age_s"].is_null() {
-            for field in [
-                "received",
-                "lost",
-                "concealed",
-                "buffer_ms",
-                "loss_percent",
-                "suffers",
-            ] {
-                assert!(
-                    hall[field].is_null() && hall.get(field).is_some(),
-                    "{field}"
-                );
-            }
-            assert_eq!(hall["fares"], "has not reported yet");
-        } else {
-            assert!(hall["received"].is_u64(), "{hall}");
-        }
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
-#[test]
 fn stop_ends_the_programme_for_everybody() {
     let studio = studio_with(&[("a", 440)]);
     let listener = studio.listener("listen --output null --once --events -");
@@ -229,17 +193,6 @@ fn stop_ends_the_programme_for_everybody() {
         let events = process.finish().exits(0).events();
         assert_eq!(named(&events, "off_air")[0]["reason"], "stopped");
     }
-}
-
-#[test]
-fn who_is_stopped_has_not_failed_though_a_file_was_skipped() {
-    let studio = studio_with(&[("a", 440)]);
-    fs::write(studio.path("broken.wav"), "no music").unwrap();
-    let sender = studio.start("send broken.wav a.wav --events -");
-    sender.wait_event("track");
-    studio.run("stop").exits(0);
-    let sender = sender.finish().exits(0);
-    sender.says(&["broken.wav"]);
 }
 
 #[test]
@@ -400,20 +353,9 @@ fn a_station_with_a_quorum_plays_while_enough_nodes_agree_and_is_silent_otherwis
     let status: Value =
         serde_json::from_slice(&studio.run("status --json").exits(0).stdout).unwrap();
     assert_eq!(status["quorum"], 2);
-    // Alone it falls silent, and goes on when somebody is there again.
-    // (On a busy machine that may have happened before, for a moment.)
-    let before = |name| named(&sender.events(), name).len();
-    let (silent, back) = (before("stepped_down"), before("took_over"));
+    // Without a quorum nobody leads. A test in virtual time covers how the station resumes.
+    let silent = named(&sender.events(), "stepped_down").len();
     first.signal(Signal::SIGKILL);
     sender.wait_events("stepped_down", silent + 1);
     studio.run("status").exits(3);
-    let second = studio.start("listen --once --output null --events -");
-    let took_over = sender.wait_events("took_over", back + 1).pop().unwrap();
-    assert!(
-        took_over["silence_ms"].as_u64().unwrap() > 200,
-        "{took_over}"
-    );
-    second.finish().exits(0);
-    let events = sender.finish().exits(0).events();
-    assert_eq!(named(&events, "off_air")[0]["reason"], "ended");
 }

@@ -11,7 +11,7 @@ use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_
 use lanradio_wire::cover::Cover;
 use lanradio_wire::fade::linear_ramp;
 use lanradio_wire::frames::Frames;
-use lanradio_wire::frames::Recipe;
+use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, TrackId};
 
@@ -95,20 +95,24 @@ impl Codecs {
     }
 
     fn decode(&mut self, recipe: Recipe, frames: &dyn Frames) -> Block {
-        let decode = |decoder: &mut Decoder, place: Option<(TrackId, u64)>| {
+        let decode = |decoder: &mut Decoder, packet: Option<&[u8]>| {
             let mut block = [0.0; FRAME_VALUES];
-            let packet = place.and_then(|(track, k)| frames.packet(track, k));
             if packet.is_none_or(|packet| decoder.decode(packet, &mut block).is_err()) {
                 decoder.reset();
                 block.fill(0.0);
             }
             block
         };
-        let mut block = decode(&mut self.music, Some(recipe.music));
+        let music = match recipe.music {
+            Sound::Stored(asset, k) => asset.packet(k, frames),
+            Sound::Live(_) | Sound::Silence => None,
+        };
+        let voice = recipe.voice.and_then(|(track, k)| frames.packet(track, k));
+        let mut block = decode(&mut self.music, music);
         linear_ramp(&mut block, recipe.gain);
         block
             .iter_mut()
-            .zip(decode(&mut self.voice, recipe.voice))
+            .zip(decode(&mut self.voice, voice))
             .for_each(|(sum, voice)| *sum += voice);
         block
     }
@@ -186,7 +190,7 @@ mod tests {
             library.keep(track, k, &packet[..length]);
         }
         let recipe = |index: FrameIndex| Recipe {
-            music: (track, index.0),
+            music: Sound::Stored(lanradio_wire::asset::Asset::Audio(track), index.0),
             gain: [1.0; 2],
             voice: None,
         };

@@ -2,16 +2,13 @@
 //!
 //! The node reads frames through [`Frames`] and the media library implements it, so neither depends on the other.
 
+use super::asset::Asset;
 use super::cover::Cover;
 use super::{FrameIndex, TrackId};
 use crate::time::Instant;
 
-/// Tracks in one list: a programme of weeks.
+/// The most encodings of which a node holds copies.
 pub const MAX_TRACKS: usize = 4_096;
-/// What an entry names that is the leader's live sound. Nobody holds it beforehand.
-pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
-/// What an entry names that carries a voice while there is no music.
-pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
 
 /// Where the encoded frames are.
 pub trait Frames {
@@ -41,17 +38,50 @@ pub trait Frames {
     }
 }
 
+impl Asset {
+    /// Packet `k`, if `frames` holds it.
+    pub fn packet(self, k: u64, frames: &dyn Frames) -> Option<&[u8]> {
+        let (track, k) = self.address(k);
+        frames.packet(track, k)
+    }
+
+    /// The number of consecutive packets that `frames` holds, from packet `k` on.
+    pub fn held_from(self, k: u64, frames: &dyn Frames) -> u64 {
+        let (track, k) = self.address(k);
+        frames.held_from(track, k)
+    }
+
+    /// One past the last packet that `frames` holds. Only audio can have holes.
+    pub fn held_end(self, frames: &dyn Frames) -> u64 {
+        match self {
+            Asset::Audio(track) => frames.end(track),
+            _ => self.held_from(0, frames),
+        }
+    }
+}
+
 /// Where frames that were heard are kept, to be played again, repaired from and copied.
 pub trait Replica: Frames {
     /// Frame `k` of a track was heard.
     fn store(&mut self, track: TrackId, k: u64, packet: &[u8]);
 }
 
+/// The sound under the announcements in one frame.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sound {
+    /// This packet of a song.
+    Stored(Asset, u64),
+    /// This frame of the leader's live input.
+    Live(u64),
+    /// None.
+    Silence,
+}
+
 /// What one frame is mixed of.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Recipe {
-    /// The track and frame of the entry; it may be [`LIVE`] or [`SILENCE`].
-    pub music: (TrackId, u64),
+    /// The music.
+    pub music: Sound,
     /// Its factor at the beginning of the frame, and at the end; 0 to 1.
     pub gain: [f32; 2],
     /// The track and frame that are spoken over it.
@@ -61,11 +91,6 @@ pub struct Recipe {
 impl Recipe {
     /// Whether it is a song's frame as that was encoded.
     pub fn is_plain(&self) -> bool {
-        self.gain == [1.0; 2] && !is_interlude(self.music.0)
+        self.gain == [1.0; 2] && matches!(self.music, Sound::Stored(..))
     }
-}
-
-/// Whether an entry of this name is no song.
-pub fn is_interlude(track: TrackId) -> bool {
-    [LIVE, SILENCE].contains(&track)
 }

@@ -17,6 +17,8 @@
 
 #[doc(hidden)]
 pub mod apart;
+#[doc(hidden)]
+pub mod asset;
 pub mod block;
 pub mod command;
 pub mod control;

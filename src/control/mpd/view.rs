@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::control::mpd::protocol::Subsystem;
 use crate::control::news::{News, Queue, Room};
 use crate::control::songs::{Song, SongState};
-use lanradio_core::station::playlist::MAX_TRACKS;
+use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
 
@@ -192,7 +192,7 @@ struct Numbers<K> {
 }
 
 /// So many are remembered at least: all songs of the longest queue, and as many that are not in it any more.
-const REMEMBERED: usize = 2 * MAX_TRACKS;
+const REMEMBERED: usize = 2 * MAX_ENTRIES;
 
 impl<K: Ord + Copy> Numbers<K> {
     fn from(first: u32) -> Numbers<K> {
@@ -333,7 +333,7 @@ pub(super) mod tests {
     fn numbers_of_what_left_long_ago_are_forgotten() {
         let mut numbers = Numbers::from(i32::MAX as u32);
         assert_eq!(numbers.of([7, 8].into_iter()), [i32::MAX as u32, 0]);
-        numbers.of(0..20_000);
+        numbers.of(0..REMEMBERED + 1);
         numbers.of(0..10);
         assert_eq!(numbers.known.len(), 10);
     }

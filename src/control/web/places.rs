@@ -103,7 +103,7 @@ fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Place> {
 /// Whether other computers of the station ask for this: to copy music, and to hand theirs over.
 pub(super) fn is_for_nodes(path: &str) -> bool {
     let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
-    is_frames || path.starts_with("/plan/") || path == "/programme"
+    is_frames || path.starts_with("/plan/") || ["/programme", "/queue"].contains(&path)
 }
 
 #[cfg(test)]
@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn what_other_computers_ask_for_is_known_by_its_path() {
-        for path in ["/tracks/00", "/plan/00abcd", "/programme"] {
+        for path in ["/tracks/00", "/plan/00abcd", "/programme", "/queue"] {
             assert!(is_for_nodes(path), "{path}");
         }
         for path in ["/", "/status", "/tracks/00.opus", "/api/v1/queue"] {

@@ -17,6 +17,8 @@ use super::{
     Client, JSON, RequestKind, commands, cover, events, guard, listening, page, refused, track_id,
     upload,
 };
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
 /// The longest reason of axum's that is passed on.
@@ -38,8 +40,9 @@ pub(super) fn router(client: Client) -> Router {
         .route(
             "/programme",
             get(|client| ask(client, RequestKind::Programme))
-            .post(append),
+            .post(|client, body| propose(client, ProposalFormat::Released, body)),
         )
+        .route("/queue", post(|client, body| propose(client, ProposalFormat::Current, body)))
         .route(
             "/api/v1/queue",
             get(|client, Query(selection)| ask(client, RequestKind::Queue(selection))),
@@ -120,11 +123,11 @@ async fn say_why_in_json(response: Response) -> Response {
     refused(status.as_u16(), &String::from_utf8_lossy(&said))
 }
 
-async fn append(State(client): State<Client>, body: Body) -> Response {
+async fn propose(State(client): State<Client>, format: ProposalFormat, body: Body) -> Response {
     let limits = client.shared.limits;
     let refusal = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await
     {
-        Ok(Ok(bytes)) => return client.content(RequestKind::Append(bytes)).await,
+        Ok(Ok(bytes)) => return client.content(RequestKind::Append(format, bytes)).await,
         Ok(Err(Unread::TooLong)) => {
             let most = limits.body_bytes;
             refused(
@@ -149,12 +152,22 @@ async fn append(State(client): State<Client>, body: Body) -> Response {
     refusal
 }
 
-async fn plan(State(client): State<Client>, Path(digest): Path<String>) -> Response {
-    match u32::from_str_radix(&digest, 16) {
-        Ok(digest) if digest < 1 << 24 => {
-            client.content(RequestKind::Plan(PlanDigest(digest))).await
-        }
-        _ => refused(404, "a plan digest has six hexadecimal digits"),
+#[derive(serde::Deserialize)]
+struct PlanQuery {
+    queue: Option<String>,
+}
+
+async fn plan(
+    State(client): State<Client>,
+    Path(digest): Path<String>,
+    Query(query): Query<PlanQuery>,
+) -> Response {
+    let Ok(digest @ ..0x100_0000) = u32::from_str_radix(&digest, 16) else {
+        return refused(404, "a plan digest has six hexadecimal digits");
+    };
+    match PlanRequest::parse(PlanDigest(digest), query.queue.as_deref()) {
+        Some(request) => client.content(RequestKind::Plan(request)).await,
+        None => refused(400, "queue must be 0, AUTHOR.NUMBER or AUTHOR.NUMBER.FIRST"),
     }
 }
 

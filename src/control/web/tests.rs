@@ -10,7 +10,10 @@ use crate::control::songs::tests::{song, states};
 use crate::key::passphrase::Passphrase;
 use crate::monitor::status::Role;
 use crate::node::http_client::{self, FetchError, Home, Job, fetch};
-use crate::sources::upload::uploads::{Place, Told};
+use crate::sources::upload::uploads::{Place, Progress};
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::queue::{self, EntryId};
+use lanradio_core::station::replication::PlanRequest;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
@@ -106,6 +109,7 @@ fn each_path_asks_its_question() {
     let server = serve(Limits::default(), |kind| says(&format!("{kind:?}")));
     let id = "000102030405060708090a0b0c0d0e0f";
     let track = TrackId(std::array::from_fn(|n| n as u8));
+    let plan = |queue| RequestKind::Plan(PlanRequest::parse(PlanDigest(0xabcd), queue).unwrap());
     let table = [
         (
             "/status".to_string(),
@@ -118,21 +122,27 @@ fn each_path_asks_its_question() {
             RequestKind::Status { limit: Some(5) },
         ),
         ("/programme".into(), None, RequestKind::Programme),
+        ("/plan/00abcd".into(), None, plan(None)),
+        ("/plan/00abcd?queue=7.9".into(), None, plan(Some("7.9"))),
         (
-            "/plan/00abcd".into(),
-            None,
-            RequestKind::Plan(PlanDigest(0xabcd)),
+            "/queue".into(),
+            Some(&b"new"[..]),
+            RequestKind::Append(ProposalFormat::Current, b"new".to_vec()),
         ),
         (
             format!("/tracks/{id}?from=7&once"),
             None,
-            RequestKind::Frames { track, from: 7 },
+            RequestKind::Frames {
+                track,
+                from: 7,
+                is_exact: true,
+            },
         ),
         ("/stop".into(), Some(&b""[..]), RequestKind::Stop),
         (
             "/programme".into(),
             Some(&b"new"[..]),
-            RequestKind::Append(b"new".to_vec()),
+            RequestKind::Append(ProposalFormat::Released, b"new".to_vec()),
         ),
     ];
     for (path, body, kind) in table {
@@ -585,6 +595,7 @@ fn invalid_input_gets_400_without_a_request_to_the_node() {
         ("/api/v1/queue?offset=-1", None),
         ("/api/v1/events?around=x", None),
         ("/status?limit=many", None),
+        ("/plan/00abcd?queue=x", None),
     ] {
         assert_eq!(
             status_of(ask(&server, path, body.map(str::as_bytes))),
@@ -734,7 +745,7 @@ fn begin(server: &HttpServer, request: &str, body: &[u8]) -> TcpStream {
 #[test]
 fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
     let id = TrackId([0xab; 16]);
-    let song = Told::Song {
+    let song = Progress::Queued {
         id,
         title: "a song".into(),
         artist: String::new(),
@@ -745,12 +756,15 @@ fn a_song_is_handed_over_whole_and_what_becomes_of_it_is_told_line_by_line() {
             let bytes = std::fs::read(upload.file.path()).unwrap();
             if bytes != [7; 1_000_000] {
                 let error = format!("{} bytes", bytes.len());
-                upload.tell(Told::Failed { error });
+                upload.reply.send(Progress::Failed { error });
             }
             assert_eq!(upload.name, "a song.mp3");
-            assert_eq!(upload.place, Place::Before(id));
-            upload.tell(song.clone());
-            upload.tell(Told::Safe { safe_on: 2 });
+            assert_eq!(
+                upload.place,
+                Place::Queue(queue::Place::Before(EntryId(id.0)))
+            );
+            upload.reply.send(song.clone());
+            upload.reply.send(Progress::Safe { safe_on: 2 });
         }
         says("taken")
     });
@@ -848,7 +862,7 @@ fn a_file_is_put_together_from_pieces_and_a_lost_piece_breaks_it_off() {
             RequestKind::File(_) => Some(Answer::File {
                 title: "a title".into(),
                 artist: String::new(),
-                parts: vec![0..90, 90..120],
+                parts: vec![(track, 0..90), (track, 90..120)],
             }),
             RequestKind::Frames { from, .. } => {
                 let until = 120.min(from + 20);

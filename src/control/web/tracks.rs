@@ -24,17 +24,22 @@ impl Client {
             Answer::Refused(error) => return failed(&error),
             _ => return refused(500, "internal error: expected a file"),
         };
-        let frames = parts.iter().map(|part| part.end - part.start).sum();
+        let frames = parts.iter().map(|(_, part)| part.end - part.start).sum();
         let begun = (self, parts, OggOpus::new(&title, &artist, frames));
         let pieces = futures_util::stream::try_unfold(
             begun,
             move |(client, mut parts, mut file)| async move {
-                let Some(part) = parts.first_mut() else {
+                let Some((track, part)) = parts.first_mut() else {
                     return Ok(None);
                 };
-                let from = part.start;
-                let Answer::Frames { bytes, .. } =
-                    client.ask(RequestKind::Frames { track, from }).await
+                let (track, from, is_exact) = (*track, part.start, true);
+                let Answer::Frames { bytes, .. } = client
+                    .ask(RequestKind::Frames {
+                        track,
+                        from,
+                        is_exact,
+                    })
+                    .await
                 else {
                     return Err(std::io::Error::from(std::io::ErrorKind::TimedOut));
                 };
@@ -49,7 +54,7 @@ impl Client {
                 if part.start == from {
                     return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof));
                 }
-                parts.retain(|part| !part.is_empty());
+                parts.retain(|(_, part)| !part.is_empty());
                 Ok(Some((Bytes::from(file.take()), (client, parts, file))))
             },
         );
@@ -58,7 +63,14 @@ impl Client {
 
     /// Frames as they are there, or as they come.
     pub(super) async fn frames(self, track: TrackId, from: u64, once: bool) -> Response {
-        let (first, next, complete) = match self.ask(RequestKind::Frames { track, from }).await {
+        let (first, next, complete) = match self
+            .ask(RequestKind::Frames {
+                track,
+                from,
+                is_exact: once,
+            })
+            .await
+        {
             Answer::Frames {
                 bytes,
                 next,
@@ -92,7 +104,14 @@ impl Client {
     async fn next_piece(self, track: TrackId, from: u64) -> Next {
         let mut waited = Duration::ZERO;
         loop {
-            match self.ask(RequestKind::Frames { track, from }).await {
+            match self
+                .ask(RequestKind::Frames {
+                    track,
+                    from,
+                    is_exact: false,
+                })
+                .await
+            {
                 Answer::Frames { bytes, next, .. } if !bytes.is_empty() => {
                     return Next::Piece(self, bytes, next);
                 }

@@ -18,7 +18,8 @@ use tokio::sync::mpsc::Receiver;
 use super::guard::is_form;
 use super::{Answer, Client, JSON, Limits, RequestKind, content, refused, track_id};
 use crate::sources::upload::spool::{Spool, SpoolError};
-use crate::sources::upload::uploads::{Place, Told, Upload};
+use crate::sources::upload::uploads::{Place, Progress, Upload};
+use lanradio_core::station::queue::{self, EntryId};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
 
@@ -88,7 +89,7 @@ pub(super) async fn announce(
         .await
     {
         Ok(mut told) => match told.recv().await {
-            Some(Told::Failed { error }) => refused(422, &error),
+            Some(Progress::Failed { error }) => refused(422, &error),
             Some(taken) => content(JSON, serde_json::to_string(&taken).unwrap_or_default()),
             None => refused(503, "the announcement was not played; try again"),
         },
@@ -121,9 +122,9 @@ async fn read_on(pieces: &mut BodyDataStream) {
 fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
     let before = wanted.before.as_deref().map(track_id);
     match (&wanted.next, before) {
-        (None, None) => Ok(Place::End),
-        (Some(_), None) => Ok(Place::Next),
-        (None, Some(Some(song))) => Ok(Place::Before(song)),
+        (None, None) => Ok(Place::Queue(queue::Place::End)),
+        (Some(_), None) => Ok(Place::Queue(queue::Place::Next)),
+        (None, Some(Some(song))) => Ok(Place::Queue(queue::Place::Before(EntryId(song.0)))),
         _ => {
             let why =
                 "before must be a song id from GET /api/v1/queue, and cannot be combined with next";
@@ -146,7 +147,7 @@ impl Client {
         place: Place,
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
-    ) -> Result<Receiver<Told>, Refusal> {
+    ) -> Result<Receiver<Progress>, Refusal> {
         if is_form(headers) && !headers.contains_key(NO_FORM) {
             let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
             return Err((415, why.into()));
@@ -236,9 +237,9 @@ async fn off_thread<T: Send + 'static>(
 }
 
 /// What becomes of the song, line by line; if nothing does, an error.
-async fn answer(mut told: Receiver<Told>) -> Response {
+async fn answer(mut told: Receiver<Progress>) -> Response {
     let first = match told.recv().await {
-        Some(Told::Failed { error }) => return refused(422, &error),
+        Some(Progress::Failed { error }) => return refused(422, &error),
         None => return refused(503, "the song was not added; try again"),
         first => first,
     };
@@ -284,9 +285,9 @@ mod tests {
             })
         };
         let song = "ab".repeat(16);
-        assert_eq!(place(None, None), Ok(Place::End));
-        assert_eq!(place(some(""), None), Ok(Place::Next));
-        let before = Place::Before(lanradio_wire::TrackId([0xab; 16]));
+        assert_eq!(place(None, None), Ok(Place::Queue(queue::Place::End)));
+        assert_eq!(place(some(""), None), Ok(Place::Queue(queue::Place::Next)));
+        let before = Place::Queue(queue::Place::Before(EntryId([0xab; 16])));
         assert_eq!(place(None, some(&song)), Ok(before));
         assert!(place(some(""), some(&song)).is_err() && place(None, some("7")).is_err());
     }

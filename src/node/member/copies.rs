@@ -1,6 +1,6 @@
 //! Requests to other nodes for plans and frames, and reports on the progress of copying.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -9,9 +9,9 @@ use crate::control::answers::PIECE_BYTES;
 use crate::node::http_client::{FetchError, Fetched, Job};
 use crate::notice::Notice;
 use lanradio_core::station::Frames;
-use lanradio_core::station::node::Fetch;
-use lanradio_core::station::playlist::ListedTrack;
-use lanradio_core::station::programme::MAX_PLAN_BYTES;
+use lanradio_core::station::node::{Fetch, ProposalFormat};
+use lanradio_core::station::queue::{Entry, SharedEntry};
+use lanradio_core::station::released::MAX_PLAN_BYTES;
 use lanradio_media::library::Kept;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::block::Block;
@@ -21,7 +21,7 @@ use lanradio_wire::{PlanDigest, TrackId};
 /// The longest response with frames: one piece, and the block that crosses its end.
 const MAX_FRAMES_BYTES: usize = PIECE_BYTES + (128 << 10);
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
-/// A submission is reported after this many refusals in a row (1.5 s). The first few are normal: the leader has to hear of this node.
+/// A proposal is reported after this many refusals in a row (1.5 s). The first few are normal: the leader has to hear of this node.
 const REPORTED_REFUSAL: u32 = 3;
 
 /// The state of copying.
@@ -30,10 +30,10 @@ pub(super) struct Copies {
     /// The requests in flight, by the key of their job.
     pending: BTreeMap<u64, Purpose>,
     next_key: u64,
-    /// The frames held and the length that the last `replica` event gave for each track.
+    /// The frames held and the length that the last `replica` event gave for each encoding.
     reported: BTreeMap<TrackId, (u64, Option<u64>)>,
     reported_full: bool,
-    /// How many submissions in a row the leader has refused.
+    /// How many proposals in a row the leader has refused.
     refusals: u32,
     reported_refusal: bool,
 }
@@ -42,7 +42,7 @@ pub(super) struct Copies {
 enum Purpose {
     Plan(PlanDigest),
     Frames(TrackId),
-    Submission,
+    Proposal,
 }
 
 impl Member {
@@ -68,16 +68,15 @@ impl Member {
                 let came = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
                 self.engine.node.handle_frames(came, now);
             }
-            (Purpose::Submission, Ok(_)) => self.copies.refusals = 0,
-            (Purpose::Submission, Err(error)) => self.count_refusal(&error),
+            (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
+            (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
         }
     }
 
     pub(super) fn fetch(&mut self, fetch: Fetch) {
         match fetch {
-            Fetch::Plan { from, digest } => {
-                let path = format!("/plan/{:06x}", digest.0);
-                self.request(Purpose::Plan(digest), from, path, None);
+            Fetch::Plan { from, request } => {
+                self.request(Purpose::Plan(request.digest), from, request.target(), None)
             }
             Fetch::Frames { from, track, first } => {
                 let path = format!("/tracks/{track}?from={first}&once");
@@ -86,33 +85,24 @@ impl Member {
         }
     }
 
-    pub(super) fn submit(&mut self, leader: SocketAddr, bytes: Vec<u8>) {
-        self.request(
-            Purpose::Submission,
-            leader,
-            "/programme".into(),
-            Some(bytes),
-        );
+    pub(super) fn propose(&mut self, leader: SocketAddr, format: ProposalFormat, bytes: Vec<u8>) {
+        self.request(Purpose::Proposal, leader, format.path().into(), Some(bytes));
     }
 
     /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.
     pub(super) fn report_copies(&mut self) {
-        let (me, list) = (
-            self.engine.node.config(),
-            self.engine.node.programme().list(),
-        );
-        let copied = list
-            .tracks()
-            .iter()
-            .filter(|track| me.standby && track.owner != me.node);
-        let copied: Vec<_> = copied.map(|track| (track.id, track.frames)).collect();
-        let is_encoded = |id| {
-            list.track(id)
-                .is_some_and(|track| !track.hints.is_unencoded)
-        };
-        self.copies.reported.retain(|track, _| is_encoded(*track));
-        for (track, frames) in copied {
-            self.report_copy(track, frames);
+        let (me, queue) = (self.engine.node.config(), self.engine.node.plan().queue());
+        let copied = queue
+            .encoded()
+            .filter(|entry| me.standby && !entry.is_encoded_by(me.node));
+        let copied: Vec<SharedEntry> = copied.cloned().collect();
+        self.copies.reported.retain(|encoding, _| {
+            queue
+                .by_encoding(*encoding)
+                .is_some_and(|entry| entry.packets.is_some())
+        });
+        for entry in copied {
+            self.report_copy(&entry);
         }
     }
 
@@ -128,7 +118,7 @@ impl Member {
             limit_bytes: match purpose {
                 Purpose::Plan(_) => MAX_PLAN_BYTES,
                 Purpose::Frames(_) => MAX_FRAMES_BYTES,
-                Purpose::Submission => 1 << 10,
+                Purpose::Proposal => 1 << 10,
             },
             patience: REQUEST_TIMEOUT,
         }));
@@ -147,7 +137,7 @@ impl Member {
         }
     }
 
-    /// Keeps the frames of an answer; whether any of them was new.
+    /// Stores the frames of a response. Returns whether any of them was new.
     fn keep_blocks(&mut self, track: TrackId, bytes: &[u8]) -> bool {
         let (mut rest, mut came) = (bytes, false);
         while !rest.is_empty() {
@@ -191,67 +181,53 @@ impl Member {
         }
     }
 
-    /// Says how far a copy is, if that has changed; a whole one is looked at first, however its frames came.
-    fn report_copy(&mut self, track: TrackId, frames: Option<u64>) {
-        let held = self.library.held(track);
-        if self.copies.reported.get(&track) == Some(&(held, frames)) {
+    /// Reports a copy that has grown. A complete one is checked against its hash first, however its frames came.
+    fn report_copy(&mut self, entry: &Entry) {
+        let (encoding, frames) = (entry.encoding, entry.frames());
+        let held = self.library.held(encoding);
+        if self.copies.reported.get(&encoding) == Some(&(held, frames)) {
             return;
         }
         let complete = frames.is_some_and(|frames| held >= frames);
-        if complete && !self.verify(track) {
-            return;
+        if let Some(finished) = entry.finished().filter(|finished| held >= finished.frames)
+            && !self
+                .library
+                .verify(encoding, finished.frames, finished.hash)
+        {
+            self.engine.node.count_rejected("track_digest");
+            return self.warn("the copy of a song is damaged; copying it again");
         }
-        self.copies.reported.insert(track, (held, frames));
-        let total = frames.unwrap_or(self.library.end(track));
-        let bytes = self.library.bytes(track);
+        self.copies.reported.insert(encoding, (held, frames));
         self.notify(Notice::Replica {
-            track,
+            track: entry.id.into(),
             held,
-            total,
+            total: frames.unwrap_or(self.library.end(encoding)),
             complete,
-            bytes,
+            bytes: self.library.bytes(encoding),
         });
     }
 
-    /// Whether a whole copy is what its owner encoded; one that is not is dropped, and copied again.
-    fn verify(&mut self, track: TrackId) -> bool {
-        let listed = self.engine.node.programme().listed(track);
-        let Some((frames, digest)) =
-            listed.and_then(|listed| Some((listed.frames?, listed.digest?)))
-        else {
-            return true;
-        };
-        let right = self.library.verify(track, frames, digest);
-        if !right {
-            self.engine.node.count_rejected("track_digest");
-            self.warn("the copy of a song is damaged; copying it again");
-        }
-        right
-    }
-
-    /// How much of the programme is held, in per cent. What this node encoded itself is held, also where it was played and dropped.
+    /// How much of the encoded music to come is held, in per cent. What this node has encoded counts as held.
     pub(crate) fn replica_percent(&self) -> u8 {
-        let (node, programme) = (&self.engine.node, self.engine.node.programme());
-        let planned = programme.tracks_from(node.play_position());
-        let to_come = programme.list().to_come().map(|track| track.id);
-        let comes: BTreeSet<TrackId> = planned.map(|entry| entry.track).chain(to_come).collect();
-        let tracks = programme.list().tracks().iter();
-        let tracks = tracks.filter(|track| comes.contains(&track.id) && !track.hints.is_unencoded);
-        let frames = |track: &ListedTrack| {
-            let known = track.frames;
-            known.unwrap_or_else(|| self.library.end(track.id)).max(1)
-        };
-        let total: u64 = tracks.clone().map(frames).sum();
-        let held: u64 = tracks
-            .map(
-                |track| match track.owner == self.engine.node.config().node {
-                    true => frames(track),
-                    false => self.library.held(track.id).min(frames(track)),
-                },
-            )
-            .sum();
+        let (node, plan) = (&self.engine.node, self.engine.node.plan());
+        let (mut held, mut total) = (0, 0);
+        for entry in plan
+            .queue()
+            .encoded()
+            .filter(|entry| plan.is_to_come(entry.id, node.play_position()))
+        {
+            let frames = entry
+                .frames()
+                .unwrap_or_else(|| self.library.end(entry.encoding))
+                .max(1);
+            total += frames;
+            held += match entry.is_encoded_by(node.config().node) {
+                true => frames,
+                false => self.library.held(entry.encoding).min(frames),
+            };
+        }
         (held * 100)
             .checked_div(total)
-            .map_or(0, |percent| percent.min(100) as u8)
+            .map_or(0, |percent| percent as u8)
     }
 }

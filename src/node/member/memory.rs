@@ -3,75 +3,158 @@
 //! A node keeps all upcoming music that fits. Of the music that has played, which a long loop repeats only much later, it
 //! keeps the last few songs so that people can go back to them.
 
-use std::collections::BTreeSet;
+use std::ops::Bound;
 
 use super::Member;
 use lanradio_core::station::Frames;
-use lanradio_core::station::programme;
-use lanradio_wire::{FrameIndex, TrackId};
+use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::supplier::EncoderEvent;
+use lanradio_core::station::timeline;
+use lanradio_wire::TrackId;
+use lanradio_wire::asset::Asset;
 
-/// So much is held before anything is dropped that might be asked for again: some 50 minutes at 128 kbit/s.
+/// Nothing that may be requested again is dropped below this size: about 50 minutes at 128 kbit/s.
 const KEPT_BYTES: u64 = 48 << 20;
-/// What was played of the current song is kept at least so far back: ten minutes.
+/// At least this much is kept of what has been played of the current song: ten minutes.
 const KEPT_FRAMES: u64 = 10 * 60 * 50;
+/// How many file names are checked against the queue each second, so that the cost does not grow with the queue.
+const FILES_CHECKED: usize = 256;
 
 impl Member {
+    /// Starts an encoding of one of this node's songs, and returns its id. `None` if the song is gone.
+    pub(crate) fn begin_encoding(&mut self, song: EntryId) -> Option<TrackId> {
+        let encoding = self.engine.node.begin_encoding(song)?;
+        self.library.drop_tracks([encoding], 0);
+        self.library.begin(encoding);
+        self.encodings.insert(encoding);
+        Some(encoding)
+    }
+
+    /// Drops the packets of an encoding. Its song is encoded afresh if its turn comes again.
+    pub(crate) fn drop_encoding(&mut self, encoding: TrackId) {
+        self.library.drop_tracks([encoding], 0);
+        self.encodings.remove(&encoding);
+        self.engine
+            .node
+            .handle_encoder(encoding, EncoderEvent::Dropped);
+    }
+
     /// Whether another frame fits.
     pub(crate) fn has_room(&mut self) -> bool {
         if self.library.is_full() {
-            self.tidy();
+            self.evict();
         }
         !self.library.is_full()
     }
 
-    /// Drops the frames and file names that are no longer needed.
+    /// Drops the packets and file names that are no longer needed.
     pub(super) fn free_memory(&mut self) {
-        self.tidy();
+        self.evict();
         self.forget_played();
-        let programme = self.engine.node.programme();
-        let listed = programme.list().tracks();
-        let own = self.engine.node.own_tracks();
-        let own: BTreeSet<TrackId> = own.chain(listed.iter().map(|track| track.id)).collect();
-        self.files.retain(|track, _| own.contains(track));
-        let held = listed.iter().filter(|track| !track.hints.is_unencoded);
-        let mut needed: BTreeSet<TrackId> = held.map(|track| track.id).collect();
-        needed.extend(
-            programme
-                .tracks_from(FrameIndex(0))
-                .map(|entry| entry.track),
-        );
-        needed.extend(programme.overlay().voices.iter().map(|voice| voice.id));
-        self.library.retain(|track| needed.contains(&track));
+        self.forget_files();
+        self.drop_truncated();
+        if let Some(needed) = self.engine.node.needed_encodings() {
+            self.library.drop_tracks(
+                self.encodings
+                    .extract_if(.., |encoding| !needed.contains(encoding))
+                    .collect::<Vec<_>>(),
+                0,
+            );
+            self.library.retain(|track| needed.contains(&track));
+        }
     }
 
-    /// A node that is not a standby copies only while multicast fails, and keeps only what may still be requested.
+    /// Drops own encodings whose beginning was forgotten, unless their rest is on air, so that their songs are encoded afresh.
+    fn drop_truncated(&mut self) {
+        let (plan, library) = (self.engine.node.plan(), &self.library);
+        let span = plan
+            .timeline
+            .spans_from(self.engine.node.play_position())
+            .next();
+        let next = span.and_then(|span| span.packet_at(self.engine.node.play_position()));
+        let is_on_air = |id| {
+            next.is_some_and(|(asset, k)| {
+                asset.id() == id && (k >= library.end(id) || library.held_from(id, k) > 0)
+            })
+        };
+        let has_file = |id| {
+            plan.queue()
+                .by_encoding(id)
+                .is_some_and(|song| self.files.contains_key(&song.id))
+        };
+        let is_truncated = |id: &TrackId| {
+            library.end(*id) > 0
+                && library.held_from(*id, 0) == 0
+                && !is_on_air(*id)
+                && has_file(*id)
+        };
+        for encoding in self
+            .encodings
+            .iter()
+            .copied()
+            .filter(is_truncated)
+            .collect::<Vec<_>>()
+        {
+            self.drop_encoding(encoding);
+        }
+    }
+
+    fn forget_files(&mut self) {
+        let after = self
+            .last_checked_file
+            .map_or(Bound::Unbounded, Bound::Excluded);
+        let songs = self
+            .files
+            .range((after, Bound::Unbounded))
+            .take(FILES_CHECKED);
+        let songs: Vec<EntryId> = songs.map(|(song, _)| *song).collect();
+        self.last_checked_file = songs.get(FILES_CHECKED - 1).copied();
+        for song in songs {
+            if !self.engine.node.supplies(song) {
+                self.files.remove(&song);
+            }
+        }
+    }
+
+    /// A follower that is not a standby copies only while multicast fails, and keeps only what may still be requested.
     fn forget_played(&mut self) {
         let node = &self.engine.node;
-        if node.config().standby {
+        if node.config().standby || node.term().is_some() {
             return;
         }
-        let from = node.play_position().minus(programme::KEPT_FRAMES);
-        self.library.retain(|track| {
-            node.programme()
-                .tracks_from(from)
-                .any(|entry| entry.track == track)
-        });
-        if let Some((track, frame)) = node.first_needed() {
+        let from = node.play_position().minus(timeline::KEPT_FRAMES);
+        let scheduled = node
+            .plan()
+            .timeline
+            .spans_from(from)
+            .filter_map(|span| span.asset());
+        let scheduled: Vec<TrackId> = scheduled.map(Asset::id).collect();
+        self.library.retain(|track| scheduled.contains(&track));
+        if let Some((Asset::Audio(track), frame)) = node.plan().timeline.packet_at(from)
+            && !self.encodings.contains(&track)
+        {
             self.library.forget_before(track, frame);
         }
     }
 
     /// Drops what is needed least.
-    fn tidy(&mut self) {
+    fn evict(&mut self) {
         let kept = KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9);
         if self.library.bytes_held() <= kept {
             return;
         }
-        let node = &self.engine.node;
-        let mut gone = node.dispensable(&self.library, |track| self.files.contains_key(&track));
-        // Nobody can begin with a song of which the beginning is gone.
-        gone.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
-        let dropped = self.library.drop_tracks(gone, kept);
+        let mut spare = self
+            .engine
+            .node
+            .dispensable(|song| self.files.contains_key(&song));
+        // A song whose beginning is gone cannot be played again anyway, so it goes first.
+        spare.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
+        for encoding in self.library.drop_tracks(spare, kept) {
+            let song = self.engine.node.plan().queue().by_encoding(encoding);
+            if song.is_some_and(|song| self.files.contains_key(&song.id)) {
+                self.drop_encoding(encoding);
+            }
+        }
         if self.library.bytes_held() > kept {
             self.forget_played_part();
         }
@@ -79,27 +162,20 @@ impl Member {
             let early = self.engine.node.copied_too_early(&self.library);
             self.library.drop_tracks(early, kept);
         }
-        for track in dropped
-            .into_iter()
-            .filter(|track| self.files.contains_key(track))
-        {
-            self.engine.node.track_dropped(track);
-        }
     }
 
     /// The current song may be a pipe that never ends.
     fn forget_played_part(&mut self) {
-        let node = &self.engine.node;
-        let position = node.play_position();
-        let is_repeated = node.programme().list().is_looped();
+        let (plan, position) = (self.engine.node.plan(), self.engine.node.play_position());
+        let Some(span) = plan.timeline.spans_from(position).next() else {
+            return;
+        };
         let is_half_full = self.library.bytes_held() > self.library.budget_bytes() / 2;
-        let first = position.minus(KEPT_FRAMES);
-        let entry = node.programme().tracks_from(position).next();
-        if let Some(entry) =
-            entry.filter(|entry| !is_repeated || entry.frames.is_none() && is_half_full)
+        if (!plan.queue().is_looped() || span.end().is_none() && is_half_full)
+            && let Some((Asset::Audio(encoding), played)) =
+                span.packet_at(position.minus(KEPT_FRAMES))
         {
-            let played = entry.from + first.since(entry.first);
-            self.library.forget_before(entry.track, played);
+            self.library.forget_before(encoding, played);
         }
     }
 }

@@ -5,7 +5,7 @@
 use super::Member;
 use crate::control::request::{OnAir, Wanted};
 use crate::outlets::on_air::SILENT_PACKET;
-use lanradio_core::station::programme::KEPT_FRAMES;
+use lanradio_core::station::timeline::KEPT_FRAMES;
 use lanradio_media::mixer::Desk;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::time::Instant;
@@ -20,7 +20,7 @@ impl Member {
     /// None while no station is known.
     pub(super) fn on_air(&self, wanted: Wanted, now: Instant) -> Option<OnAir> {
         let node = &self.engine.node;
-        let (plan, desk) = (node.programme(), Desk(&self.library, &self.mixer));
+        let (plan, desk) = (node.plan(), Desk(&self.library, &self.mixer));
         // It plays on for a buffer after the station has ended, and needs no plan.
         let player = self
             .engine
@@ -59,7 +59,7 @@ impl Member {
         for slot in first..settled + wanted.ahead.min(KEPT_FRAMES) {
             let index = player
                 .and_then(|player| player.index_in(Slot(slot)))
-                .or_else(|| plan.index_in(Slot(slot)));
+                .or_else(|| plan.timeline.index_in(Slot(slot)));
             let packet =
                 index.and_then(
                     |index| match player.and_then(|player| player.payload(index)) {
@@ -72,12 +72,13 @@ impl Member {
                 );
             let title = index.filter(|_| wanted.ahead == 0).and_then(|index| {
                 let planned = plan
-                    .track_at(index)
-                    .map(|entry| (&entry.title, &entry.artist));
+                    .timeline
+                    .span_at(index)
+                    .map(|span| (&*span.title, &*span.artist));
                 let (title, artist) = planned.or_else(|| {
                     player?
                         .track_at(index)
-                        .map(|track| (&track.title, &track.artist))
+                        .map(|track| (&*track.title, &*track.artist))
                 })?;
                 Some((sanitize(title), sanitize(artist)))
             });

@@ -10,6 +10,7 @@ use crate::control::request::{Answer, Request, RequestKind};
 use crate::control::view::NodeView;
 use crate::monitor::metrics;
 use crate::sources::upload::uploads::Place;
+use lanradio_core::station::queue;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::time::Instant;
 
@@ -61,7 +62,7 @@ impl Member {
                     std::mem::replace(&mut request.kind, RequestKind::MayUpload)
                 {
                     if is_guest {
-                        upload.place = Place::End;
+                        upload.place = Place::Queue(queue::Place::End);
                     }
                     self.emit(Output::Upload(upload));
                 }
@@ -143,7 +144,7 @@ impl Member {
             RequestKind::Stop => (!may_stop()).then_some(
                 "only the station's computers and lanradio stop can end the music; run lanradio stop on the station's network",
             ),
-            RequestKind::Append(_) => (!self.engine.may_add(from, own))
+            RequestKind::Append(..) => (!self.engine.may_add(from, own))
                 .then_some("only the station's computers can add music; run lanradio on one of them"),
             _ => None,
         }

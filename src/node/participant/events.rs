@@ -22,8 +22,13 @@ impl Participant {
     /// Takes the engine's outputs one at a time, because a decision of the player is valid only until the next one.
     pub(super) fn next_output(&mut self) -> Option<Output> {
         loop {
-            if let Some(output) = self.member.poll_output() {
-                return Some(output);
+            match self.member.poll_output() {
+                Some(Output::Upload(upload)) => {
+                    self.sources.handle_upload(*upload, &mut self.member);
+                    continue;
+                }
+                Some(output) => return Some(output),
+                None => {}
             }
             match self.member.engine.poll_output() {
                 Some(output) => self.handle_engine_output(output),
@@ -117,17 +122,21 @@ impl Participant {
 
     /// The album and the artwork come from the plan, because heartbeats have no room for them.
     fn report_track(&mut self, title: &str, artist: &str, first_frame: FrameIndex) {
-        let programme = self.member.engine.node.programme();
-        let song = programme.songs_from(first_frame).next();
-        let song = song.filter(|song| song.title == title);
-        let song = song.and_then(|song| programme.listed(song.track));
+        let plan = self.member.engine.node.plan();
+        let span = plan
+            .timeline
+            .spans_from(first_frame)
+            .find(|span| span.is_beginning() || span.joint().is_none());
+        let song = span
+            .filter(|span| *span.title == *title)
+            .and_then(|span| plan.queue().get(span.entry()?));
         self.member.notify(Notice::Track {
             title: sanitize(title),
             artist: sanitize(artist),
             album: song
-                .map(|song| sanitize(&song.hints.album))
+                .map(|song| sanitize(&song.label.album))
                 .filter(|album| !album.is_empty()),
-            cover: song.and_then(|song| song.hints.cover.map(|_| cover_path(song.id))),
+            cover: song.and_then(|song| song.label.cover.map(|_| cover_path(song.id.into()))),
             first_frame,
         });
     }
@@ -174,10 +183,9 @@ impl Participant {
                     group.port() + 2
                 ))));
             }
-            Event::Safe { track, title, artist, nodes, mut addrs } => {
+            Event::Safe { song, title, artist, nodes, mut addrs } => {
                 addrs.remove(&member.network.addr.ip());
-                member.notify(Notice::Safe {
-                    track,
+                member.notify(Notice::Safe { track: song.into(),
                     title,
                     artist,
                     nodes,
@@ -210,8 +218,8 @@ impl Participant {
         self.member.notify(Notice::OffAir {
             reason: reason.as_str(),
         });
-        if let (EndReason::Stopped, Some(music)) = (reason, &mut self.sources.music) {
-            music.handle_stop();
+        if reason == EndReason::Stopped {
+            self.sources.music.handle_stop();
         }
         let node = &self.member.engine.node;
         if node.is_founding() {
@@ -234,7 +242,7 @@ impl Participant {
             "" => String::new(),
             song => format!(" with \"{song}\""),
         };
-        let effect = match self.is_speaking() {
+        let effect = match self.sources.is_speaking() {
             true => "your audio interrupts it",
             false => "your music joins the queue",
         };

@@ -15,9 +15,8 @@ const STEP_PERCENT: i16 = 5;
 impl Participant {
     /// Whether the command has shortcuts. Short-lived commands have none, and neither has one that reads music from standard input.
     pub(crate) fn takes_keys(&self) -> bool {
-        let music = self.sources.music.as_ref();
         matches!(self.role, Role::Listen { .. } | Role::Send)
-            && !music.is_some_and(|music| music.reads_standard_input())
+            && !self.sources.music.reads_standard_input()
     }
 
     pub(crate) fn handle_key(&mut self, key: char, now: Instant) {

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use super::{Participant, Phase, Role};
 use crate::console::{Kind, Status, title_of};
+use crate::control::listing::unavailable;
 use crate::monitor::events::StatsState;
 use crate::monitor::health_details::clock;
 use crate::monitor::listener_health::{audience, silenced, trouble};
+use crate::monitor::status::Unavailable;
 use crate::notice::{Notice, Stats};
 use crate::output::device::feed::InStep;
 use lanradio_core::playout::Statistics;
@@ -36,6 +38,7 @@ pub(super) struct Reported {
     all_copied: bool,
     short_buffer: bool,
     paused: bool,
+    unavailable: Unavailable,
     pub(super) waiting_hints: u8,
     /// The song that a listener hears.
     pub(super) title: String,
@@ -73,6 +76,7 @@ impl Participant {
         self.check_adapted_buffer();
         self.report_waiting();
         self.report_pause();
+        self.report_unavailable();
         self.report_stats();
         self.report_all_copied();
         self.remind_of_leaving();
@@ -108,6 +112,21 @@ impl Participant {
             ..statistics.report(lately)
         };
         self.member.engine.node.set_report(report);
+    }
+
+    fn report_unavailable(&mut self) {
+        let node = &self.member.engine.node;
+        if node.followed_term().is_some() && !node.plan().has_whole_queue() {
+            return;
+        }
+        let now = unavailable(node);
+        let before = std::mem::replace(&mut self.reported.unavailable, now);
+        if before != now && node.followed_term().is_some() {
+            // The source has warned of its own files.
+            let is_known = before.songs > 0
+                || now.songs == now.file_missing && self.sources.music.has_missing_files();
+            self.member.notify(Notice::Unavailable { now, is_known });
+        }
     }
 
     fn check_adapted_buffer(&mut self) {
@@ -170,18 +189,14 @@ impl Participant {
     fn report_pause(&mut self) {
         let node = &self.member.engine.node;
         let is_on_air = node.followed_term().is_some();
-        let paused = is_on_air && node.programme().wishes().paused;
+        let paused = is_on_air && node.plan().queue().is_paused();
         if std::mem::replace(&mut self.reported.paused, paused) != paused && is_on_air {
             self.member.notify(Notice::Paused(paused));
         }
     }
 
     fn report_all_copied(&mut self) {
-        let songs = self
-            .sources
-            .music
-            .as_ref()
-            .map_or(0, |music| music.tracks());
+        let songs = self.sources.music.playable();
         let reported = &self.reported;
         if songs > 1
             && reported.song_copied
@@ -209,12 +224,7 @@ impl Participant {
 
     /// What would be lost if this node left now.
     pub(super) fn still_to_copy(&self) -> Option<String> {
-        if self
-            .sources
-            .music
-            .as_ref()
-            .is_some_and(|music| music.is_open())
-        {
+        if self.sources.music.is_open() {
             return Some("not all songs have been copied yet".into());
         }
         let music = self.member.engine.node.unsafe_music(&self.member.library);
@@ -237,11 +247,7 @@ impl Participant {
             kind: Kind::Send {
                 sent: node.frames_sent(),
                 ahead: FRAME * node.ready_ahead(&self.member.library) as u32,
-                encoded: !self
-                    .sources
-                    .music
-                    .as_ref()
-                    .is_some_and(|music| music.is_open()),
+                encoded: !self.sources.music.is_open(),
                 sync_us: self.in_step().map(|in_step| in_step.error_us),
             },
         });
@@ -254,9 +260,9 @@ impl Participant {
         else {
             return;
         };
-        let programme = engine.node.programme();
-        let heard = programme.song_at(position);
-        let length = match heard.and_then(|(song, _)| programme.listed(song)) {
+        let plan = engine.node.plan();
+        let heard = plan.on_air_at(position);
+        let length = match heard.and_then(|(on_air, _)| plan.queue().get(on_air.song()?)) {
             Some(listed) => listed.expected_frames(),
             None => player.track().and_then(|track| track.frames),
         };
@@ -302,7 +308,7 @@ impl Participant {
 
     /// The title for the live line. [`Status`] is released, so it cannot gain a field for the pause.
     fn mark_pause(&self, title: &str) -> String {
-        match self.reported.paused && !self.member.engine.node.programme().is_live() {
+        match self.reported.paused && !self.member.engine.node.plan().timeline.is_live() {
             true => format!("paused: {title}"),
             false => title.into(),
         }

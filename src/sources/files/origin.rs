@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use lanradio_core::station::hints::Origin;
+use lanradio_core::station::queue::SourceId;
 use lanradio_sys::host;
 
 /// Where the files of one list come from.
@@ -34,7 +34,7 @@ impl Origins {
 
     /// Where the next file comes from; none where that is not known, as of standard input. A file that is in the list again is another
     /// one.
-    pub fn of(&mut self, file: &Path) -> Option<Origin> {
+    pub fn of(&mut self, file: &Path) -> Option<SourceId> {
         let path = fs::canonicalize(file).ok()?;
         let times = self.times.entry(path.clone()).or_default();
         *times += 1;
@@ -42,14 +42,14 @@ impl Origins {
     }
 }
 
-fn origin(machine: &str, path: &Path, times: u64) -> Option<Origin> {
+fn origin(machine: &str, path: &Path, times: u64) -> Option<SourceId> {
     let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
     let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
     let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
     let changed = changed.unwrap_or_else(|before| before.duration());
     let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
     let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
-    Some(Origin::new(
+    Some(SourceId::new(
         hash(&[&place[..], &[&times.to_be_bytes()]].concat()),
         hash(&state),
     ))

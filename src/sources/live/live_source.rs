@@ -79,7 +79,6 @@ impl LiveSource {
         self.state = State::Over;
         (self.capture, self.failure) = (None, None);
         member.engine.node.set_live(None, now);
-        member.engine.node.set_staying(false);
     }
 
     /// Somebody does not want to hear it.
@@ -114,7 +113,7 @@ impl LiveSource {
             buffer.pace.held() <= FRAME * (CUSHION_FRAMES as u32 - 1) || node.term().is_none()
         };
         if self.state == State::Draining
-            && node.programme().is_live_at(node.play_position())
+            && node.plan().timeline.is_live_at(node.play_position())
             && buffer.as_ref().is_none_or(is_played)
         {
             self.state = State::Waiting;
@@ -186,7 +185,6 @@ impl LiveSource {
                 .is_some_and(|buffer| buffer.pace.is_known(now));
         let sounds = matches!(self.state, State::Flowing | State::Draining) && is_known;
         node.set_live(sounds.then_some(TITLE), now);
-        node.set_staying(self.is_open());
         Ok(())
     }
 }

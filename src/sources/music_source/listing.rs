@@ -1,97 +1,139 @@
-//! Transfer of scanned songs into the queue, as far as the queue has room.
+//! Transfer of the command's files into the queue, as fast as the leader takes them.
 
 use std::path::Path;
 
-use crossbeam_channel::TryRecvError;
+use crossbeam_channel::{Receiver, TryRecvError};
 
-use super::{MusicSource, READY};
+use super::MusicSource;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::sources::song_list::Found;
-use lanradio_core::station::hints::Hints;
-use lanradio_core::station::playlist::MAX_TRACKS;
-use lanradio_media::track_encoder::{encoded_bytes_estimate, frames_of};
+use crate::sources::encoder::is_stdin;
+use crate::sources::song_list::{Found, Song, Songs};
+use crate::sources::workers::Workers;
+use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, SourceId, Turn};
+use lanradio_core::station::supplier::NewSong;
 
-/// Places of the queue that are left to others.
-const SPARE_PLACES: usize = 96;
+/// The state of the command's list.
+pub(super) struct Listing {
+    /// `None` once the scan has ended.
+    found: Option<Receiver<Found>>,
+    /// Standard input, while its title is unknown. The songs after it wait, so that the order stays.
+    pub(super) pipe: Option<EntryId>,
+    /// Where the next song goes; `None` while that is unknown.
+    place: Option<Place>,
+    turn: Turn,
+    reads_stdin: bool,
+    /// The command is `add`.
+    pub(super) is_new: bool,
+}
+
+impl Listing {
+    pub(super) fn start(
+        songs: Songs,
+        looped: bool,
+        workers: &dyn Workers,
+    ) -> Result<Listing, AppError> {
+        Ok(Listing {
+            pipe: None,
+            place: None,
+            turn: if looped { Turn::Looped } else { Turn::Once },
+            reads_stdin: songs.files.iter().any(|file| is_stdin(file)),
+            is_new: songs.is_new,
+            found: Some(workers.scan(songs)?),
+        })
+    }
+
+    pub(super) fn is_scanning(&self) -> bool {
+        self.found.is_some()
+    }
+
+    /// Adds a song after the previous one.
+    pub(super) fn add(
+        &mut self,
+        id: EntryId,
+        source: Option<SourceId>,
+        label: Label,
+        is_fallback: bool,
+        member: &mut Member,
+    ) {
+        let place = self.place.unwrap_or_default();
+        if let Place::Next | Place::After(_) = place {
+            self.place = Some(Place::After(id));
+        }
+        let turn = if is_fallback {
+            Turn::Fallback
+        } else {
+            self.turn
+        };
+        member.engine.node.add_song(&NewSong {
+            id,
+            source,
+            is_listed: true,
+            turn,
+            place,
+            label,
+        });
+    }
+}
 
 impl MusicSource {
-    pub(super) fn list(&mut self, member: &mut Member) -> Result<(), AppError> {
-        while self.pipe.is_none()
-            && let Some(found) = &self.found
+    /// Whether music comes through standard input.
+    pub(crate) fn reads_standard_input(&self) -> bool {
+        self.listing
+            .as_ref()
+            .is_some_and(|listing| listing.reads_stdin)
+    }
+
+    /// Says where the command's files go, unless that is known already.
+    pub(crate) fn set_place(&mut self, place: impl FnOnce() -> Option<Place>) {
+        if let Some(listing) = &mut self.listing {
+            listing.place = listing.place.or_else(place);
+        }
+    }
+
+    pub(super) fn queue_files(&mut self, member: &mut Member) -> Result<(), AppError> {
+        while let Some(listing) = &mut self.listing
+            && let (Some(found), None, Some(_)) = (&listing.found, listing.pipe, listing.place)
         {
-            let node = &mut member.engine.node;
-            if node.programme().list().tracks().len() + SPARE_PLACES >= MAX_TRACKS {
-                self.list_laps(member);
-                if self.is_urgent {
-                    self.end_list(member); // nobody waits for a place
+            let node = &member.engine.node;
+            let next = match node.has_room_for_songs() {
+                true => found.try_recv(),
+                // A node that is leaving does not wait for room in a full queue.
+                false if self.is_stopped && node.plan().queue().len() >= MAX_ENTRIES => {
+                    Err(TryRecvError::Disconnected)
                 }
-                return Ok(());
-            }
-            match found.try_recv() {
-                Ok(Found::Song {
+                false => break,
+            };
+            match next {
+                Ok(Found::Song(Song {
                     id,
                     file,
-                    origin,
-                    title,
-                    artist,
-                    album,
-                    samples,
+                    source,
+                    label,
                     is_fallback,
-                }) => {
-                    self.tracks += 1;
-                    match is_fallback {
-                        true => node.list_fallback(origin, id, &title, &artist),
-                        false => node.list_track(origin, id, &title, &artist),
-                    }
-                    let samples = samples.unwrap_or(0);
-                    let label = Hints {
-                        album,
-                        expected_frames: frames_of(samples),
-                        ..Hints::default()
-                    };
-                    node.label_track(id, &label);
-                    let bytes = encoded_bytes_estimate(samples, self.encoding.config);
+                    missing,
+                })) => {
+                    self.playable += 1;
+                    listing.add(id, source, label, is_fallback, member);
                     member.files.insert(id, file);
-                    if bytes > member.library.budget_bytes() / 2 {
-                        self.list_laps(member);
+                    if let Some(why) = missing {
+                        self.untagged.insert(id);
+                        self.missing.insert(id, &why, member);
                     }
                 }
                 Ok(Found::Pipe(id)) => {
-                    self.tracks += 1;
-                    self.pipe = Some(id);
-                    self.encode(id, Path::new("-"), false)?;
+                    self.playable += 1;
+                    listing.pipe = Some(id);
+                    self.start_encoder(id, Path::new("-"), false)?;
                 }
-                Ok(Found::Nothing(text)) => {
+                Ok(Found::Nothing(why)) => {
                     self.skipped += 1;
-                    member.warn(text);
+                    member.warn(why);
                 }
-                Err(TryRecvError::Empty) => return Ok(()),
-                Err(TryRecvError::Disconnected) if self.laps_anew && !self.is_urgent => {
-                    if !node.has_listed(READY, &member.library) {
-                        self.songs.is_new = true;
-                        self.songs.fallback.clear();
-                        self.found = Some(self.workers.scan(self.songs.clone())?);
-                    }
-                    return Ok(());
-                }
-                Err(TryRecvError::Disconnected) => self.end_list(member),
+                Err(TryRecvError::Empty) => break,
+                Err(TryRecvError::Disconnected) => listing.found = None,
             }
         }
         Ok(())
-    }
-
-    fn end_list(&mut self, member: &mut Member) {
-        self.found = None;
-        member.engine.node.source_finished();
-    }
-
-    /// A loop of which not all can be listed or held is listed once, again and again.
-    fn list_laps(&mut self, member: &mut Member) {
-        let can_read_again = !self.reads_standard_input();
-        if self.looped && !self.laps_anew && can_read_again {
-            self.laps_anew = true;
-            member.engine.node.play_once();
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! Temporary files that hold uploads until they are encoded.
+//! Temporary files that hold uploads while they are in the queue.
 //!
 //! Linux and Windows remove these files however the program exits.
 
@@ -100,6 +100,11 @@ impl Spool {
                     source,
                 },
             })
+    }
+
+    /// How much has been written.
+    pub fn size_bytes(&self) -> u64 {
+        self.length
     }
 
     /// Where it can be read, until this is dropped.

@@ -1,111 +1,103 @@
-//! A received upload and the status updates for its sender.
-//!
-//! Each update is sent as soon as it is known.
+//! A received upload, and the lines of its response.
 
 use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::spool::Spool;
 use crate::control::news::as_text;
+use lanradio_core::station::queue;
 use lanradio_wire::TrackId;
 
-/// Words that wait to be read: more than there are for one song.
-const MAX_TOLD: usize = 8;
+/// More lines than one response has.
+const MAX_LINES: usize = 8;
 
-/// A song on its way into the queue. It has its place among uploads until this is dropped.
+/// A song or an announcement on its way to the node. It counts against the server's limit of uploads until it is dropped.
 #[derive(Debug)]
 pub struct Upload {
-    /// All of it. It is gone when this is dropped.
+    /// Its content, which is deleted when this is dropped.
     pub file: Spool,
-    /// What it was called where it came from; no path.
+    /// The name of its file on the uploader's computer, without a path.
     pub name: String,
-    /// Where it is to play.
+    /// Where it plays.
     pub place: Place,
-    told: Teller,
-    _place_among_uploads: OwnedSemaphorePermit,
+    /// The way back to the uploader.
+    pub reply: Reply,
+    _permit: OwnedSemaphorePermit,
 }
 
-/// Where in the queue a song is to play.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// Where an upload plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// After all others.
-    #[default]
-    End,
-    /// After the one that plays.
-    Next,
-    /// Before this one.
-    Before(TrackId),
-    /// Nowhere: it is an announcement, over the music.
+    /// In the queue.
+    Queue(queue::Place),
+    /// Over the music, as an announcement.
     Over {
         /// A chime comes first.
         chimes: bool,
     },
 }
 
-/// What becomes of it.
+/// One line of the response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
-pub enum Told {
-    /// It is in the queue.
-    Song {
-        /// By which commands name it.
+pub enum Progress {
+    /// The station has accepted it.
+    Queued {
+        /// The id that commands use.
         #[serde(serialize_with = "as_text")]
         id: TrackId,
         /// From its tags, or its name.
         title: String,
-        /// Who plays; may be empty.
+        /// May be empty.
         artist: String,
-        /// How long it is, if it says so.
+        /// Its length, if that is known.
         duration_ms: Option<u64>,
     },
-    /// It plays on if this computer drops out: so many others have all of it.
+    /// The last line for a song.
     Safe {
-        /// How many.
+        /// How many other nodes hold all of it, and can play it if this one drops out.
         safe_on: usize,
     },
-    /// It does not play.
+    /// It will not play.
     Failed {
-        /// Why, and what to do.
+        /// The reason and the remedy.
         error: String,
     },
 }
 
-/// Tells whoever sent a song what becomes of it.
-#[derive(Clone, Debug)]
-pub struct Teller(mpsc::Sender<Told>);
+/// Sends lines to an uploader, who may have gone. The response ends when this is dropped.
+#[derive(Debug)]
+pub struct Reply(mpsc::Sender<Progress>);
 
-impl Teller {
-    /// Tells him. (If he has gone, nobody hears it.)
-    pub fn tell(&self, told: Told) {
-        drop(self.0.try_send(told));
+impl Reply {
+    pub(crate) fn send(&self, line: Progress) {
+        drop(self.0.try_send(line));
+    }
+
+    pub(crate) fn fail(&self, error: impl Into<String>) {
+        self.send(Progress::Failed {
+            error: error.into(),
+        });
     }
 }
 
 impl Upload {
-    /// A song that was received, and what will be told of it.
+    /// A received file, and the lines of its response.
     pub fn new(
         file: Spool,
         (name, place): (String, Place),
-        place_among_uploads: OwnedSemaphorePermit,
-    ) -> (Upload, mpsc::Receiver<Told>) {
-        let (told, reader) = mpsc::channel(MAX_TOLD);
-        let upload = Upload {
-            file,
-            name,
-            place,
-            told: Teller(told),
-            _place_among_uploads: place_among_uploads,
-        };
-        (upload, reader)
-    }
-
-    /// Tells whoever sent it.
-    pub fn tell(&self, told: Told) {
-        self.told.tell(told);
-    }
-
-    /// By whom he is told.
-    pub fn teller(&self) -> Teller {
-        self.told.clone()
+        permit: OwnedSemaphorePermit,
+    ) -> (Upload, mpsc::Receiver<Progress>) {
+        let (reply, lines) = mpsc::channel(MAX_LINES);
+        (
+            Upload {
+                file,
+                name,
+                place,
+                reply: Reply(reply),
+                _permit: permit,
+            },
+            lines,
+        )
     }
 }

@@ -7,3 +7,4 @@ pub(crate) mod browser;
 mod control;
 mod guard;
 mod key;
+mod long_queue;

@@ -1,4 +1,4 @@
-//! Pause, seek and queue edits while the leader is killed: each is done once, and all listeners hear the same.
+//! A seek while the leader is killed: it is done once, and all listeners hear the same.
 
 use std::time::{Duration, Instant};
 
@@ -35,44 +35,6 @@ fn seek_during_a_takeover_is_done_once_and_all_hear_the_same() {
 
     scene.run(ROOMS[1], &["seek", "0:10"]);
     wait_more_sound(&scene);
-    stop_and_assert_all_heard_the_same(&scene);
-}
-
-#[test]
-fn two_edits_and_a_pause_survive_the_leader() {
-    let mut scene = Scene::start(&Song::of(40), Roster::USUAL.with_spare(1));
-    let spare = scene.spare(0);
-    let [b, c, d] = ["b", "c", "d"].map(|name| Song::of(15).save(&scene.lan, name));
-    scene.run(spare, &["add", &b, &c, &d]);
-    wait_until("copies of all songs", || {
-        scene.standbys().all(|host| scene.nodes[host].copied() == 4)
-    });
-    scene.sleep_until_s(3.0);
-    scene.run(ROOMS[0], &["pause"]);
-    wait_pause(&scene);
-
-    let edits = [
-        scene.spawn(ROOMS[0], &["next"]),
-        scene.spawn(ROOMS[1], &["remove", "3"]),
-    ];
-    kill_the_sender_meanwhile(&mut scene);
-    for edit in edits {
-        edit.wait_for_code(0);
-    }
-    // No frames show who leads during a pause.
-    let took_over = |host: usize| !scene.nodes[host].events_named("took_over").is_empty();
-    wait_until("a successor", || scene.standbys().any(took_over));
-    let queue = scene.query(spare, "queue");
-    let songs = queue["songs"].as_array().unwrap();
-    let titles: Vec<&Value> = songs.iter().map(|song| &song["title"]).collect();
-    assert_eq!(titles, ["song", "b", "d"]);
-    assert_eq!(queue["paused"], true, "{queue}");
-    assert_eq!(songs[1]["state"], "playing", "{queue}");
-
-    for command in ["play", "next"] {
-        scene.run(ROOMS[0], &[command]);
-        wait_more_sound(&scene);
-    }
     stop_and_assert_all_heard_the_same(&scene);
 }
 

@@ -49,6 +49,18 @@ pub enum Flaw {
     RepairsPastTheHorizon,
     /// Repairs go where the stream goes.
     RepairsOnTheMediaPort,
+    /// The edits of a side that loses after a partition are forgotten.
+    DropsLosingEdits,
+    /// Songs that cannot be had at the moment are removed from the queue.
+    DropsUnavailableSongs,
+    /// A restarted sender does not recognise its songs.
+    RestartAddsAgain,
+    /// A sender goes on adding its list after the queue was cleared.
+    ClearKeepsListing,
+    /// A song is encoded again under the id of its earlier packets.
+    ReusesEncodingId,
+    /// A command that is retried is carried out again.
+    RepeatsRetries,
 }
 
 /// The flaw that a node has, if any. It is empty in release builds.

@@ -1,13 +1,12 @@
 //! Announcements and fades that are mixed over the music.
 //!
-//! The plan lays *voices* and *fades* over its entries, which go on below them. Whoever sends such a frame mixes it by its [`Recipe`]: the
-//! leader, or an heir in its place. So a skip, a pause or a takeover in mid-sentence needs nothing to be rendered again.
+//! The timeline lays *voices* and *fades* over its spans, which continue below them. The node that sends such a frame mixes it, whether
+//! it leads or covers. A skip, a pause or a takeover in mid-sentence therefore needs no new rendering.
 
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-pub use lanradio_wire::frames::{LIVE, Recipe, SILENCE, is_interlude};
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
 /// Voices that wait or speak at a time.

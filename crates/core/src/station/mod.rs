@@ -1,10 +1,11 @@
 //! The node as a pure state machine: what is on air, when, and who says so.
 //!
 //! * [`clock`]: the station clock as an affine map of the local one
-//! * [`programme`]: which track's frame plays at which index, in which run
-//! * [`playlist`]: the tracks in play order, who encodes each, and the loop
-//! * [`hints`]: what a plan says beyond what the first release knew; [`wishes`]: what of it people have asked for
-//! * [`frames`]: which of a track's frames a node holds
+//! * [`queue`]: the songs in play order, and the operations that change them
+//! * [`timeline`]: which frame of which song is due when
+//! * [`plan`]: the two together, under the name that the leader gives them
+//! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
+//! * [`replication`]: copying the plan and the packets; [`released`]: the formats of earlier releases
 //! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
@@ -30,24 +31,26 @@ pub mod directory;
 mod election;
 mod flaws;
 pub mod frame_history;
-pub mod frames;
-pub mod hints;
 pub mod mix;
 pub mod multicast_health;
 pub mod node;
 pub mod outlet;
 pub mod pacing;
+pub mod plan;
+pub mod planner;
 mod plausibility;
-pub mod playlist;
-pub mod programme;
+pub mod queue;
 pub mod random;
 mod rejections;
 pub mod relays;
+pub mod released;
 pub mod repair;
+pub mod replication;
 mod reporting;
 mod room;
 pub mod roster;
-pub mod wishes;
+pub mod supplier;
+pub mod timeline;
 
 pub use lanradio_wire::frames::Frames;
 pub use node::{Config, Event, Node, Output};

@@ -9,6 +9,7 @@ use lanradio_wire::room::{Volume, VolumeChange};
 use crate::directed::runs;
 use crate::scale::{seeds, size};
 use crate::simulator::faults::Fault;
+pub(crate) use crate::simulator::host::name;
 use crate::simulator::host::{Heard, Sound};
 use crate::simulator::world::{Feed, World};
 
@@ -43,17 +44,15 @@ impl World {
     /// The songs that come, as the leader knows them, by the numbers that they had in the feed.
     fn order(&self) -> Vec<u8> {
         let leader = self.leaders()[0];
-        let programme = self.hosts[leader].engine.node.programme();
-        let tracks = programme.list().tracks().iter();
-        let tracks = tracks.filter(|track| !track.is_removed());
-        tracks.map(|track| track.id.0[15]).collect()
+        let queue = self.hosts[leader].engine.node.plan().queue();
+        queue.entries().map(|entry| entry.id.0[15]).collect()
     }
 
     pub(crate) fn track(&self, song: u8) -> TrackId {
         let leader = self.leaders()[0];
-        let tracks = self.hosts[leader].engine.node.programme().list().tracks();
-        let track = tracks.iter().find(|track| track.id.0[15] == song);
-        track.expect("it is listed").id
+        let mut entries = self.hosts[leader].engine.node.plan().queue().entries();
+        let entry = entries.find(|entry| entry.id.0[15] == song);
+        entry.expect("it is listed").id.into()
     }
 }
 
@@ -72,11 +71,6 @@ pub(crate) fn sounds(world: &World, host: usize) -> Vec<Sound> {
         _ => None,
     });
     played.collect()
-}
-
-/// The beginning of a track's id, as a sound has it.
-pub(crate) fn name(track: TrackId) -> u32 {
-    u32::from_be_bytes(track.0[..4].try_into().expect("four bytes"))
 }
 
 pub(crate) fn station(tracks: &[u64], seed: u64) -> World {
@@ -319,8 +313,7 @@ fn toggles(world: &mut World) {
         }
         paused = !paused;
         for host in world.leaders() {
-            let wishes = world.hosts[host].engine.node.programme().wishes();
-            if wishes.paused != paused {
+            if world.hosts[host].engine.node.plan().queue().is_paused() != paused {
                 return world.violate(
                     "commands",
                     format!("round {round}: {host} is paused: {}", !paused),
@@ -340,7 +333,7 @@ fn plans(world: &World) -> BTreeSet<u32> {
     let hosts = world.hosts.iter().take(4).filter(|host| host.up);
     let nodes = hosts.map(|host| &host.engine.node);
     let nodes = nodes.filter(|node| node.followed_term().is_some());
-    nodes.map(|node| node.programme().digest().0).collect()
+    nodes.map(|node| node.plan().digest().0).collect()
 }
 
 /// Whatever is asked for while computers come and go: the invariants hold, and in the end all have the same queue.
@@ -357,8 +350,8 @@ fn edits(world: &mut World) {
     for _ in 0..25 {
         let listed: Vec<TrackId> = match world.leaders().first() {
             Some(leader) => {
-                let list = world.hosts[*leader].engine.node.programme().list();
-                list.tracks().iter().map(|track| track.id).collect()
+                let queue = world.hosts[*leader].engine.node.plan().queue();
+                queue.entries().map(|entry| entry.id.into()).collect()
             }
             None => Vec::new(),
         };
@@ -448,7 +441,7 @@ fn choosing_a_song_that_dies_with_its_sender_does_not_end_the_music() {
         assert_eq!(world.leaders().len(), 1, "{}", world.told());
         let leader = &world.hosts[world.leaders()[0]].engine.node;
         assert_eq!(
-            leader.current_song().map(|(song, _)| name(song)),
+            leader.current_song().map(|(song, _)| name(song.id())),
             Some(playing)
         );
         let heard = sounds(&world, 1).len();

@@ -48,8 +48,8 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
     let node = &world.hosts[leader].engine.node;
     let (station, next) = (node.config().station, node.next());
     let mine = node.term().unwrap();
-    let plan = node.programme().digest();
-    let run = node.programme().last_run();
+    let plan = node.plan().digest();
+    let run = node.plan().timeline.last_run();
     let counter = mine.counter + MAX_LEAP + 1 + world.random(1 << 31) as u32;
     let liar = NodeId(world.random(u64::MAX));
     let term = Term {

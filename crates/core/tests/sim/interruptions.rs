@@ -1,6 +1,9 @@
 //! Announcement before live sound before the queue before the fallback, whoever dies meanwhile.
 
-use lanradio_core::station::mix::{FADE, LIVE};
+use lanradio_core::station::mix::FADE;
+use lanradio_core::station::plan::OnAir;
+use lanradio_core::station::queue::Turn;
+use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
 
@@ -8,6 +11,7 @@ use crate::commands::{name, sounds, station};
 use crate::scale::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{Heard, payload};
+use crate::simulator::source::finished;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -96,7 +100,7 @@ fn after_live_sound_the_song_goes_on_where_it_was_without_a_gap() {
             _ => world.strike(&Fault::Crash(host)),
         }
         world.run_for(3 * SECOND);
-        world.expect(world.has_no_gap() && matches!(world.pieces()[..], [(song, 0, left), (live, 0, 100..), (same, resumed, _)] if (live, same) == (name(LIVE), song) && resumed + FADE == left + 1));
+        world.expect(world.has_no_gap() && matches!(world.pieces()[..], [(song, 0, left), (live, 0, 100..), (same, resumed, _)] if (live, same) == (name(OnAir::Live.id()), song) && resumed + FADE == left + 1));
     }
 }
 
@@ -122,11 +126,15 @@ fn voices_are_heard_whole_and_in_turn_though_speaker_and_leader_die() {
 fn whatever_comes_in_whatever_order_the_music_is_back_in_the_end() {
     for seed in seeds(12, 1_000) {
         let mut world = station(&[400, 300], seed);
-        let spare = world.record(0, 500);
-        let node = &mut world.hosts[0].engine.node;
-        node.list_fallback(None, spare, "spare", "");
-        node.track_begun(spare);
-        node.track_finished(spare, 500, Some([1; 32]));
+        let song = NewSong {
+            turn: Turn::Fallback,
+            ..world.new_song(0, 2, 500)
+        };
+        let (spare, host) = (TrackId::from(song.id), &mut world.hosts[0]);
+        (0..500).for_each(|k| host.shelf.insert(spare, k, &payload(spare, k)));
+        host.engine.node.add_song(&song);
+        assert_eq!(host.engine.node.begin_encoding(song.id), Some(spare));
+        host.engine.node.handle_encoder(spare, finished(500));
         world.run_for(3 * SECOND);
         world.network.loss_permille = world.pick(&[0, 0, 50]);
         for _ in 0..12 {

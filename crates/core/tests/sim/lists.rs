@@ -1,15 +1,11 @@
 //! Tests of the queue while senders join, leave and stall.
 
-use std::collections::BTreeSet;
-
-use lanradio_core::station::hints::Origin;
-use lanradio_core::station::playlist::ListedTrack;
-use lanradio_wire::{NodeId, TrackId};
+use lanradio_core::station::queue::{Entry, SourceId};
 
 use crate::directed::runs;
 use crate::scale::seeds;
 use crate::simulator::faults::Fault;
-use crate::simulator::host::Heard;
+use crate::simulator::host::{Heard, name};
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -80,25 +76,28 @@ fn nobody_is_accused_because_a_process_was_stopped() {
     runs(a_process_that_was_stopped, seeds(4, 20));
 }
 
-/// Tracks that the programme still plays, as its leader knows it.
-fn listed(world: &World) -> Vec<(Option<Origin>, usize)> {
-    let Some(leader) = world.leaders().first().copied() else {
-        return Vec::new();
-    };
-    let programme = world.hosts[leader].engine.node.programme();
-    let comes: BTreeSet<TrackId> = (programme.list().to_come().map(|track| track.id)).collect();
-    let tracks = comes.iter().filter_map(|track| programme.listed(*track));
-    let host = |owner: NodeId| world.names.get(&owner.short()).copied();
-    let tracks = tracks.filter_map(|track| Some((track.hints.origin, host(track.owner)?)));
-    let mut tracks: Vec<_> = tracks.collect();
-    tracks.sort();
-    tracks
+/// The entries that are still to be played, as the leader knows them.
+fn upcoming(world: &World) -> impl Iterator<Item = &Entry> {
+    let leader = world.leaders().first().copied();
+    let queue = leader.map(|leader| world.hosts[leader].engine.node.plan().queue());
+    let entries = queue
+        .into_iter()
+        .flat_map(|queue| queue.entries().filter(|entry| queue.is_upcoming(entry.id)));
+    entries.map(|entry| &**entry)
+}
+
+/// Their files, each with its owner's host.
+fn listed(world: &World) -> Vec<(Option<SourceId>, Option<usize>)> {
+    let songs = upcoming(world).map(|entry| (entry.source, world.host_of(entry.owner)));
+    let mut songs: Vec<_> = songs.collect();
+    songs.sort();
+    songs
 }
 
 fn origins(world: &World) -> Vec<Option<u64>> {
     let listed = listed(world).into_iter();
     listed
-        .map(|(origin, _)| origin.map(|Origin(file)| file))
+        .map(|(origin, _)| origin.map(|SourceId(file)| file))
         .collect()
 }
 
@@ -118,7 +117,9 @@ fn end(world: &mut World, sender: usize) {
         false => Fault::Leave(sender),
     });
     // Nobody is started again before it is gone.
+    let deadline = world.now_us + 30 * SECOND;
     while world.hosts[sender].up && !is_done(world, sender) {
+        assert!(world.now_us < deadline, "{}", world.told());
         world.run_for(10_000);
     }
     let pause = world.pick(&[100_000, SECOND, 5 * SECOND, 60 * SECOND]);
@@ -248,15 +249,9 @@ fn a_list_takes_the_place_of_one_without_a_sender() {
 
 /// Tracks that come again and are shorter than they were made.
 fn parts(world: &World) -> usize {
-    let Some(leader) = world.leaders().first().copied() else {
-        return 0;
-    };
-    let programme = world.hosts[leader].engine.node.programme();
-    let is_part = |track: &&ListedTrack| {
-        let tag = u32::from_be_bytes(track.id.0[..4].try_into().unwrap());
-        track.frames != world.tracks.get(&tag).copied()
-    };
-    programme.list().to_come().filter(is_part).count()
+    let is_part =
+        |entry: &&Entry| entry.frames() != world.tracks.get(&name(entry.encoding)).copied();
+    upcoming(world).filter(is_part).count()
 }
 
 fn a_loop_that_was_left_before_it_was_copied(world: &mut World) {
@@ -296,10 +291,10 @@ fn a_loop_whose_files_were_changed(world: &mut World) {
     let first = world.add_sender(&loop_of(&[350, 400], 10));
     world.run_for(8 * SECOND);
     end(world, first);
-    let changed = [(10, 1), (11, 1)].map(|(place, state)| Origin::new(place, state));
+    let changed = [(10, 1), (11, 1)].map(|(place, state)| SourceId::new(place, state));
     world.add_sender(&loop_of(&[360, 410], changed[0].0));
     world.run_for(60 * SECOND);
-    let expected = [Origin(30), changed[0], changed[1]].map(|Origin(file)| Some(file));
+    let expected = [SourceId(30), changed[0], changed[1]].map(|SourceId(file)| Some(file));
     if origins(world) != expected || is_done(world, unchanged) {
         world.violate("returns", format!("the loop is {:?}", listed(world)));
     }

@@ -54,14 +54,14 @@ impl Node {
         let late = match following.cover_state {
             // Nobody is heard who could be repeated; and when the leader is heard again, nothing is to be missing in between.
             CoverState::Solo(_) => GUARD,
-            CoverState::Listening if self.session.programme.is_live_at(index) => {
+            CoverState::Listening if self.session.plan.timeline.is_live_at(index) => {
                 COVERED_AFTER + GUARD
             }
             _ => FRAME + GUARD,
         };
         let due = following
             .clock()?
-            .local(self.session.programme.slot(index)?);
+            .local(self.session.plan.timeline.slot(index)?);
         Some(due + late + RANK_STEP * self.rank() as u32)
     }
 
@@ -76,7 +76,7 @@ impl Node {
         match &following.cover_state {
             CoverState::Listening => {
                 let (base, plan) = following.base?;
-                if self.rank() >= COVERERS || plan != self.session.programme.digest() {
+                if self.rank() >= COVERERS || plan != self.session.plan.digest() {
                     return None;
                 }
                 let first = self.two_missing(base)?;
@@ -84,10 +84,10 @@ impl Node {
                 if self.latest < at {
                     return Some(at);
                 }
-                let after_live = self.plan_after_live(frames);
+                let after_live = self.timeline_after_live(frames);
                 if self
                     .payload_by(
-                        after_live.as_ref().unwrap_or(&self.session.programme),
+                        after_live.as_ref().unwrap_or(&self.session.plan.timeline),
                         first,
                         Use::Cover,
                         frames,
@@ -176,7 +176,7 @@ impl Node {
         flag: Flags,
         frames: &dyn Frames,
     ) -> Option<Instant> {
-        let after_live = self.plan_after_live(frames);
+        let after_live = self.timeline_after_live(frames);
         loop {
             let Role::Following(following) = &mut self.role else {
                 return None;
@@ -196,7 +196,7 @@ impl Node {
                 return Some(at);
             }
             let in_time = self.latest < at + buffer;
-            let plan = after_live.as_ref().unwrap_or(&self.session.programme);
+            let plan = after_live.as_ref().unwrap_or(&self.session.plan.timeline);
             let sends = in_time && !self.session.history.contains(index);
             if sends
                 && let Some(run) = plan.run_at(index)

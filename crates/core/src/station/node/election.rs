@@ -21,8 +21,8 @@ impl Node {
             node: self.config.node,
             rank: self.rank(),
             eligible: self.session.standing.eligible,
-            plan: self.session.programme.digest(),
-            version: self.session.programme.version(),
+            plan: self.session.plan.digest(),
+            version: self.session.plan.version(),
             http_port: self.config.http_port,
             peers: self.session.roster.len(),
             flaws: self.flaws,
@@ -35,12 +35,8 @@ impl Node {
             return None;
         }
         let (mut view, now) = (self.election_view(), self.latest);
+        (view.version, view.plan) = self.session.sync.candidacy(&self.session.plan);
         let following = self.role.follower_mut()?;
-        if let Some(fetched) = &following.candidate_plan
-            && fetched.version() > view.version
-        {
-            (view.plan, view.version) = (fetched.digest(), fetched.version());
-        }
         let (followed, leader) = (following.followed(), following.addr);
         let action = following.election.handle_timeout(
             (&view, &followed),
@@ -54,7 +50,8 @@ impl Node {
             Some(Action::TooFew(agreed)) => self.tell_of_too_few(agreed),
             Some(Action::Alone) => {
                 self.begin_solo();
-                if self.has_to_plan_alone(frames) || self.has_unplanned() {
+                if self.has_to_plan_alone(frames) || self.supplier.needs_leader(&self.session.plan)
+                {
                     self.lead_alone();
                     return Some(now);
                 }
@@ -100,7 +97,7 @@ impl Node {
         match following.election.handle_response(response, &followed) {
             Some(Outcome::NewerPlan) if response.http_port != 0 => {
                 let at = at_port(from, response.http_port);
-                self.session.copying.want_candidate_plan(at, response.plan);
+                self.fetch_candidate_plan(at, response.plan);
             }
             Some(Outcome::Won { counter, asked_at }) => {
                 self.take_over(counter, "elected", asked_at);
@@ -148,14 +145,7 @@ impl Node {
         }
     }
 
-    /// Becomes the leader, with the newest plan that this node has fetched.
     fn take_over(&mut self, counter: u32, reason: &'static str, voted_at: Instant) {
-        if let Some(following) = self.role.follower_mut()
-            && let Some(plan) = following.candidate_plan.take()
-            && plan.version() > self.session.programme.version()
-        {
-            self.session.programme = plan;
-        }
         self.become_successor(
             counter,
             self.first_to_lead(),
@@ -173,15 +163,16 @@ impl Node {
             return false;
         };
         let next = cover_run.next();
-        let ready = self.ready_end(next, PLANNED_FRAMES, frames);
-        let is_last = self.session.programme.is_exhausted()
-            && self.session.programme.planned_end() == Some(ready);
+        let ready = self.session.plan.ready_end(next, PLANNED_FRAMES, frames);
+        let is_last = self.session.plan.is_exhausted()
+            && self.session.plan.timeline.closed_end() == Some(ready);
         let lacks_clock = following.clock().is_none();
         let is_open = self.live.is_some()
-            || self.session.programme.is_live()
+            || self.session.plan.timeline.is_live()
             || self
                 .session
-                .programme
+                .plan
+                .timeline
                 .overlay()
                 .voices_from(next)
                 .next()

@@ -7,7 +7,6 @@ use crate::station::arrival_clock::ArrivalClock;
 use crate::station::clock::StationClock;
 use crate::station::election::{Election, Followed};
 use crate::station::plausibility::Plausibility;
-use crate::station::programme::Programme;
 use lanradio_wire::election::{CLAIM_AFTER, Offer};
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::time::Instant;
@@ -64,8 +63,8 @@ pub(super) struct Follower {
     pub(super) called_at: Option<Instant>,
     pub(super) cover_state: CoverState,
     pub(super) election: Election,
-    /// A newer plan of this term, fetched while standing for election: it is not for covering (trace 7).
-    pub(super) candidate_plan: Option<Programme>,
+    /// The edition of the plan in the leader's last heartbeat.
+    pub(super) edition: u64,
 }
 
 impl Follower {
@@ -97,7 +96,7 @@ impl Follower {
             called_at: None,
             cover_state: CoverState::Listening,
             election: Election::default(),
-            candidate_plan: None,
+            edition: 0,
         }
     }
 

@@ -11,7 +11,6 @@ use super::succession::Relation;
 use super::{Event, Node, Output, Verdict};
 use crate::station::election::Election;
 use crate::station::flaws::Flaw;
-use crate::station::programme::Programme;
 use crate::station::rejections::Doubt;
 use lanradio_wire::control::{Heartbeat, Message, State};
 use lanradio_wire::election::{CLAIM_AFTER, GRACE, MAX_HEIRS, Offer};
@@ -102,7 +101,7 @@ impl Node {
             .numbering
             .slot(Slot(index.0 + idle), packet.timestamp))
         .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
-        let digest = self.session.programme.digest();
+        let digest = self.session.plan.digest();
         if slot.is_some_and(|slot| self.is_early(index, slot, arrived)) {
             self.refuse(Doubt::Frame, None);
             return Verdict::Unknown;
@@ -159,7 +158,7 @@ impl Node {
             Relation::Followed => {}
         }
         let (digest, me, eligible) = (
-            self.session.programme.digest(),
+            self.session.plan.digest(),
             self.config.node,
             self.session.standing.eligible,
         );
@@ -185,6 +184,7 @@ impl Node {
             following.idle_frames = run.starts_at.0.saturating_sub(run.first.0);
         }
         following.quorum = succession.quorum;
+        following.edition = succession.version;
         following.is_bridged = succession.is_bridged();
         following.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         following.is_idle = beat.state != State::Playing;
@@ -237,34 +237,10 @@ impl Node {
         };
         following.heard_at = following.heard_at.max(arrived);
         following.election = Election::default();
-        following.candidate_plan = None;
+        self.session.sync.set_candidate(None);
         following
             .rival
             .take_if(|rival| arrived.since(rival.since) > GRACE * 5);
-    }
-
-    /// The plan that was fetched is the one that the leader named, or a newer one for a candidate.
-    pub(super) fn take_plan(&mut self, plan: Programme) {
-        let Role::Following(following) = &mut self.role else {
-            return;
-        };
-        let digest = plan.digest();
-        if following.named_plan() == Some(digest) {
-            following.base = following.newest;
-            let is_edited = plan.wishes().is_newer_than(self.session.programme.wishes())
-                || plan
-                    .list()
-                    .is_reordered(&self.session.programme.list().places());
-            let unencoded = self.session.programme.list().unencoded();
-            self.session.programme = plan;
-            self.notice_begun(&unencoded);
-            self.timers.is_due = true;
-            if is_edited {
-                self.forget_copies();
-            }
-        } else if following.election.has_begun() {
-            following.candidate_plan = Some(plan);
-        }
     }
 
     /// Sends a control message to one node or to the group.

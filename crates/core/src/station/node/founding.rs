@@ -9,12 +9,16 @@ use std::time::Duration;
 
 use super::roles::{ASK_AGAIN_AFTER, LISTEN, Role};
 use super::{Event, MAX_WARNED_OF, Node};
-use lanradio_wire::control::{Heartbeat, Hello, State};
+use lanradio_wire::StationId;
+use lanradio_wire::control::{EndReason, Heartbeat, Hello, State};
 use lanradio_wire::time::Instant;
 
 /// How much longer it listens after a founder with a lower id has asked: for that one's first heartbeat to arrive, even if
 /// its second question was lost.
 const LISTEN_LONGER: Duration = Duration::from_millis(50);
+
+/// How long a listener waits before it tries again to found a station on a group that is busy.
+const FOUND_AGAIN: Duration = Duration::from_secs(5);
 
 impl Node {
     /// Asks again, and founds the station when nobody has answered.
@@ -43,13 +47,54 @@ impl Node {
                 }
                 Some((station, at)) if now.since(at) < LISTEN => {
                     self.tell(Event::Busy { station });
-                    self.become_gone();
+                    self.give_up_founding();
                 }
-                _ if !self.stays && self.session.programme.is_exhausted() => self.become_gone(),
+                _ if !self.stays && !self.supplier.is_adding() => self.give_up_founding(),
                 _ if self.session.quorum > 1 => self.become_candidate_founder(),
                 _ => self.become_leading(),
             }
         }
+    }
+
+    /// A sender is done then. A listener waits for a station again, and tries again later if it has songs.
+    fn give_up_founding(&mut self) {
+        if self.config.sends {
+            return self.become_gone();
+        }
+        self.become_waiting(None);
+        self.timers.found_at = self.latest + FOUND_AGAIN;
+    }
+
+    /// A waiting listener has songs to play, so it founds a station. Returns when it will, if that is later.
+    pub(super) fn found_when_due(&mut self) -> Option<Instant> {
+        if self.latest < self.timers.found_at {
+            return Some(self.timers.found_at);
+        }
+        self.found_station(self.latest);
+        None
+    }
+
+    /// The followed station is over. If this node has songs that were not played, it founds the next one.
+    pub(super) fn handle_station_end(&mut self, reason: EndReason) {
+        let played_at = self.latest + self.station_buffer().unwrap_or_default();
+        self.become_waiting_after_end(reason, played_at);
+        if reason == EndReason::Stopped {
+            self.supplier.handle_stop();
+        } else if (self.stays || self.supplier.is_adding())
+            && !self.departs
+            && self.relieved.is_none()
+        {
+            // If it began before the old station has been heard to its end, its first frames would be missed.
+            self.found_station(played_at);
+        }
+    }
+
+    /// Founds a station with a new identity, listening from `at` on.
+    fn found_station(&mut self, at: Instant) {
+        let station = StationId(self.random.bits() as u32);
+        self.enter_station(station, self.config.first_frame);
+        self.become_founding(at);
+        self.decide_songs();
     }
 
     /// It listens from `at` on whether a station is there.

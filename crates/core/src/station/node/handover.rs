@@ -67,16 +67,15 @@ impl Node {
 
     /// Whether another node holds all that is listed. (Others may still add to the list.)
     pub(super) fn could_go_on(&self, peer: &Peer) -> bool {
-        let mut encoded = self.session.programme.list().tracks().iter();
-        let last = encoded.rfind(|track| !track.hints.is_unencoded);
-        let last = last.map(|track| track.id);
-        let holds_all = peer.standing.complete || last.is_some() && peer.held_to == last;
+        let holds_all = peer.standing.complete || self.session.holdings.is_last(peer.held_to);
         // Who has only made way for live sound needs nothing from here.
         let predecessor = self
             .role
             .leader()
             .and_then(|leader| self.session.roster.get(leader.predecessor?));
-        let has_led = self.own.tracks.is_empty()
+        let has_led = !self
+            .supplier
+            .has_songs_to_come(&self.session.plan, self.next())
             && predecessor.is_some_and(|before| before.addr == peer.addr);
         peer.standing.eligible && (holds_all || has_led)
     }
@@ -119,10 +118,19 @@ impl Node {
     /// Names a successor as soon as there is one, and goes when its time has come. Called before frame `next` is sent; `false`:
     /// it is not to be sent by this node.
     pub(super) fn keep_leaving(&mut self, next: FrameIndex) -> bool {
+        if self
+            .role
+            .leader()
+            .is_none_or(|leader| leader.leaving.is_none())
+        {
+            return true;
+        }
+        self.publish();
+        self.notice_queue();
         let now = self.latest;
         let heirs: Vec<NodeId> = self.session.roster.heirs().to_vec();
-        let plan = self.session.programme.digest();
-        let source_open = self.own.is_open || self.has_to_encode();
+        let plan = self.session.plan.digest();
+        let source_open = self.supplier.is_adding() || self.has_to_encode();
         let Role::Leading(leader) = &self.role else {
             return true;
         };
@@ -214,7 +222,7 @@ impl Node {
         let mut following = Follower::new(leader.term, now);
         following.relieve(
             leader.clock,
-            (last, self.session.programme.digest()),
+            (last, self.session.plan.digest()),
             offer,
             self.session.buffer,
         );
@@ -273,7 +281,7 @@ impl Node {
             (_, Some(until_us)) => following.clock()?.local_us(until_us),
             (_, None) => return None,
         };
-        let due = match self.session.programme.slot(offer.first) {
+        let due = match self.session.plan.timeline.slot(offer.first) {
             Some(slot) => following.clock()?.local(slot),
             // Idle: when the old leader goes.
             None => following.offered_at? + FRAME * NOTICE_FRAMES as u32,

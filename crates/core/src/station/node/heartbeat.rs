@@ -20,6 +20,7 @@ impl Node {
         let (Some(state), Some(next)) = (self.state(), self.role.next()) else {
             return;
         };
+        self.publish();
         let is_known =
             to.is_some_and(|to| self.session.roster.peers().any(|(_, peer)| peer.addr == to));
         let hurried = self.is_hurried();
@@ -43,7 +44,7 @@ impl Node {
             let beats = leader.clock.slot(self.latest).0 / every;
             leader.beat_due = Slot((beats + 1) * every);
         }
-        let mut songs = self.session.programme.songs_from(next);
+        let mut songs = self.session.plan.songs_from(next);
         let beat = Heartbeat {
             station: self.config.station,
             term: leader.term,
@@ -55,13 +56,13 @@ impl Node {
             buffer_ms: u32::try_from(self.session.buffer.as_millis())
                 .unwrap_or(u32::MAX)
                 .clamp(*BUFFER_MS.start(), *BUFFER_MS.end()),
-            plan: self.session.programme.digest(),
-            run: self.session.programme.last_run(),
+            plan: self.session.plan.digest(),
+            run: self.session.plan.timeline.last_run(),
             tracks: [songs.next(), songs.next()].map(|song| song.map(|song| song.info())),
             name: self.config.name.clone(),
             succession: Succession {
                 first: leader.first,
-                version: self.session.programme.version(),
+                version: self.session.plan.edition(),
                 heirs,
                 offer,
                 quorum: self.session.quorum,

@@ -4,11 +4,14 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use super::planning::ProposalFormat;
+use crate::station::queue::EntryId;
+use crate::station::replication::PlanRequest;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::control::{EndReason, Message};
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::room::Volume;
-use lanradio_wire::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
 
 /// What a node has to know when it starts.
 #[derive(Clone, Debug)]
@@ -33,8 +36,6 @@ pub struct Config {
     pub seed: u64,
     /// The station's buffer, 40 ms to 5 s: at least one frame, at most half of what the programme remembers.
     pub buffer: Duration,
-    /// Play the list for ever.
-    pub looped: bool,
     /// Where frame indices and the station clock begin: 0, unless a debug setting lets the station look old.
     pub first_frame: FrameIndex,
 }
@@ -79,8 +80,8 @@ pub enum Fetch {
     Plan {
         /// From whose node API.
         from: SocketAddr,
-        /// Which.
-        digest: PlanDigest,
+        /// The request.
+        request: PlanRequest,
     },
     /// Frames of a track, as many as are there and fit into one answer.
     Frames {
@@ -111,11 +112,13 @@ pub enum Output {
     Repair(StreamPacket),
     /// Copy this from another node.
     Fetch(Fetch),
-    /// Submit this to the leader's node API.
-    Submit {
-        /// Where that is.
+    /// Post a proposal to the leader's node API.
+    Propose {
+        /// Its address.
         to: SocketAddr,
-        /// A `Submission` as it travels.
+        /// The format, which determines the path.
+        format: ProposalFormat,
+        /// The body.
         bytes: Vec<u8>,
     },
     /// Tell the user.
@@ -165,7 +168,7 @@ pub enum Event {
     /// All of a track of this node's own is held by so many others: it plays on if this node dies.
     Safe {
         /// Which.
-        track: TrackId,
+        song: EntryId,
         /// Its title.
         title: String,
         /// Who plays; may be empty.
@@ -190,6 +193,13 @@ pub enum Event {
     },
     /// Songs that were sent from here before go on in the programme: they are not added again.
     Found,
+    /// A song that was added here has another id from now on, usually because it was in the queue already.
+    Renamed {
+        /// The id that it had.
+        from: EntryId,
+        /// Its id in the queue.
+        to: EntryId,
+    },
     /// The leader is silent: this node sends in its place.
     Covering {
         /// The first frame that was missing.

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use crate::station::clock::StationClock;
 use crate::station::pacing::Pacer;
-use lanradio_wire::command::Change;
+use crate::station::planner::Planner;
+use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::control::Heartbeat;
 use lanradio_wire::election::Offer;
 use lanradio_wire::time::Instant;
@@ -43,14 +44,9 @@ pub(super) struct Leader {
     pub(super) beat_due: Slot,
     /// With which frame the next sender report goes out.
     pub(super) report_due: Slot,
-    /// Something of the programme was encoded by a node that is gone, and copied by nobody.
-    pub(super) lost: bool,
+    pub(super) planner: Planner,
     /// It is about to leave.
     pub(super) leaving: Option<Leaving>,
-    /// Until when somebody else is known to wait, to leave as soon as others hold what it sent.
-    pub(super) awaited_until: Option<Instant>,
-    /// Whose list is to take the place of those without a sender.
-    pub(super) replaced_by: Option<NodeId>,
     /// From here on frames are sent though they have been on air.
     pub(super) again_from: Option<FrameIndex>,
     /// Another leader of this station was heard.
@@ -80,10 +76,11 @@ pub(super) struct Commands {
 }
 
 /// A command that was done, and is answered when an heir holds this version of the plan.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Owed {
     pub(super) to: Option<SocketAddr>,
     pub(super) number: u64,
+    pub(super) outcome: Outcome,
     pub(super) version: u64,
     pub(super) done_at: Instant,
 }
@@ -156,6 +153,7 @@ impl Leader {
         first: FrameIndex,
         clock: StationClock,
         lease: Lease,
+        planner: Planner,
         now: Instant,
     ) -> Leader {
         let slot = clock.slot(now);
@@ -170,10 +168,8 @@ impl Leader {
             lease,
             beat_due: slot,
             report_due: slot,
-            lost: false,
+            planner,
             leaving: None,
-            awaited_until: None,
-            replaced_by: None,
             again_from: None,
             contact: None,
             sighting: None,

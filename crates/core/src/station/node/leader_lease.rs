@@ -140,11 +140,7 @@ impl Node {
     ) {
         let mut following = Follower::new(term, self.latest);
         (following.quorum, following.buffer) = (self.session.quorum, self.session.buffer);
-        following.lead_oneself(
-            clock,
-            (next.minus(1), self.session.programme.digest()),
-            idle,
-        );
+        following.lead_oneself(clock, (next.minus(1), self.session.plan.digest()), idle);
         self.role = Role::Following(Box::new(following));
         self.timers.hello_at = self.latest;
         self.session.assessed_at = None;

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use super::leader::Leaving;
 use super::roles::Role;
-use super::{CUSHION_FRAMES, Event, Frames, Node, PLANNED_FRAMES};
-use crate::station::mix::FADE;
-use crate::station::programme::Programme;
+use super::{Event, Frames, Node};
+use crate::station::planner::after_live;
+use crate::station::timeline::Timeline;
 use lanradio_wire::control::{MAX_TEXT_BYTES, Message};
 use lanradio_wire::election::LeadRequest;
 use lanradio_wire::time::Instant;
@@ -76,7 +76,8 @@ impl Node {
     /// Asks the leader to hand over; answers when to ask again.
     pub(super) fn ask_for_lead(&mut self) -> Option<Instant> {
         let (now, live) = (self.latest, self.live.as_mut()?);
-        live.warn_at.take_if(|_| self.session.programme.is_live());
+        live.warn_at
+            .take_if(|_| self.session.plan.timeline.is_live());
         let Role::Following(following) = &self.role else {
             return None;
         };
@@ -88,7 +89,7 @@ impl Node {
         let request = LeadRequest {
             station: self.config.station,
             node: self.config.node,
-            plan: self.session.programme.digest(),
+            plan: self.session.plan.digest(),
             live_for_ms: now.since(live.since).as_millis() as u64,
         };
         if self.session.standing.eligible && following.addr.is_some() {
@@ -103,7 +104,7 @@ impl Node {
     }
 
     /// Another node has live sound.
-    pub(super) fn hear_lead_request(&mut self, from: SocketAddr, request: &LeadRequest) {
+    pub(super) fn handle_lead_request(&mut self, from: SocketAddr, request: &LeadRequest) {
         let is_known = self
             .session
             .roster
@@ -115,8 +116,8 @@ impl Node {
             .live
             .as_ref()
             .is_none_or(|live| theirs < self.latest.since(live.since));
-        let can_go_on = (request.station, request.plan)
-            == (self.config.station, self.session.programme.digest());
+        let can_go_on =
+            (request.station, request.plan) == (self.config.station, self.session.plan.digest());
         if let Role::Leading(leader) = &mut self.role
             && leader.leaving.is_none()
             && is_known
@@ -131,75 +132,50 @@ impl Node {
         }
     }
 
-    /// Begins or ends live sound in the plan, as it does here.
-    pub(super) fn plan_live(&mut self) {
-        let from = self.changes_from();
-        match (&self.live, self.session.programme.is_live()) {
-            (Some(live), false) => {
-                self.session.programme.interrupt(from, self.fade_from(from));
-                self.session
-                    .programme
-                    .append_live(&live.title, &self.config.name);
-                self.mend_run(from);
-            }
-            (None, true) => self.session.programme.end_live(from),
-            _ => {}
-        }
-    }
-
-    /// How many frames from `from` on are in the run, to fade out in.
-    pub(super) fn fade_from(&self, from: FrameIndex) -> u64 {
-        (0..FADE)
-            .take_while(|k| self.session.programme.run_at(from.plus(*k)).is_some())
-            .count() as u64
-    }
-
-    /// Somebody has skipped it.
-    pub(super) fn skip_live(&mut self) {
-        if self.live.take().is_some() {
-            self.plan_live();
-            self.tell(Event::LiveSkipped);
+    /// Begins or ends live sound on the timeline, as it does here.
+    pub(super) fn schedule_live(&mut self, frames: &dyn Frames) {
+        if self.live.is_some() != self.session.plan.timeline.is_live() {
+            let live = self
+                .live
+                .as_ref()
+                .map(|live| (live.title.clone(), self.config.name.clone()));
+            let live = live.as_ref().map(|(title, artist)| (&**title, &**artist));
+            self.with_planner(frames, |planning| planning.switch_live(live));
         }
     }
 
     /// The leader before this one has sent live sound up to `end`, and the term begins with `first`. What lies between was covered.
     pub(super) fn inherit_live(&mut self, end: FrameIndex, first: FrameIndex) {
-        if !self.session.programme.is_live() {
+        if !self.session.plan.timeline.is_live() {
             return;
         }
         self.session
-            .programme
+            .plan
+            .timeline
             .end_live(if self.live.is_some() { first } else { end });
         match &self.live {
             Some(live) => self
                 .session
-                .programme
+                .plan
+                .timeline
                 .append_live(&live.title, &self.config.name),
-            None if self.session.programme.is_exhausted() => self.lose(),
+            None if self.session.plan.is_exhausted() => {
+                self.role
+                    .leader_mut()
+                    .into_iter()
+                    .for_each(|leader| leader.planner.handle_lost_music());
+            }
             None => {}
         }
     }
 
-    /// The plan by which this follower covers live sound; none if there is no such sound.
-    pub(super) fn plan_after_live(&self, frames: &dyn Frames) -> Option<Programme> {
-        let Role::Following(following) = &self.role else {
+    /// The timeline by which this follower covers live sound; none if there is no such sound.
+    pub(super) fn timeline_after_live(&self, frames: &dyn Frames) -> Option<Timeline> {
+        let (Role::Following(following), plan) = (&self.role, &self.session.plan) else {
             return None;
         };
-        let end = following
-            .highest
-            .filter(|_| self.session.programme.is_live())?
-            .plus(1);
-        let mut plan = self.session.programme.clone();
-        plan.end_live(end);
-        let is_short = |plan: &Programme| {
-            plan.planned_end()
-                .is_some_and(|planned| planned <= end.plus(CUSHION_FRAMES))
-        };
-        while is_short(&plan) && !plan.wishes().paused && plan.append_next(frames) {}
-        if plan.overlay().voices_from(end).next().is_some() {
-            plan.append_silence(end.plus(PLANNED_FRAMES));
-        }
-        Some(plan)
+        let last = following.highest.filter(|_| plan.timeline.is_live())?;
+        Some(after_live(plan, last.plus(1), frames))
     }
 
     /// Whether frame `index` waits a moment for its samples. Listeners have a buffer: late is better than silent.
@@ -211,7 +187,7 @@ impl Node {
             .live_awaited
             .take()
             .map_or(self.latest, |(since, _)| since);
-        let waits = self.session.programme.is_live_at(index)
+        let waits = self.session.plan.timeline.is_live_at(index)
             && frames.is_live_late()
             && self.latest.since(since) < WAITS;
         leader.live_awaited = waits.then_some((since, self.latest + LOOK_AGAIN));

@@ -10,14 +10,13 @@ use super::roles::Role;
 use super::split_brain::CONTEST;
 use super::{Frames, Node};
 use crate::station::rejections::Doubt;
+use crate::station::replication::{Holdings, holds_next};
 use crate::station::roster::Heard;
 use lanradio_wire::control::{Heartbeat, Hello, Message};
 use lanradio_wire::election::{Confirm, TakeoverReadiness};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId};
 
-/// An heir has to hold the frames of this much time: 5 s.
-pub(super) const ELIGIBLE_FRAMES: u64 = 250;
 /// How often a node looks at what it holds.
 const ASSESS_EVERY: Duration = Duration::from_millis(100);
 /// How soon a listener that has just started asks again who is on air; then after twice the time, and so on.
@@ -106,7 +105,7 @@ impl Node {
             node: me,
             term: beat.term,
             number: beat.number,
-            plan: self.session.programme.digest(),
+            plan: self.session.sync.confirmed(&self.session.plan),
             standing: self.session.standing,
             accepts: offer
                 .filter(|_| self.session.standing.eligible)
@@ -128,8 +127,12 @@ impl Node {
                 self.refuse(Doubt::UnknownConfirmer, Some(from));
                 return false;
             }
-            if confirm.plan == self.session.programme.digest() {
-                self.note_copied();
+            if confirm.plan == self.session.plan.digest() {
+                let version = self.session.plan.version();
+                self.role
+                    .leader_mut()
+                    .into_iter()
+                    .for_each(|leader| leader.commands.copied_version = version);
             }
             self.renew_lease();
             return true;
@@ -215,10 +218,9 @@ impl Node {
 
     /// Looks at what this node holds.
     pub(super) fn assess(&mut self, frames: &dyn Frames) {
-        let is_time = self
-            .session
-            .assessed_at
-            .is_none_or(|at| self.latest.since(at) >= ASSESS_EVERY * self.list_weight());
+        let is_time = self.session.assessed_at.is_none_or(|at| {
+            self.latest.since(at) >= ASSESS_EVERY * self.session.holdings.weight()
+        });
         if !is_time {
             return;
         }
@@ -231,7 +233,7 @@ impl Node {
             _ => true,
         };
         let (held_to, holds_all) = if self.config.standby && knows_list {
-            self.held_to(frames)
+            Holdings::watermark(&self.session.plan, self.config.node, next, frames)
         } else {
             (None, false)
         };
@@ -259,44 +261,13 @@ impl Node {
         }
     }
 
-    /// Whether it holds what plays in the next 5 s, or to the end.
-    fn holds_next(&mut self, next: FrameIndex, frames: &dyn Frames) -> bool {
+    /// Whether it holds the plan, and what plays in the next 5 s or to the end.
+    fn holds_next(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
+        let plan = &self.session.plan;
         let has_plan = match &self.role {
-            Role::Following(following) => {
-                following.named_plan() == Some(self.session.programme.digest())
-            }
+            Role::Following(following) => following.named_plan() == Some(plan.digest()),
             _ => true,
         };
-        let ready = self.ready_end(next, ELIGIBLE_FRAMES, frames);
-        let mut held = ready.since(next);
-        if self.session.programme.planned_end() == Some(ready) {
-            // What comes next is in the list, and not in the plan yet.
-            for track in self.session.programme.list().to_come() {
-                let more = frames.held_from(track.id, 0);
-                held += more;
-                if held >= ELIGIBLE_FRAMES || track.frames.is_none_or(|frames| more < frames) {
-                    break;
-                }
-            }
-        }
-        let is_all = self.known_end() == Some(ready);
-        has_plan && (held >= ELIGIBLE_FRAMES || is_all || self.is_live_ready())
-    }
-
-    /// Whether a track is over, and will not be played again.
-    pub(super) fn is_played(&self, track: TrackId) -> bool {
-        !self.not_over().any(|comes| comes == track)
-    }
-
-    /// The tracks that play or are still to come; some of them more than once.
-    pub(super) fn not_over(&self) -> impl Iterator<Item = TrackId> {
-        let planned = self.session.programme.tracks_from(self.first_to_lead());
-        let to_come = self
-            .session
-            .programme
-            .list()
-            .to_come()
-            .map(|track| track.id);
-        planned.map(|entry| entry.track).chain(to_come)
+        has_plan && (holds_next(plan, next, frames) || self.is_live_ready())
     }
 }

@@ -7,35 +7,22 @@
 //! calls do nothing), then take every [`Node::poll_output`]. Drain all sockets into it before `handle_timeout`: a node that
 //! stood still must hear what happened meanwhile before it speaks.
 //!
-//! * this file: the node, and what goes in
-//! * `queries`: what can be read from it
-//! * `interface`: what it is told, what it wants done, what it has to tell
-//! * `roles`: what a node can be; `leader`, `follower`, `own_track`: what it remembers then; `transitions`: how roles follow each other
-//! * `session`: the state that ends with a station
-//! * `timers`: when it wakes; `rate_limits`: how much it answers
-//! * `founding`: is a station there already?
-//! * `transmit`: what a leader does at each wake: plan, send, starve; `heartbeat`: how it says that it is there
-//! * `following`: what a follower learns from its leader; `succession`: when it changes to another one
-//! * `plausibility`: checks on incoming messages
-//! * `covering`: sending what the leader should have sent
-//! * `election`, `clock_sync`, `repairing`, `reporting`, `rooms`: dispatch to the types of these subjects in `station`
-//! * `leader_lease`: with a quorum: how long a leader may speak
-//! * `membership`: hellos, heirs, confirmations
-//! * `handover`: leaving without being missed
-//! * `split_brain`: two leaders of one station
-//! * `multicast_outage`: what it should hear, and what it does not do while it does not hear it
-//! * `copying`: the plan and the frames that are not here yet; `lost_tracks`: those that nobody has
-//! * `sources`: what this node itself came to send; `returning`: what of it goes on from before it was restarted
-//! * `queue_control`: what people want to hear next; `queue_changes`: what that does to the plan
-//! * `voices`, `live`, `fallback`: what comes before the queue, and after it; `payloads`: frames that have to be mixed
-//! * `track_submission`: one's own tracks in the programme of another; `replication_status`: which of them would outlive this node
+//! The node itself is the role machine. Each subject is a type of its own in `station`, and a file here connects it to the roles.
+//!
+//! * `interface`, `queries`: what goes in and out, and what can be read
+//! * `roles`, `leader`, `follower`, `transitions`: the roles, their state, and the changes between them
+//! * `session`: the state that ends with a station; `timers`, `rate_limits`: when the node wakes, and how much it answers
+//! * `founding`, `following`, `succession`, `membership`: finding a station, following its leader, and knowing the others
+//! * `transmit`, `heartbeat`, `payloads`, `live`: what a leader sends; `covering`: what a standby sends in its place
+//! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`: one leader at a time
+//! * `multicast_outage`: behaviour without multicast; `commands`: delivery of users' commands
+//! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the connections
 
 mod clock_sync;
-mod copying;
+mod commands;
 mod covering;
+mod departing;
 mod election;
-mod encoding_order;
-mod fallback;
 mod follower;
 mod following;
 mod founding;
@@ -45,33 +32,27 @@ mod interface;
 mod leader;
 mod leader_lease;
 mod live;
-mod lost_tracks;
 mod membership;
 mod multicast_outage;
-mod own_track;
 mod payloads;
+mod planning;
 mod plausibility;
 mod queries;
-mod queue_changes;
-mod queue_control;
 mod rate_limits;
 mod repairing;
-mod replication_status;
+mod replicating;
 mod reporting;
-mod returning;
 mod roles;
 mod rooms;
 mod session;
-mod sources;
 mod split_brain;
 mod succession;
+mod supplying;
 #[cfg(test)]
 mod tests;
 mod timers;
-mod track_submission;
 mod transitions;
 mod transmit;
-mod voices;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -79,24 +60,27 @@ use std::time::Duration;
 
 use super::election::{BackOff, Voter};
 use super::flaws::{self, Flaws};
-use super::playlist::ListedTrack;
+use super::plan::OnAir;
+pub use super::planner::CUSHION_FRAMES;
+use super::planner::PLANNED_FRAMES;
 use super::random::Random;
 use super::rejections::{Doubt, Rejections};
 pub use super::repair::Repaired;
 pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
 use super::room::Room;
+use super::supplier::Supplier;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
 pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
-use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, MAX_TEXT_BYTES, Message};
+use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{StationId, TrackId, clip};
-use own_track::OwnTracks;
+use lanradio_wire::{StationId, clip};
+pub use planning::ProposalFormat;
 use rate_limits::RateLimits;
 pub use rate_limits::{
     MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
@@ -105,13 +89,7 @@ pub use rate_limits::{
 use roles::Role;
 use session::Session;
 use timers::Timers;
-pub use track_submission::{Submission, SubmissionError};
 
-/// How many frames must be ready before a run starts: the cover horizon.
-pub const CUSHION_FRAMES: u64 = 25;
-/// How far ahead the programme is planned: twice the cover horizon, so that a change is announced at least one horizon before
-/// it takes effect. As much has to be ready before a run starts, so that a source that is not steady does not end it at once.
-const PLANNED_FRAMES: u64 = 2 * CUSHION_FRAMES;
 /// How often a leader says that it is there.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 /// The same when others wait for it: in a contest, in a hand-over, with a quorum.
@@ -130,7 +108,8 @@ pub struct Node {
     random: Random,
     timers: Timers,
     rate_limits: RateLimits,
-    own: OwnTracks,
+    supplier: Supplier,
+    unheeded: supplying::Unheeded,
     told: Told,
     /// When this node started.
     born: Instant,
@@ -138,10 +117,7 @@ pub struct Node {
     reporter: Reporter,
     /// It led, and has handed over. It then leaves whatever its role becomes meanwhile.
     relieved: Option<handover::Relieved>,
-    /// What it does about lists that go on without their sender.
-    returning: returning::Returning,
-    /// What people have asked of the queue.
-    queue_control: queue_control::QueueControl,
+    outbox: commands::Outbox,
     /// Sound that comes in here as it is made.
     live: Option<live::Live>,
     /// Live sound or an announcement may still come from here.
@@ -167,8 +143,8 @@ pub struct Node {
 /// What the node's owner knows already: each event is told once.
 #[derive(Debug, Default)]
 struct Told {
-    /// The track of which a frame was missing.
-    missing: Option<TrackId>,
+    /// The song of which a frame was missing.
+    missing: Option<OnAir>,
     /// Other stations on the group, `MAX_WARNED_OF` at most.
     stations: Vec<StationId>,
 }
@@ -186,22 +162,19 @@ impl Node {
             } else {
                 Role::waiting(None, now)
             },
-            session: Session::new(&config, config.first_frame, Flaws::default()),
+            session: Session::new(&config, config.first_frame),
             voter: Voter::new(now),
             random: Random::new(config.seed),
             timers: Timers::new(now, !config.sends),
             rate_limits: RateLimits::default(),
-            own: OwnTracks {
-                is_open: config.sends,
-                ..OwnTracks::default()
-            },
+            supplier: Supplier::new(config.node, !config.seed, config.sends, now),
+            unheeded: supplying::Unheeded::default(),
             told: Told::default(),
             born: now,
             back_off: BackOff::default(),
             reporter: Reporter::default(),
             relieved: None,
-            returning: returning::Returning::default(),
-            queue_control: queue_control::QueueControl::default(),
+            outbox: commands::Outbox::default(),
             live: None,
             stays: false,
             room: Room::new(config.node),
@@ -218,7 +191,6 @@ impl Node {
             config,
         };
         if node.config.sends {
-            node.begin_list();
             node.say_hello();
         }
         node
@@ -274,10 +246,10 @@ impl Node {
                 self.handle_probe(from, probe, arrived.min(self.latest));
             }
             Message::Time(time) => self.handle_time(from, time, arrived.min(self.latest)),
-            Message::Command(command) if command.node != me => self.hear_command(from, command),
-            Message::Lead(request) => self.hear_lead_request(from, request),
-            Message::Done(done) => self.hear_done(done),
-            Message::Hush(hush) => return self.hear_hush(from, hush),
+            Message::Command(command) if command.node != me => self.handle_forwarded(from, command),
+            Message::Lead(request) => self.handle_lead_request(from, request),
+            Message::Done(done) => self.handle_done(done),
+            Message::Hush(hush) => return self.handle_hush(from, hush),
             Message::SetVolume(asked) if asked.node != me => self.handle_set_volume(from, asked),
             Message::Loudness(told) if told.node != me => self.handle_loudness(from, told),
             Message::Held(held) if held.station == self.config.station => {
@@ -341,14 +313,14 @@ impl Node {
         let member = self.keep_membership(frames);
         let reports = self.tick_reporting();
         let probes = self.tick_clock();
-        let copying = self.copy(frames);
-        let submits = self.submit();
-        let commands = self.keep_commands();
+        let copying = self.tick_replication(frames);
+        let proposals = self.tick_supplier();
+        let commands = self.tick_commands();
         let asks = self.ask_for_lead();
         let repairs = self.tick_repair(frames);
-        self.keep_safe(frames);
         self.timers.wake_at = [
-            follower, relieved, member, reports, probes, copying, submits, commands, asks, repairs,
+            follower, relieved, member, reports, probes, copying, proposals, commands, asks,
+            repairs,
         ]
         .into_iter()
         .flatten()
@@ -401,7 +373,6 @@ impl Node {
     #[cfg(debug_assertions)]
     pub fn break_on_purpose(&mut self, flaw: Flaw) {
         self.flaws = Flaws::only(flaw);
-        self.session.apply_flaws(self.flaws);
     }
 
     fn has(&self, flaw: flaws::Flaw) -> bool {

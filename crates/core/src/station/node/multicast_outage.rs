@@ -10,12 +10,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Node;
-use super::copying::Copying;
 use super::follower::CoverState;
 use super::roles::Role;
 use crate::playout::player::PREROLL;
 use crate::station::multicast_health::Expected;
-use crate::station::programme::Programme;
 use lanradio_wire::control::{Hello, Message};
 use lanradio_wire::election::MAX_HEIRS;
 use lanradio_wire::{FRAME, FrameIndex};
@@ -91,28 +89,12 @@ impl Node {
 
     /// Whether frames are to be copied though this node is no standby. What was copied is forgotten when they are not any more.
     pub fn set_fetching(&mut self, fetches: bool) {
-        if std::mem::replace(&mut self.fetches, fetches) != fetches {
-            self.copy_as_needed();
-        }
+        self.timers.is_due |= std::mem::replace(&mut self.fetches, fetches) != fetches;
     }
 
     /// Whether somebody looks at the queue here. A node that is no standby has the plan only then, or while it copies frames.
     pub fn set_watched(&mut self, watched: bool) {
-        if std::mem::replace(&mut self.watched, watched) != watched {
-            self.copy_as_needed();
-        }
-    }
-
-    fn copy_as_needed(&mut self) {
-        if self.config.standby {
-            return;
-        }
-        (self.session.copying, self.timers.is_due) = (Copying::default(), true);
-        let is_needed = self.fetches || self.watched;
-        if !is_needed && let Role::Following(following) = &mut self.role {
-            following.base = None;
-            self.session.programme = Programme::new(FrameIndex(0));
-        }
+        self.timers.is_due |= std::mem::replace(&mut self.watched, watched) != watched;
     }
 
     /// Asks the leader by unicast for a heartbeat; `widely`: the heirs, too, as one of them may lead by now. A leader asks those that

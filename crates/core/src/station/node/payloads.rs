@@ -7,9 +7,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::{CUSHION_FRAMES, Frames, Node};
-use crate::station::mix::{LIVE, Recipe, SILENCE};
-use crate::station::programme::{KEPT_FRAMES, Programme};
+use crate::station::plan::{Plan, is_last_of_sound};
+use crate::station::timeline::{KEPT_FRAMES, Timeline};
 use lanradio_wire::FrameIndex;
+use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
 
@@ -77,34 +78,41 @@ impl Node {
     /// The payload of a frame that was on air, or is planned. What has to be mixed is there a cover horizon ahead at most.
     pub fn payload<'a>(&self, index: FrameIndex, frames: &'a dyn Frames) -> Option<Cow<'a, [u8]>> {
         let is_near = index < self.play_position().plus(CUSHION_FRAMES);
-        (is_near || self.session.programme.recipe(index).is_plain())
-            .then(|| self.payload_by(&self.session.programme, index, Use::Copy, frames))?
+        (is_near || self.session.plan.timeline.recipe(index).is_plain())
+            .then(|| self.payload_by(&self.session.plan.timeline, index, Use::Copy, frames))?
     }
 
     /// The payload of frame `index` of a plan, if it can be had here.
     pub(super) fn payload_by<'a>(
         &self,
-        plan: &Programme,
+        timeline: &Timeline,
         index: FrameIndex,
         purpose: Use,
         frames: &'a dyn Frames,
     ) -> Option<Cow<'a, [u8]>> {
-        let (track, k) = plan.place(index)?;
-        let recipe = plan.recipe(index);
+        timeline.span_at(index)?;
+        let recipe = timeline.recipe(index);
+        let stored = match recipe.music {
+            Sound::Stored(asset, k) => asset.packet(k, frames),
+            Sound::Live(_) | Sound::Silence => None,
+        };
         if recipe.is_plain() {
-            return frames.packet(track, k).map(Cow::Borrowed);
+            return stored.map(Cow::Borrowed);
         }
         if let Some(kept) = self.session.mixed.get(index, recipe) {
             return Some(kept.into());
         }
-        let is_held = |(track, k)| track == SILENCE || frames.packet(track, k).is_some();
+        let has_music = stored.is_some() || recipe.music == Sound::Silence;
+        let has_voice = recipe
+            .voice
+            .is_none_or(|(voice, k)| frames.packet(voice, k).is_some());
         let live_due = match purpose {
-            Use::Lead(due) => (track == LIVE).then_some(due),
-            Use::Cover if is_held(recipe.music) => None,
-            Use::Copy if is_held(recipe.music) && recipe.voice.is_none_or(is_held) => None,
+            Use::Lead(due) => matches!(recipe.music, Sound::Live(_)).then_some(due),
+            Use::Cover if has_music => None,
+            Use::Copy if has_music && has_voice => None,
             Use::Cover | Use::Copy => return None,
         };
-        let payload = frames.mix(index, &|index| plan.recipe(index), live_due)?;
+        let payload = frames.mix(index, &|index| timeline.recipe(index), live_due)?;
         self.session
             .mixed
             .keep(index, Some(recipe), payload.clone());
@@ -113,9 +121,9 @@ impl Node {
 }
 
 /// What a packet of frame `index` says of its sound.
-pub(super) fn flags_of(plan: &Programme, index: FrameIndex) -> Flags {
-    match plan.recipe(index).is_plain() {
-        true if plan.is_last_of_sound(index) => Flags::LAST_OF_TRACK,
+pub(super) fn flags_of(plan: &Plan, index: FrameIndex) -> Flags {
+    match plan.timeline.recipe(index).is_plain() {
+        true if is_last_of_sound(&plan.timeline, plan.queue(), index) => Flags::LAST_OF_TRACK,
         true => Flags::default(),
         false => Flags::MIXED,
     }

@@ -155,7 +155,8 @@ impl Node {
         };
         let due = self
             .session
-            .programme
+            .plan
+            .timeline
             .slot(index)
             .zip(following.frame_arrivals.clock())
             .map(|(slot, clock)| clock.local(slot));

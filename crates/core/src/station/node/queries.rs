@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::roles::Role;
-use super::{Config, Node, Playing};
-use crate::station::programme::Programme;
+use super::{CUSHION_FRAMES, Config, Node, Playing};
+use crate::station::plan::{OnAir, Plan};
 use crate::station::roster::Roster;
 use lanradio_wire::control::State;
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::report::Report;
-use lanradio_wire::{FrameIndex, Term, TrackId};
+use lanradio_wire::{FrameIndex, Term};
 
 impl Node {
     /// The configuration. Its `station` is the one that this node takes part in.
@@ -90,42 +90,12 @@ impl Node {
         }
     }
 
-    /// The song that goes on air now or as soon as it can, or with which a pause ends, and how many of its frames are over.
-    pub fn current_song(&self) -> Option<(TrackId, u64)> {
-        self.wanted()
-            .or_else(|| self.session.programme.shown_at(self.play_position()))
-    }
-
-    /// What plays as soon as it can, or when a pause ends; none if something else plays in its place.
-    pub(super) fn wanted(&self) -> Option<(TrackId, u64)> {
-        let (plan, wishes) = (&self.session.programme, self.session.programme.wishes());
-        let fallback = || {
-            plan.list()
-                .next_fallback()
-                .map(|(song, frame)| (song.id, frame))
-        };
-        match wishes.paused {
-            _ if plan.is_live() => None,
-            true => wishes
-                .next
-                .or_else(|| fallback().filter(|_| plan.list().waiting().next().is_none())),
-            false => wishes.next.filter(|_| {
-                !plan.ends_in_fallback()
-                    || plan
-                        .track_at(self.play_position().plus(super::CUSHION_FRAMES))
-                        .is_none()
-            }),
-        }
-    }
-
-    /// What this node came to send and is not over yet.
-    pub fn own_songs(&self) -> impl Iterator<Item = TrackId> {
-        self.own.tracks.iter().map(|own| own.listed().id)
-    }
-
-    /// The tracks that it is made into here, though another one may be played in their place.
-    pub fn own_tracks(&self) -> impl Iterator<Item = TrackId> {
-        self.own.tracks.iter().map(|own| own.track.id)
+    /// What goes on air now or as soon as it can, or when the pause ends, and how many of its frames are over.
+    pub fn current_song(&self) -> Option<(OnAir, u64)> {
+        let position = self.play_position();
+        self.session
+            .plan
+            .current(position, position.plus(CUSHION_FRAMES))
     }
 
     /// What the station is doing; `None` before it is founded and after it is gone.
@@ -148,9 +118,9 @@ impl Node {
         self.role.next().unwrap_or(self.config.first_frame)
     }
 
-    /// The plan.
-    pub fn programme(&self) -> &Programme {
-        &self.session.programme
+    /// The plan: the timeline and the queue.
+    pub fn plan(&self) -> &Plan {
+        &self.session.plan
     }
 
     /// The track that the frame last on air belongs to.
@@ -159,36 +129,29 @@ impl Node {
             Role::Following(_) => self.first_to_lead(),
             role => role.next().filter(|_| self.frames_sent > 0)?,
         };
-        let last = next.minus(1);
-        let song = self.session.programme.songs_from(last).next()?;
-        let played = (self.session.programme.song_at(last)).map(|(_, frames)| frames + 1);
-        let played = played.unwrap_or(next.since(song.first));
-        let expected = || {
-            let frames = self
-                .session
-                .programme
-                .listed(song.track)?
-                .expected_frames()?;
-            Some(Duration::from_micros(frames * FRAME_MICROS))
-        };
+        let (plan, last) = (&self.session.plan, next.minus(1));
+        let song = plan.songs_from(last).next()?;
+        let played = plan
+            .on_air_at(last)
+            .map_or(next.since(song.first), |(_, frames)| frames + 1);
+        let expected = || plan.queue().get(song.what.song()?)?.expected_frames();
+        let duration = |frames: u64| Duration::from_micros(frames.saturating_mul(FRAME_MICROS));
         Some(Playing {
-            position: Duration::from_micros(played * FRAME_MICROS),
-            duration: song.duration().or_else(expected),
-            title: song.title,
-            artist: song.artist,
+            title: song.title.to_owned(),
+            artist: song.artist.to_owned(),
+            position: duration(played),
+            duration: song.frames.or_else(expected).map(duration),
         })
     }
 
-    /// The title of what plays after that track; none if nothing is known to.
+    /// The title of what plays after that song, if anything is known to.
     pub fn next_title(&self) -> Option<&str> {
-        let planned = self
-            .session
-            .programme
-            .tracks_from(self.play_position().minus(1));
-        let planned = planned.skip(1).find(|entry| entry.is_beginning());
-        let planned = planned.map(|entry| entry.title.as_str());
-        let to_come = || self.session.programme.list().to_come().next();
-        planned.or_else(|| to_come().map(|track| track.title.as_str()))
+        let plan = &self.session.plan;
+        let scheduled = plan.songs_from(self.play_position().minus(1)).nth(1);
+        let queued = || plan.queue().next().or_else(|| plan.queue().next_fallback());
+        scheduled
+            .map(|song| song.title)
+            .or_else(|| queued().map(|(entry, _)| &*entry.label.title))
     }
 
     /// Whether a frame is not to be heard, as somebody wants something else.

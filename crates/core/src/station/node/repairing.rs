@@ -7,13 +7,13 @@ use super::roles::Role;
 use super::{CUSHION_FRAMES, Frames, Node, Output, StreamPacket};
 use crate::playout::store::Missing;
 use crate::station::flaws::Flaw;
-use crate::station::programme::Programme;
+use crate::station::plan::Plan;
 use crate::station::repair::{Action, Repaired, Stance, View, WINDOW};
 use lanradio_wire::control::Message;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::repair::{Nack, Repair};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, Slot, Term, TrackId};
+use lanradio_wire::{FrameIndex, Slot, Term};
 
 impl Node {
     /// Sets the frames that the player is missing, in order. Call it before each [`Node::handle_timeout`].
@@ -42,13 +42,6 @@ impl Node {
         (self.session.repair).handle_repair((from, index), group, view, self.latest)
     }
 
-    /// The first frame that is still needed for playing or repair. Earlier frames may be dropped when memory is short.
-    pub fn first_needed(&self) -> Option<(TrackId, u64)> {
-        let first = self.play_position().minus(WINDOW);
-        let entry = self.session.programme.tracks_from(first).next()?;
-        Some((entry.track, entry.from + first.since(entry.first)))
-    }
-
     pub(super) fn handle_nack(&mut self, from: SocketAddr, nack: Nack) {
         if nack.node == self.config.node {
             return;
@@ -67,10 +60,13 @@ impl Node {
         // The closures borrow the whole node.
         let mut repair = std::mem::take(&mut self.session.repair);
         let (plan, term) = match (&self.role, &self.session.ended) {
-            (Role::Waiting { .. }, Some(ended)) => (&ended.programme, Some(ended.term)),
-            _ => (&self.session.programme, self.followed_term()),
+            (Role::Waiting { .. }, Some(ended)) => (&ended.plan, Some(ended.term)),
+            _ => (&self.session.plan, self.followed_term()),
         };
-        let holds = |index| self.payload_by(plan, index, Use::Copy, frames).is_some();
+        let holds = |index| {
+            self.payload_by(&plan.timeline, index, Use::Copy, frames)
+                .is_some()
+        };
         let packet = |index| self.repair_packet(plan, term?, index, frames);
         for action in repair.handle_timeout((&view, &self.session.roster), holds, packet, now) {
             match action {
@@ -121,19 +117,19 @@ impl Node {
         if self.has(Flaw::RepairsPastTheHorizon) {
             return Some(base.plus(WINDOW));
         }
-        (plan == self.session.programme.digest()).then(|| base.plus(1 + CUSHION_FRAMES))
+        (plan == self.session.plan.digest()).then(|| base.plus(1 + CUSHION_FRAMES))
     }
 
     /// The packet of a frame as it was on air, if this node holds the frame.
     fn repair_packet(
         &self,
-        plan: &Programme,
+        plan: &Plan,
         term: Term,
         index: FrameIndex,
         frames: &dyn Frames,
     ) -> Option<StreamPacket> {
-        let payload = self.payload_by(plan, index, Use::Copy, frames)?;
-        let run = plan.run_at(index)?;
+        let payload = self.payload_by(&plan.timeline, index, Use::Copy, frames)?;
+        let run = plan.timeline.run_at(index)?;
         let slot = Slot(run.starts_at.0 + index.since(run.first));
         let identity = (term.short(), plan.digest(), flags_of(plan, index));
         let marker = index == run.first;

@@ -6,13 +6,12 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::Config;
-use super::copying::Copying;
 use super::payloads::Mixed;
 use crate::station::clock::Clock;
-use crate::station::flaws::Flaws;
 use crate::station::frame_history::FrameHistory;
-use crate::station::programme::Programme;
+use crate::station::plan::Plan;
 use crate::station::repair::Repair;
+use crate::station::replication::{Copier, Holdings, PlanServer, PlanSync};
 use crate::station::roster::Roster;
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::Numbering;
@@ -28,19 +27,22 @@ pub(super) struct Session {
     /// The quorum with which this node leads, chosen like the buffer.
     pub(super) quorum: u16,
     /// The plan: the leader's own, or a follower's copy.
-    pub(super) programme: Programme,
+    pub(super) plan: Plan,
     pub(super) roster: Roster,
     /// The frames that were recently on air.
     pub(super) history: FrameHistory,
     pub(super) mixed: Mixed,
-    pub(super) copying: Copying,
+    pub(super) sync: PlanSync,
+    pub(super) server: PlanServer,
+    pub(super) copier: Copier,
+    pub(super) holdings: Holdings,
     pub(super) repair: Repair,
     pub(super) clock: Clock,
     /// Frames that were sent but must not be played, because a command has replaced them.
     pub(super) hushed: Range<FrameIndex>,
     /// How ready this node is to take over.
     pub(super) standing: TakeoverReadiness,
-    /// The last track of the playlist up to which this node holds everything that is still to be played.
+    /// This node's watermark; see [`Holdings`].
     pub(super) held_to: Option<TrackId>,
     /// When `standing` and `held_to` were last computed.
     pub(super) assessed_at: Option<Instant>,
@@ -53,22 +55,25 @@ pub(super) struct Session {
 /// What is needed to rebuild the last packets of a station that has ended.
 #[derive(Debug)]
 pub(super) struct Ended {
-    pub(super) programme: Programme,
+    pub(super) plan: Plan,
     pub(super) term: Term,
 }
 
 impl Session {
     /// A session in `config.station`, with an empty plan that begins at `first`.
-    pub(super) fn new(config: &Config, first: FrameIndex, flaws: Flaws) -> Session {
-        let mut session = Session {
+    pub(super) fn new(config: &Config, first: FrameIndex) -> Session {
+        Session {
             numbering: Numbering::of(config.station),
             buffer: config.buffer,
             quorum: config.quorum,
-            programme: Programme::new(first),
+            plan: Plan::new(first),
             roster: Roster::default(),
             history: FrameHistory::default(),
             mixed: Mixed::default(),
-            copying: Copying::default(),
+            sync: PlanSync::default(),
+            server: PlanServer::default(),
+            copier: Copier::default(),
+            holdings: Holdings::default(),
             repair: Repair::default(),
             clock: Clock::new(config.station, config.node),
             hushed: Range::default(),
@@ -77,17 +82,15 @@ impl Session {
             assessed_at: None,
             reported_track: None,
             ended: None,
-        };
-        session.apply_flaws(flaws);
-        session
+        }
     }
 
     /// Replaces this session with an empty one in the same station, and returns the old one.
     ///
     /// The clock and the node's standing are kept, since the node may rejoin the station under another leader. The hushed frames are
     /// kept if the station's last buffer `is_playing_out`.
-    pub(super) fn end(&mut self, config: &Config, flaws: Flaws, is_playing_out: bool) -> Session {
-        let mut old = std::mem::replace(self, Session::new(config, FrameIndex(0), flaws));
+    pub(super) fn end(&mut self, config: &Config, is_playing_out: bool) -> Session {
+        let mut old = std::mem::replace(self, Session::new(config, FrameIndex(0)));
         std::mem::swap(&mut self.clock, &mut old.clock);
         (self.standing, self.held_to, self.assessed_at) =
             (old.standing, old.held_to, old.assessed_at);
@@ -95,17 +98,5 @@ impl Session {
             self.hushed = old.hushed.clone();
         }
         old
-    }
-
-    /// Applies the flaws that change how state is stored.
-    #[cfg_attr(
-        not(debug_assertions),
-        expect(unused_variables, reason = "release builds have no flaws")
-    )]
-    pub(super) fn apply_flaws(&mut self, flaws: Flaws) {
-        #[cfg(debug_assertions)]
-        if flaws.has(crate::station::flaws::Flaw::VersionNotDigest) {
-            self.programme.name_by_version();
-        }
     }
 }

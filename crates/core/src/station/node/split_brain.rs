@@ -161,7 +161,7 @@ impl Node {
     fn contest(&mut self, heard: Option<(SocketAddr, &Heartbeat, Instant)>) {
         let now = self.latest;
         let supporters = self.supporters();
-        let version = self.session.programme.version();
+        let version = self.session.plan.edition();
         let Role::Leading(leader) = &mut self.role else {
             return;
         };

@@ -45,7 +45,7 @@ impl Node {
     fn named_plan(&self) -> Option<PlanDigest> {
         match &self.role {
             Role::Following(following) => following.named_plan(),
-            role => role.leader().map(|_| self.session.programme.digest()),
+            role => role.leader().map(|_| self.session.plan.digest()),
         }
     }
 
@@ -118,7 +118,7 @@ impl Node {
         if was_silent && !was_named {
             self.session.roster.fall_silent(old.term.leader.short());
         }
-        self.session.copying.leader_changed();
+        self.session.sync.set_candidate(None);
         self.tell(Event::Leader {
             term,
             reason: "followed",

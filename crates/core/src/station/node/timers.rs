@@ -21,12 +21,8 @@ pub(super) struct Timers {
     pub(super) listen_until: Instant,
     /// The next hello.
     pub(super) hello_at: Instant,
-    /// The next submission of its own tracks.
-    pub(super) submit_at: Option<Instant>,
-    /// The first turn after this counts who holds its tracks; heartbeats bring ten turns a second.
-    pub(super) replication_at: Option<Instant>,
-    /// The same for telling owners which of their tracks are held here.
-    pub(super) held_at: Instant,
+    /// A listener does not found a station before this.
+    pub(super) found_at: Instant,
     /// Repetitions of messages that may get lost, the earliest first.
     delayed: VecDeque<(Instant, Output)>,
 }
@@ -39,9 +35,7 @@ impl Timers {
             active_at: now,
             listen_until: now,
             hello_at: now,
-            held_at: now,
-            submit_at: None,
-            replication_at: None,
+            found_at: now,
             delayed: VecDeque::new(),
         }
     }

@@ -11,7 +11,8 @@ use super::{Event, HEARTBEAT, Node, Output};
 use crate::station::clock::StationClock;
 use crate::station::flaws::Flaw;
 use crate::station::pacing::Pacer;
-use crate::station::programme::Programme;
+use crate::station::planner::Planner;
+use crate::station::timeline::Timeline;
 use lanradio_wire::control::{EndReason, Heartbeat};
 use lanradio_wire::rtcp;
 use lanradio_wire::time::{Instant, is_plausible};
@@ -101,6 +102,9 @@ impl Node {
             // A listener that led is one again: it takes over the next programme as well.
             self.say_over(reason);
             self.become_waiting(Some(self.config.station));
+            if reason == EndReason::Stopped {
+                self.supplier.handle_stop();
+            }
         }
     }
 
@@ -123,7 +127,9 @@ impl Node {
         let starts_at = Slot(first.0);
         let clock = StationClock::new(self.latest, starts_at.due_us());
         let lease = Lease::voted(self.latest);
-        let mut leader = Leader::new(term, first, clock, lease, self.latest);
+        let planner = Planner::new(self.random.bits());
+        self.session.plan.take_over(planner.author());
+        let mut leader = Leader::new(term, first, clock, lease, planner, self.latest);
         (leader.beat_due, leader.report_due, leader.is_founder) = (starts_at, starts_at, true);
         self.role = Role::Leading(Box::new(leader));
         tracing::debug!(station = %self.config.station, %term, "leading: founded");
@@ -149,7 +155,19 @@ impl Node {
         self.stop_covering();
         let now = self.latest;
         let founds = self.is_candidate_founder();
-        let plans = self.follows_itself();
+        let planner = Planner::new(self.random.bits());
+        let (session, followed) = (
+            &mut self.session,
+            self.role.follower_mut().map(|following| following.term),
+        );
+        if let Some(followed) = followed {
+            session.sync.take_over(
+                &mut session.plan,
+                planner.author(),
+                (self.config.node, followed, first),
+            );
+        }
+        self.rescue_edits();
         let is_doubted = self.session.clock.is_leader_doubted();
         let synced = self.session.clock.take_over(now);
         let Role::Following(following) = &self.role else {
@@ -157,7 +175,12 @@ impl Node {
             return;
         };
         let silence = now.since(following.heard_at);
-        let first_slot = self.session.programme.slot(first).unwrap_or(Slot(first.0));
+        let first_slot = self
+            .session
+            .plan
+            .timeline
+            .slot(first)
+            .unwrap_or(Slot(first.0));
         // The station clock goes on as this node knows it; before it knows, as its leader's packets have shown it.
         let shown = following.clock();
         let fits = |synced: &StationClock| {
@@ -172,15 +195,16 @@ impl Node {
             .or_else(|| Some(shown?.earlier_by(TRAVEL_US)))
             .filter(|_| !self.has(Flaw::OwnGrid))
             .unwrap_or(StationClock::new(now, first_slot.due_us()));
-        if self.session.programme.size() == (0, 0) && !plans {
+        let timeline = &mut self.session.plan.timeline;
+        if timeline.spans().is_empty() && timeline.runs().is_empty() && timeline.end() != first {
             // Its leader was gone before its plan came: what plays now begins where that one was.
-            self.session.programme = Programme::new(first);
+            *timeline = Timeline::new(first);
         }
         let term = Term {
             counter,
             leader: self.config.node,
         };
-        let mut leader = Leader::new(term, first, clock, lease, now);
+        let mut leader = Leader::new(term, first, clock, lease, planner, now);
         leader.is_founder = founds;
         leader.predecessor = (reason == HANDED_OVER).then_some(following.term.leader);
         let live_end = following
@@ -191,10 +215,11 @@ impl Node {
         (self.session.buffer, self.session.quorum) = (following.buffer, following.quorum);
         leader.report_due = self
             .session
-            .programme
+            .plan
+            .timeline
             .slot(first)
             .unwrap_or(leader.report_due);
-        if let Some(run) = self.session.programme.run_at(first) {
+        if let Some(run) = self.session.plan.timeline.run_at(first) {
             leader.phase = Phase::Playing(Pacer::resume(clock, run, self.session.buffer, first));
         }
         if reason != HANDED_OVER {
@@ -220,8 +245,8 @@ impl Node {
         };
         self.tell(Event::Leader { term, reason });
         self.timers.is_due = true;
-        self.submit_to_self();
         self.inherit_live(live_end, first);
+        self.publish();
         self.order_heirs();
     }
 
@@ -234,8 +259,7 @@ impl Node {
     ) {
         if self.config.station != beat.station {
             self.become_waiting(Some(beat.station));
-            self.submit_anew();
-            self.enter_station(beat.station);
+            self.enter_station(beat.station, FrameIndex(0));
         }
         let mut following = Follower::new(beat.term, arrived);
         following.joined_at = Some(arrived);
@@ -249,22 +273,25 @@ impl Node {
     }
 
     /// This waiting node joins or founds another station. Frame indices start afresh there, so nothing of the last session is kept.
-    pub(super) fn enter_station(&mut self, station: StationId) {
+    pub(super) fn enter_station(&mut self, station: StationId, first: FrameIndex) {
         debug_assert!(matches!(self.role, Role::Waiting { .. }));
         self.config.station = station;
-        self.session = Session::new(&self.config, FrameIndex(0), self.flaws);
+        self.session = Session::new(&self.config, first);
     }
 
     /// This node stops following, and waits for `station`. Returns the session that has ended.
     pub(super) fn become_waiting(&mut self, station: Option<StationId>) -> Session {
         debug_assert!(!matches!(self.role, Role::Gone));
         self.stop_covering();
+        let position = self.play_position();
+        self.supplier
+            .handle_station_end(&self.session.plan, position, self.latest);
         self.role = Role::waiting(station, self.latest);
         // If the station has a leader, its next heartbeat comes before this hello.
         self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
         self.timers.wake_at = None;
         let is_playing_out = station == Some(self.config.station);
-        self.session.end(&self.config, self.flaws, is_playing_out)
+        self.session.end(&self.config, is_playing_out)
     }
 
     /// The followed station has ended. Unless it was cut short, repair continues until its last frame is played at `played_at`.
@@ -273,13 +300,13 @@ impl Node {
         let Session {
             mut repair,
             roster,
-            programme,
+            plan,
             ..
         } = self.become_waiting(Some(self.config.station));
         if let (Some(term), EndReason::Ended | EndReason::SourceLost) = (term, reason) {
             repair.handle_end((&view, &roster), played_at);
             self.session.repair = repair;
-            self.session.ended = Some(Box::new(Ended { programme, term }));
+            self.session.ended = Some(Box::new(Ended { plan, term }));
         }
     }
 
@@ -292,9 +319,9 @@ impl Node {
         };
         let (leader, next) = (leader.clone(), leader.next());
         if !leader.is_idle() {
-            self.session.programme.end_run(next);
+            self.session.plan.timeline.set_run_end(Some(next));
         }
-        let until = match self.session.programme.last_run() {
+        let until = match self.session.plan.timeline.last_run() {
             Some(run) if reason == EndReason::Ended => {
                 let end = Slot(run.starts_at.0 + run.end.unwrap_or(next).since(run.first));
                 leader.clock.local(end) + self.session.buffer + PLAY_OUT_MARGIN

@@ -11,12 +11,11 @@ use super::payloads::{Use, flags_of};
 use super::roles::Role;
 use super::{CUSHION_FRAMES, Event, Frames, Node, Output, PLANNED_FRAMES, StreamPacket};
 use crate::station::flaws::Flaw;
-use crate::station::mix::is_interlude;
 use crate::station::pacing::Pacer;
 use lanradio_wire::control::{EndReason, RunInfo};
 use lanradio_wire::ids::{FRAME_MICROS, ShortTerm};
 use lanradio_wire::media::{Flags, MAX_PAYLOAD_BYTES, MediaPacket};
-use lanradio_wire::{FrameIndex, Slot, TrackId};
+use lanradio_wire::{FrameIndex, Slot};
 
 /// Slots from one sender report to the next: 5 s (RFC 3550 section 6.2).
 const REPORT_SLOTS: u64 = 5_000_000 / FRAME_MICROS;
@@ -28,13 +27,11 @@ impl Node {
             return;
         }
         self.keep_contact();
-        self.add_own();
-        self.replace(frames);
-        self.obey(frames);
-        if matches!(self.role, Role::Leading(_)) && !self.is_handing_over() {
-            self.plan_live();
-            self.plan_voices(frames);
-        }
+        self.propose_to_self();
+        self.with_planner(frames, |planning| planning.take_proposals());
+        self.carry_out_commands(frames);
+        self.schedule_live(frames);
+        self.with_planner(frames, |planning| planning.schedule_voices());
         let Role::Leading(leader) = &self.role else {
             return;
         };
@@ -51,16 +48,21 @@ impl Node {
             self.order_heirs();
             self.send_heartbeat(None);
         }
+        self.publish();
     }
 
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
-        // A pause is the queue's.
-        let entry = self.session.programme.track_at(next);
-        let is_queue = entry.is_none_or(|entry| !is_interlude(entry.track));
-        if self.session.programme.wishes().paused && is_queue {
+        self.extend(next, frames);
+        // Live sound and announcements play during a pause.
+        let plan = &self.session.plan;
+        if plan.queue().is_paused()
+            && plan
+                .timeline
+                .span_at(next)
+                .is_none_or(|span| span.entry().is_some())
+        {
             return;
         }
-        self.plan(next, frames);
         if self.is_ready(next, frames) {
             self.start_run(next);
         } else if self.is_ended(next) {
@@ -68,127 +70,20 @@ impl Node {
         }
     }
 
-    /// Learns the length of the last track, and plans further tracks until enough lies before frame `next`.
-    pub(super) fn plan(&mut self, next: FrameIndex, frames: &dyn Frames) {
-        // Frozen until the successor leads, or somebody resumes.
-        if self.offer().is_some() || self.session.programme.wishes().paused {
-            return;
-        }
-        self.give_up_lost_owners(frames);
-        self.cut_lost(next, frames);
-        self.plan_fallback(frames);
-        let mut appended = false;
-        let mut passed = 0;
-        loop {
-            let last = self.session.programme.last_track();
-            if let Some(open) = last.filter(|last| last.frames.is_none()) {
-                let (track, from, first) = (open.track, open.from, open.first);
-                let played = from + next.since(first);
-                let sent = from + self.next().since(first);
-                match self.length(track, played, sent, frames) {
-                    Some(length) if length <= from => self.session.programme.cut(first),
-                    Some(length) => self.session.programme.close(length - from),
-                    None => break,
-                }
-            }
-            let far_enough =
-                self.session.programme.planned_end() >= Some(next.plus(PLANNED_FRAMES));
-            if far_enough && self.session.programme.track_after(next).is_some()
-                || self.session.programme.is_live()
-            {
-                break;
-            }
-            // A loop of which nobody has anything is passed over once, not for ever.
-            if passed < self.session.programme.list().tracks().len() && self.pass_over_lost(frames)
-            {
-                passed += 1;
-                continue;
-            }
-            let is_there = |track| frames.end(track) > 0;
-            let waits = far_enough && self.session.programme.list().awaits_guest(is_there);
-            if waits || !self.session.programme.append_next(frames) {
-                break;
-            }
-            // Pruning here, not at the end: a loop of tiny tracks slept through may append millions. What an incomplete
-            // source still has to play must not be forgotten, though: it may not catch up with `next`.
-            let needed = if self.session.programme.list().is_complete() {
-                next
-            } else {
-                self.next()
-            };
-            self.session.programme.prune(needed);
-            appended = true;
-        }
-        if appended {
-            self.retire_remains(frames);
-            self.note_planned();
-            tracing::trace!(version = self.session.programme.version(), "planned");
-        }
-    }
-
-    /// How long a track is, if that is known.
-    /// Whoever says that it is shorter than what was sent of it is wrong: what was on air stays where it was.
-    fn length(
-        &mut self,
-        track: TrackId,
-        played: u64,
-        sent: u64,
-        frames: &dyn Frames,
-    ) -> Option<u64> {
-        let listed = self.session.programme.listed(track)?;
-        if let Some(frames) = listed.frames {
-            return Some(frames.max(sent));
-        }
-        self.length_of_lost(track, played, frames)
-    }
-
-    /// One past the last frame that can be sent without a hole, looking at most `limit` frames ahead of `next`.
-    ///
-    /// The newest frame of a growing track is held back: only the next one, or the end, tells whether it is the last of its
-    /// track, and the packet has to say so.
-    pub(super) fn ready_end(
-        &self,
-        next: FrameIndex,
-        limit: u64,
-        frames: &dyn Frames,
-    ) -> FrameIndex {
-        let stop = next.plus(limit);
-        let mut at = next;
-        while at < stop
-            && let Some(entry) = self.session.programme.track_at(at)
-        {
-            let held = match is_interlude(entry.track) {
-                true => u64::MAX,
-                false => frames.held_from(entry.track, entry.from + at.since(entry.first)),
-            };
-            let reached = match entry.end() {
-                Some(end) => at.plus(held).min(end),
-                None => at.plus(held.saturating_sub(1)),
-            };
-            at = reached;
-            if entry.end() != Some(reached) {
-                break;
-            }
-        }
-        at
-    }
-
-    /// Where the programme ends, if that is known.
-    pub(super) fn known_end(&mut self) -> Option<FrameIndex> {
-        let end = self.session.programme.planned_end();
-        end.filter(|_| !self.stays && self.session.programme.is_exhausted())
+    fn extend(&mut self, next: FrameIndex, frames: &dyn Frames) {
+        self.with_planner(frames, |planning| planning.extend(next));
     }
 
     /// Whether nothing is left from `next` on.
-    fn is_ended(&mut self, next: FrameIndex) -> bool {
+    fn is_ended(&self, next: FrameIndex) -> bool {
         self.known_end().is_some_and(|end| next >= end)
     }
 
     /// Whether a run can start at `next`: the cushion is there, or all that will ever come.
-    fn is_ready(&mut self, next: FrameIndex, frames: &dyn Frames) -> bool {
-        let ready = self.ready_end(next, PLANNED_FRAMES, frames);
+    fn is_ready(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
+        let ready = self.session.plan.ready_end(next, PLANNED_FRAMES, frames);
         let all = self.known_end().is_some_and(|end| ready >= end) || !self.is_awaited(ready);
-        let between_tracks = self.session.programme.track_at(ready).is_none();
+        let between_tracks = self.session.plan.timeline.span_at(ready).is_none();
         match ready.since(next) {
             0 => self.is_hole(next, frames),
             PLANNED_FRAMES.. => true,
@@ -201,7 +96,7 @@ impl Node {
         let Role::Leading(leader) = &mut self.role else {
             return;
         };
-        let last_run = self.session.programme.last_run();
+        let last_run = self.session.plan.timeline.last_run();
         let past = last_run.map_or(Slot(first.0), |run| {
             Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
         });
@@ -214,10 +109,10 @@ impl Node {
             end: None,
         };
         leader.phase = Phase::Playing(Pacer::new(leader.clock, run, self.session.buffer));
-        self.session.programme.start_run(first, starts_at);
-        self.session.programme.prune(first);
+        self.session.plan.timeline.start_run(first, starts_at);
+        self.session.plan.timeline.prune(first);
         if let Some(end) = self.known_end() {
-            self.session.programme.end_run(end);
+            self.session.plan.timeline.set_run_end(Some(end));
         }
         // Before the first packet: it tells how the listeners are to buffer it.
         self.send_heartbeat(None);
@@ -231,7 +126,7 @@ impl Node {
             && leader.number == 0
         {
             let next = pacer.next();
-            self.plan(next, frames);
+            self.extend(next, frames);
             self.foresee(next, frames);
             // Before the first packet: who takes over next is known, should this node die with it.
             self.send_heartbeat(None);
@@ -246,21 +141,30 @@ impl Node {
             CUSHION_FRAMES
         };
         let horizon = next.plus(notice);
-        let run_end = self.session.programme.last_run().and_then(|run| run.end);
+        let run_end = self
+            .session
+            .plan
+            .timeline
+            .last_run()
+            .and_then(|run| run.end);
         let known_end = self.known_end();
         match (run_end, known_end) {
             (None, Some(end))
-                if self.ready_end(next, CUSHION_FRAMES + 1, frames) >= end.min(horizon) =>
+                if self
+                    .session
+                    .plan
+                    .ready_end(next, CUSHION_FRAMES + 1, frames)
+                    >= end.min(horizon) =>
             {
-                self.session.programme.end_run(end);
+                self.session.plan.timeline.set_run_end(Some(end));
             }
             (None, _) => _ = self.end_run_if_awaited(next, horizon, frames),
             // Its end is known, but something before it is still to be copied.
             (Some(end), _) if end > horizon && self.end_run_if_awaited(next, horizon, frames) => {}
             (Some(end), known) if end >= horizon && known != Some(end) => {
                 // More has come in time: the run goes on.
-                if self.ready_end(end, 1, frames) > end && self.is_ahead(end) {
-                    self.session.programme.reopen_run();
+                if self.session.plan.ready_end(end, 1, frames) > end && self.is_ahead(end) {
+                    self.session.plan.timeline.set_run_end(None);
                 }
             }
             (Some(_), _) => {}
@@ -274,17 +178,23 @@ impl Node {
         horizon: FrameIndex,
         frames: &dyn Frames,
     ) -> bool {
-        let ready = self.ready_end(next, CUSHION_FRAMES + 1, frames);
+        let ready = self
+            .session
+            .plan
+            .ready_end(next, CUSHION_FRAMES + 1, frames);
         let ends = ready <= horizon && self.is_awaited(ready);
         if ends {
-            self.session.programme.end_run(ready.max(next));
+            self.session
+                .plan
+                .timeline
+                .set_run_end(Some(ready.max(next)));
         }
         ends
     }
 
     /// Whether a frame of the last run is still to come.
     fn is_ahead(&self, index: FrameIndex) -> bool {
-        let run = self.session.programme.last_run();
+        let run = self.session.plan.timeline.last_run();
         let slot = run.map(|run| Slot(run.starts_at.0 + index.since(run.first)));
         (self.role.leader().zip(slot))
             .is_some_and(|(leader, slot)| leader.clock.slot(self.latest) < slot)
@@ -302,11 +212,11 @@ impl Node {
         if due.is_empty() {
             return;
         }
-        self.plan(due.end, frames);
+        self.extend(due.end, frames);
         // A source that fell behind, too, plays on from where it is; only what is too old though its successors are there is lost.
         let known_end = self.known_end();
         let resume = match known_end {
-            _ if self.ready_end(due.start, 1, frames) > due.start => due.start,
+            _ if self.session.plan.ready_end(due.start, 1, frames) > due.start => due.start,
             Some(end) => end.min(due.start).max(next),
             None => next,
         };
@@ -314,14 +224,14 @@ impl Node {
         // Heirs may have covered what is ready, as part of this run: it must not come again in the next one.
         let is_alone = self.session.roster.heirs().is_empty();
         if known_end == Some(resume) || known_end.is_none() && resume < due.start && is_alone {
-            self.session.programme.end_run(resume);
+            self.session.plan.timeline.set_run_end(Some(resume));
         }
         // No more than a horizon of it can have been covered. The rest of what a source has caught up with is a run of its own: all at
         // once, it would be a flood.
         let covered = (self.session.history.top()).map_or(resume, |top| resume.max(top.plus(1)));
         let stop = covered.plus(CUSHION_FRAMES);
         if resume < due.start && stop < due.end && self.run_end().is_none_or(|end| stop < end) {
-            self.session.programme.end_run(stop);
+            self.session.plan.timeline.set_run_end(Some(stop));
         }
         next = resume;
         while next < due.end && self.run_end().is_none_or(|end| next < end) {
@@ -336,7 +246,7 @@ impl Node {
             let is_newest = next.plus(1) == due.end && !self.has(Flaw::CoveredLeaderIsSilent);
             let again = self.role.leader().and_then(|leader| leader.again_from);
             let is_covered =
-                self.session.history.contains(next) && !self.session.programme.is_live_at(next);
+                self.session.history.contains(next) && !self.session.plan.timeline.is_live_at(next);
             if is_newest || !is_covered || again.is_some_and(|from| next >= from) {
                 self.send_frame(next, &pacer, frames);
             }
@@ -361,7 +271,11 @@ impl Node {
     }
 
     fn run_end(&self) -> Option<FrameIndex> {
-        self.session.programme.last_run().and_then(|run| run.end)
+        self.session
+            .plan
+            .timeline
+            .last_run()
+            .and_then(|run| run.end)
     }
 
     /// The source is too slow: the run is over, and indices stand still until enough is ready.
@@ -373,7 +287,7 @@ impl Node {
         self.start_if_ready(next, frames);
         if matches!(&self.role, Role::Leading(leader) if leader.is_idle()) {
             tracing::debug!(%next, "idle");
-            if !self.session.programme.wishes().paused {
+            if !self.session.plan.queue().is_paused() {
                 self.tell(Event::Idle); // the source has nothing to play
             }
             self.send_heartbeat(None);
@@ -402,35 +316,29 @@ impl Node {
     }
 
     fn send_frame(&mut self, index: FrameIndex, pacer: &Pacer, frames: &dyn Frames) {
-        let (Some(song), Some((track, k))) = (
-            self.session.programme.songs_from(index).next(),
-            self.session.programme.place(index),
-        ) else {
-            debug_assert!(false, "frame {index} is due and not planned");
+        let plan = &self.session.plan;
+        let (Some(song), Some((what, k))) = (plan.songs_from(index).next(), plan.on_air_at(index))
+        else {
+            debug_assert!(false, "frame {index} is due and not scheduled");
             return;
         };
-        if self.session.reported_track != Some(song.first) {
-            self.session.reported_track = Some(song.first);
-            let event = Event::Track {
-                title: song.title,
-                artist: song.artist,
+        if self.session.reported_track.replace(song.first) != Some(song.first) {
+            let (title, artist) = (song.title.to_owned(), song.artist.to_owned());
+            self.tell(Event::Track {
+                title,
+                artist,
                 first_frame: song.first,
-            };
-            self.tell(event);
+            });
         }
-        let payload = self
-            .payload_by(
-                &self.session.programme,
-                index,
-                Use::Lead(pacer.due_at(index)),
-                frames,
-            )
-            .filter(|payload| (1..=MAX_PAYLOAD_BYTES).contains(&payload.len()));
+        let purpose = Use::Lead(pacer.due_at(index));
+        let payload = self.payload_by(&self.session.plan.timeline, index, purpose, frames);
+        let payload = payload.filter(|payload| (1..=MAX_PAYLOAD_BYTES).contains(&payload.len()));
         match payload {
             Some(payload) => self.send_own(index, pacer, &payload),
             None => {
                 self.skipped += 1;
-                if self.told.missing.replace(track) != Some(track) {
+                if self.told.missing.replace(what) != Some(what) {
+                    let track = what.id();
                     self.tell(Event::Warning(format!(
                         "part of the music is missing and was not sent: frame {k} of track {track}"
                     )));
@@ -466,8 +374,9 @@ impl Node {
         (term, flags): (ShortTerm, Flags),
         payload: &[u8],
     ) {
-        let flags = flags.with(flags_of(&self.session.programme, index));
-        let identity = (term, self.session.programme.digest(), flags);
+        self.publish();
+        let flags = flags.with(flags_of(&self.session.plan, index));
+        let identity = (term, self.session.plan.digest(), flags);
         let packet = MediaPacket::place(
             &self.session.numbering,
             index,
@@ -481,18 +390,28 @@ impl Node {
             .push_back(Output::Media(StreamPacket::of(&packet)));
     }
 
-    /// Whether what is not ready at `ready` may still come: a growing track, or a list to which more will be added.
+    /// Whether what is not ready at `ready` may still come: a growing song, or a queue that is not exhausted.
     fn is_awaited(&self, ready: FrameIndex) -> bool {
-        match self.session.programme.track_at(ready) {
-            Some(entry) => self.may_grow(entry.track),
-            // Either it has not been said yet, or nothing of it has come here.
-            None => self.stays || !self.session.programme.is_exhausted(),
+        let plan = &self.session.plan;
+        match plan.timeline.span_at(ready) {
+            Some(span) => self.session.copier.may_continue(plan, self.peers(), span),
+            None => self.stays || !plan.is_exhausted(),
         }
+    }
+
+    /// Whether nobody has frame `next`, although later ones of its song are here. It is then left out, as it would be within a run.
+    fn is_hole(&self, next: FrameIndex, frames: &dyn Frames) -> bool {
+        let packet = self.session.plan.timeline.packet_at(next);
+        packet
+            .is_some_and(|(asset, k)| asset.held_from(k, frames) == 0 && asset.held_end(frames) > k)
+            && !self.is_awaited(next)
     }
 
     pub(super) fn end_reason(&self) -> EndReason {
         match &self.role {
-            Role::Leading(leader) if leader.lost => EndReason::SourceLost,
+            Role::Leading(leader) if leader.planner.has_lost_music(self.session.plan.queue()) => {
+                EndReason::SourceLost
+            }
             _ => EndReason::Ended,
         }
     }

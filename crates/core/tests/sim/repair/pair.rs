@@ -8,14 +8,18 @@ use std::time::Duration;
 
 use lanradio_core::engine;
 use lanradio_core::station::node::{Fetch, Output};
+use lanradio_core::station::queue::{EntryId, Label, Place, Turn};
 use lanradio_core::station::random::Random;
+use lanradio_core::station::replication::PlanRequest;
+use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::control::Message;
 use lanradio_wire::ids::Numbering;
 use lanradio_wire::media::MediaPacket;
-use lanradio_wire::{FrameIndex, PlanDigest, TrackId};
+use lanradio_wire::{FrameIndex, TrackId};
 
 use super::channel::{Channel as Way, Loss};
 use crate::simulator::host::{Heard, Host, LocalClock, config, payload, sound};
+use crate::simulator::source::finished;
 use crate::simulator::world::{Channel, Packet};
 
 const SENDER: usize = 0;
@@ -76,7 +80,7 @@ impl Tally {
 /// What is on its way.
 enum What {
     Packet(usize, Packet),
-    Plan(PlanDigest),
+    Plan(PlanRequest),
     Frames(TrackId, u64),
 }
 
@@ -128,7 +132,7 @@ impl Pair {
         let mut host = |number: usize| {
             let sends = number == SENDER;
             let mut config = config(number, 0, setup.seed);
-            (config.sends, config.looped) = (sends, sends);
+            config.sends = sends;
             config.standby = sends || setup.replica;
             config.buffer = Duration::from_millis(setup.buffer_ms);
             let clock = LocalClock {
@@ -141,10 +145,19 @@ impl Pair {
         let sender = &mut hosts[SENDER];
         for (track, frames) in TRACKS {
             (0..frames).for_each(|k| sender.shelf.insert(track, k, &payload(track, k)));
-            sender.engine.node.add_track(track, "a song", "");
-            sender.engine.node.track_finished(track, frames, None);
+            let (node, id) = (&mut sender.engine.node, EntryId(track.0));
+            node.add_song(&NewSong {
+                id,
+                source: None,
+                is_listed: true,
+                turn: Turn::Looped,
+                place: Place::End,
+                label: Label::new("a song", ""),
+            });
+            assert_eq!(node.begin_encoding(id), Some(track));
+            node.handle_encoder(track, finished(frames));
         }
-        sender.engine.node.source_finished();
+        sender.engine.node.set_listing(false);
         Pair {
             setup,
             now_us: 0,
@@ -215,11 +228,15 @@ impl Pair {
                 self.hosts[to].hear(&packet, self.now_us);
                 self.wake(to);
             }
-            What::Plan(digest) => {
-                if let Some(bytes) = self.hosts[SENDER].engine.node.plan_bytes(digest) {
+            What::Plan(request) => {
+                let now = self.hosts[SENDER].clock.local(self.now_us);
+                if let Some(bytes) = self.hosts[SENDER].engine.node.plan_bytes(request, now) {
                     let listener = &mut self.hosts[LISTENER];
                     let now = listener.clock.local(self.now_us);
-                    let result = listener.engine.node.handle_plan(digest, &bytes, now);
+                    let result = listener
+                        .engine
+                        .node
+                        .handle_plan(request.digest, &bytes, now);
                     result.expect("the plan that was asked for");
                 }
                 self.wake(LISTENER);
@@ -289,12 +306,12 @@ impl Pair {
                 self.count(number, channel, &bytes);
                 self.send(number, channel, bytes);
             }
-            Output::Fetch(Fetch::Plan { digest, .. }) => self.fetch(What::Plan(digest)),
+            Output::Fetch(Fetch::Plan { request, .. }) => self.fetch(What::Plan(request)),
             Output::Fetch(Fetch::Frames { track, first, .. }) => {
                 self.fetch(What::Frames(track, first));
             }
             Output::Event(_) | Output::Rtcp(_) | Output::Repair(_) => {}
-            Output::Submit { .. } => unreachable!("one sender"),
+            Output::Propose { .. } => unreachable!("one sender"),
         }
     }
 

@@ -5,14 +5,14 @@
 use std::collections::{BTreeMap, HashSet};
 
 use lanradio_core::station::node::{Event, Frames};
-use lanradio_core::station::programme::Programme;
+use lanradio_core::station::queue::EntryId;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::election::{Refusal, Round, VoteResponse};
 use lanradio_wire::ids::{Numbering, ShortTerm};
 use lanradio_wire::media::{Flags, MediaPacket};
-use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId};
 
-use crate::simulator::host::Host;
+use crate::simulator::host::{Host, place};
 use crate::simulator::world::{Channel, Packet, World};
 
 /// How long a node that stood still has to listen before it speaks.
@@ -291,22 +291,17 @@ impl World {
         }
     }
 
-    /// S9: a plan's bytes have the digest that its holder announces. They change only with its version, because the digest covers
-    /// the hints only through the version.
+    /// S9: a leader's plan, in the released format, has the digest that the leader announces.
     fn digest_matches(&mut self, number: usize) {
         let Host { engine, watch, .. } = &mut self.hosts[number];
-        let plan = engine.node.programme();
-        let now = (plan.digest(), plan.version(), plan.to_bytes());
-        if watch.plan.as_ref() == Some(&now) {
-            return;
-        }
-        let (digest, version) = (now.0, now.1);
-        let error = Programme::from_bytes(&now.2, digest).err();
-        let before = watch.plan.replace(now);
-        if let Some(error) = error {
-            self.violate("S9", format!("{number} has a stale digest: {error}"));
-        } else if before.is_some_and(|before| (before.0, before.1) == (digest, version)) {
-            self.violate("S9", format!("{number} changes plan version {version}"));
+        let plan = engine.node.plan();
+        let now = Some((plan.digest(), plan.version(), plan.queue().stamp()));
+        let is_playing = matches!(engine.node.state(), Some(State::Playing | State::Idle));
+        if is_playing
+            && std::mem::replace(&mut watch.plan, now) != now
+            && plan.released_bytes().is_none()
+        {
+            self.violate("S9", format!("{number} has a stale digest"));
         }
     }
 
@@ -363,7 +358,8 @@ impl World {
                 self.elected(number);
                 self.holds_what_comes(number);
             }
-            Event::Safe { track, nodes, .. } => self.is_safe(number, *track, *nodes),
+            Event::Safe { song, nodes, .. } => self.is_safe(number, *song, *nodes),
+            Event::Renamed { from, to } => self.hosts[number].source.rename(*from, *to),
             Event::Commanded {
                 number: command,
                 outcome,
@@ -384,25 +380,23 @@ impl World {
     }
 
     /// Whoever is said to hold a track holds all of it that is still to be played.
-    fn is_safe(&mut self, number: usize, track: TrackId, nodes: usize) {
+    fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
+        let entry = self.hosts[number].engine.node.plan().queue().get(song);
+        let Some(entry) = entry else { return };
         let holds = |host: &Host| {
-            let (node, now) = (&host.engine.node, host.engine.node.play_position());
-            let programme = node.programme();
-            let entry = programme
-                .tracks_from(now)
-                .find(|entry| entry.track == track);
-            let played = entry.map_or(0, |entry| {
-                entry.from + now.max(entry.first).since(entry.first)
-            });
-            let is_over = entry.is_none()
-                && programme
-                    .list()
-                    .to_come()
-                    .all(|waiting| waiting.id != track);
-            let length = programme.listed(track).and_then(|listed| listed.frames);
-            let held = played + host.shelf.held_from(track, played);
+            let (plan, now) = (host.engine.node.plan(), host.engine.node.play_position());
+            let mut positions = plan
+                .timeline
+                .spans_from(now)
+                .filter_map(|span| span.position_at(now));
+            let played = positions
+                .find(|(id, _)| *id == song)
+                .map_or(0, |(_, frames)| frames);
+            let held = played + host.shelf.held_from(entry.encoding, played);
             // What was started again has nothing, and others do not know that yet.
-            is_over || host.lives > 0 || length.is_some_and(|length| held >= length)
+            !plan.is_to_come(song, now)
+                || host.lives > 0
+                || entry.frames().is_some_and(|length| held >= length)
         };
         let others = self
             .hosts
@@ -427,9 +421,8 @@ impl World {
             return;
         }
         let holds = |host: &Host, from: FrameIndex| {
-            let programme = host.engine.node.programme();
             let held = |index: FrameIndex| {
-                let place = programme.place(index);
+                let place = place(&host.engine.node, index);
                 place.is_none_or(|(track, k)| host.shelf.packet(track, k).is_some())
             };
             (from.0..from.0 + NEXT_FRAMES).all(|index| held(FrameIndex(index)))
@@ -437,7 +430,7 @@ impl World {
         let me = &self.hosts[number];
         let (next, digest, station) = (
             me.engine.node.play_position(),
-            me.engine.node.programme().digest(),
+            me.engine.node.plan().digest(),
             me.engine.node.config().station,
         );
         if holds(me, next) {
@@ -456,7 +449,7 @@ impl World {
             awake
                 && follows
                 && settled
-                && other.engine.node.programme().digest() == digest
+                && other.engine.node.plan().digest() == digest
                 && holds(other, next)
         };
         if let Some(other) =

@@ -6,13 +6,14 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::engine::{self, Datagram, Engine};
 use lanradio_core::playout::player::{self, Output as Decision};
-use lanradio_core::station::mix::Recipe;
-use lanradio_core::station::node::{Config, Frames};
+use lanradio_core::station::node::{Config, Frames, Node};
+use lanradio_core::station::plan::OnAir;
 use lanradio_core::station::random::Random;
-use lanradio_wire::frames::Replica;
+use lanradio_wire::frames::{self, Recipe, Replica};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
 
+use crate::simulator::source::Source;
 use crate::simulator::teller::Teller;
 use crate::simulator::watch::Watch;
 use crate::simulator::world::Packet;
@@ -27,8 +28,8 @@ impl Shelf {
         frames.entry(k).or_insert_with(|| payload.to_vec());
     }
 
-    pub(crate) fn drop_track(&mut self, track: TrackId) {
-        self.0.remove(&track);
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(TrackId) -> bool) {
+        self.0.retain(|track, _| is_kept(*track));
     }
 
     /// How many frames it has.
@@ -61,6 +62,11 @@ impl Frames for Shelf {
         _: Option<Instant>,
     ) -> Option<Vec<u8>> {
         let Recipe { music, voice, .. } = recipe(index);
+        let music = match music {
+            frames::Sound::Stored(asset, k) => asset.address(k),
+            frames::Sound::Live(k) => (OnAir::Live.id(), k),
+            frames::Sound::Silence => (OnAir::Silence.id(), 0),
+        };
         let (track, k) = voice
             .filter(|(track, k)| self.packet(*track, *k).is_some())
             .unwrap_or(music);
@@ -107,6 +113,11 @@ pub(crate) fn payload(track: TrackId, k: u64) -> Vec<u8> {
     [&track.0[..4], &k.to_be_bytes()[..]].concat()
 }
 
+/// The beginning of an id, as a sound has it.
+pub(crate) fn name(track: TrackId) -> u32 {
+    u32::from_be_bytes(track.0[..4].try_into().expect("four bytes"))
+}
+
 /// Which frame of which track sounds like this.
 pub(crate) fn sound(payload: &[u8]) -> Sound {
     let track: [u8; 4] = payload[..4].try_into().expect("our own payload");
@@ -116,6 +127,12 @@ pub(crate) fn sound(payload: &[u8]) -> Sound {
 
 /// The beginning of a track's id, and the number of a frame in it.
 pub(crate) type Sound = (u32, u64);
+
+/// Where a node's plan expects the packet of a frame.
+pub(crate) fn place(node: &Node, index: FrameIndex) -> Option<(TrackId, u64)> {
+    let (asset, k) = node.plan().timeline.packet_at(index)?;
+    Some(asset.address(k))
+}
 
 /// A local clock: off by an offset, and faster or slower by some millionths.
 #[derive(Clone, Copy, Debug)]
@@ -158,6 +175,7 @@ pub(crate) struct Host {
     pub(crate) engine: Engine,
     pub(crate) gate: Option<Gate>,
     pub(crate) shelf: Shelf,
+    pub(crate) source: Source,
     pub(crate) clock: LocalClock,
     pub(crate) up: bool,
     /// Until when it stands still, in true time.
@@ -211,6 +229,7 @@ impl Host {
         Host {
             engine: Engine::new(config, clock.local(now_us)),
             shelf: Shelf::default(),
+            source: Source::default(),
             gate: None,
             clock,
             up: true,
@@ -303,7 +322,6 @@ pub(crate) fn config(number: usize, lives: u32, seed: u64) -> Config {
         http_port: HTTP_PORT,
         seed: id,
         buffer: std::time::Duration::from_millis(500),
-        looped: false,
         first_frame: FrameIndex(0),
     }
 }

@@ -6,7 +6,7 @@ use lanradio_core::station::node::Frames;
 use lanradio_wire::control::State;
 use lanradio_wire::{NodeId, StationId};
 
-use crate::simulator::host::Host;
+use crate::simulator::host::{Host, place};
 use crate::simulator::world::World;
 
 impl World {
@@ -195,7 +195,7 @@ impl World {
             let host = &self.hosts[number];
             let plays = matches!(host.engine.node.state(), Some(State::Playing))
                 && host.engine.node.term().is_some();
-            let place = host.engine.node.programme().place(host.engine.node.next());
+            let place = place(&host.engine.node, host.engine.node.next());
             let holds = place.is_some_and(|(track, k)| host.shelf.packet(track, k).is_some());
             let since = host
                 .watch
@@ -204,7 +204,7 @@ impl World {
             if host.is_awake(now) && plays && holds && now > since + 350_000 {
                 self.hosts[number].watch.own_media_at = now + 60_000_000;
                 let node = &self.hosts[number].engine.node;
-                let (next, run) = (node.next(), node.programme().last_run());
+                let (next, run) = (node.next(), node.plan().timeline.last_run());
                 self.violate(
                     "L3",
                     format!("{number} leads and does not send frame {next} of {run:?}"),

@@ -68,6 +68,7 @@ impl World {
             Event::Volume(volume) => format!("is heard at {} %", volume.percent),
             Event::Commanded { outcome, .. } => format!("is answered: {outcome:?}"),
             Event::LiveSkipped => "is told to end its live sound".into(),
+            Event::Renamed { .. } => return None,
             Event::Done => "is done".into(),
         })
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use lanradio_core::station::queue::Stamp;
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::{FrameIndex, PlanDigest, StationId};
 
@@ -28,8 +29,8 @@ pub(crate) struct Watch {
     pub(crate) must_refuse: Vec<(u32, usize)>,
     /// Refusals of those that were delivered: attempt and time.
     pub(crate) refused: Vec<(u32, u64)>,
-    /// Its plan after its last turn: digest, version and bytes.
-    pub(crate) plan: Option<(PlanDigest, u64, Vec<u8>)>,
+    /// The name of its plan after its last turn, and the state of its queue.
+    pub(crate) plan: Option<(PlanDigest, u64, Stamp)>,
     /// It goes on alone.
     pub(crate) is_solo: bool,
     pub(crate) stepped_down_at: Option<u64>,

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use lanradio_core::engine;
 use lanradio_core::engine::gate::Gate;
-use lanradio_core::station::hints::Origin;
 use lanradio_core::station::multicast_health::{self, Told};
-use lanradio_core::station::node::{Event, Fetch, Output};
+use lanradio_core::station::node::{Event, Fetch, Output, ProposalFormat};
 use lanradio_core::station::random::Random;
+use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::keys::Key;
-use lanradio_wire::{FrameIndex, PlanDigest, TrackId};
+use lanradio_wire::{FrameIndex, TrackId};
 
 use crate::simulator::adversary::Adversary;
 use crate::simulator::checks::{Checks, Violation};
@@ -20,6 +20,8 @@ use crate::simulator::errands::Errand;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{GROUP, Host, LocalClock, config};
 use crate::simulator::network::Network;
+pub(crate) use crate::simulator::source::Feed;
+use crate::simulator::source::Streamed;
 
 /// How often the state of the whole is looked at.
 const LOOK_EVERY_US: u64 = 50_000;
@@ -33,52 +35,17 @@ pub(crate) struct Packet {
     pub(crate) arrived_us: u64,
 }
 
-/// What a sender has to send, and how fast it comes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Feed {
-    pub(crate) tracks: Vec<u64>,
-    /// How long 50 frames take to be encoded; 1 s is real time.
-    pub(crate) second_us: u64,
-    /// How long nothing comes before the last track.
-    pub(crate) gap_us: u64,
-    /// After which frame nothing comes for how long, and how long 20 frames take after that.
-    pub(crate) stall: Option<(u64, u64, u64)>,
-    pub(crate) looped: bool,
-    /// All tracks are listed at once, and encoded as soon as no more frames than these are ready.
-    pub(crate) ready: Option<u64>,
-    pub(crate) first_frame: u64,
-    /// From which file the first track was made; the next ones are from the files after it.
-    pub(crate) origin: Option<u64>,
-}
-
-impl Feed {
-    /// Tracks of so many frames, encoded at once.
-    pub(crate) fn of(tracks: &[u64]) -> Feed {
-        Feed {
-            tracks: tracks.to_vec(),
-            second_us: 10_000,
-            gap_us: 0,
-            stall: None,
-            looped: false,
-            ready: None,
-            first_frame: 0,
-            origin: None,
-        }
-    }
-}
-
 #[derive(Clone, Debug)]
 pub(crate) enum What {
     Arrive(usize, Packet),
     Wake(usize),
     Fault(Fault),
     Look,
-    Plan(Errand, PlanDigest),
+    Plan(Errand, PlanRequest),
     Frames(Errand, TrackId, u64),
-    Submission(Errand, Vec<u8>),
-    Encoded(Errand, TrackId, u64, bool),
-    /// Somebody looks whether there is something to encode, as soon as no more frames than these are ready.
-    Encode(Errand, u64),
+    Proposal(Errand, ProposalFormat, Vec<u8>),
+    Streamed(Errand, Streamed),
+    Encode(Errand),
 }
 
 /// The world.
@@ -100,8 +67,8 @@ pub(crate) struct World {
     pub(crate) names: BTreeMap<u32, usize>,
     /// How long each track is, by the beginning of its id.
     pub(crate) tracks: BTreeMap<u32, u64>,
-    /// From which file each was made, if somebody wants to know.
-    pub(crate) origins: BTreeMap<TrackId, Origin>,
+    /// Whether hosts drop the packets that they no longer need.
+    pub(crate) is_tidy: bool,
     /// When a fault last struck, or ended.
     pub(crate) disturbed_at: u64,
     /// That was a healed network.
@@ -163,7 +130,7 @@ impl World {
             sent: BTreeMap::new(),
             names: BTreeMap::new(),
             tracks: BTreeMap::new(),
-            origins: BTreeMap::new(),
+            is_tidy: false,
             disturbed_at: 0,
             healed: false,
             quorum: 1,
@@ -221,7 +188,7 @@ impl World {
         let mut config = config(number, 0, self.seed);
         (config.sends, config.standby, config.quorum) = (sends, standby, self.quorum);
         config.buffer = self.buffer;
-        (config.looped, config.first_frame) = (feed.looped, FrameIndex(feed.first_frame));
+        config.first_frame = FrameIndex(feed.first_frame);
         if feed.first_frame > 0 {
             self.checks.wraps_of(config.station, feed.first_frame);
         }
@@ -350,27 +317,16 @@ impl World {
             What::Fault(fault) => self.strike(&fault),
             What::Look => {
                 self.look();
+                if self.is_tidy && self.now_us.is_multiple_of(1_000_000) {
+                    self.drop_unneeded();
+                }
                 self.at(self.now_us + LOOK_EVERY_US, What::Look);
             }
-            What::Plan(errand, digest) => self.copy_plan(errand, digest),
+            What::Plan(errand, request) => self.copy_plan(errand, request),
             What::Frames(errand, track, first) => self.copy(errand, track, first),
-            What::Submission(errand, bytes) => {
-                if self.is_reachable(errand) {
-                    let holder = &mut self.hosts[errand.holder];
-                    let now = holder.clock.local(self.now_us);
-                    let result = holder.engine.node.handle_submission(&bytes, now);
-                    let said =
-                        result.map_or_else(|error| error.to_string(), |()| "accepted".into());
-                    self.say(&format!(
-                        "{} submits to {}: {said}",
-                        errand.host, errand.holder
-                    ));
-                    self.count("submissions", 1);
-                    self.wake(errand.holder);
-                }
-            }
-            What::Encoded(errand, track, frames, last) => self.encode(errand, track, frames, last),
-            What::Encode(errand, ready) => self.encode_next(errand, ready),
+            What::Proposal(errand, format, bytes) => self.propose(errand, format, &bytes),
+            What::Streamed(errand, streamed) => self.stream(errand, &streamed),
+            What::Encode(errand) => self.encode(errand),
         }
     }
 
@@ -441,18 +397,18 @@ impl World {
             }
             Output::Repair(frame) => self.has_repaired(number, &frame.packet()),
             Output::Rtcp(_) => {}
-            Output::Fetch(Fetch::Plan { from, digest }) => {
+            Output::Fetch(Fetch::Plan { from, request }) => {
                 self.count("plan requests", 1);
                 let errand = self.errand(number, from);
-                self.later(What::Plan(errand, digest));
+                self.later(What::Plan(errand, request));
             }
             Output::Fetch(Fetch::Frames { from, track, first }) => {
                 let errand = self.errand(number, from);
                 self.later(What::Frames(errand, track, first));
             }
-            Output::Submit { to, bytes } => {
+            Output::Propose { to, format, bytes } => {
                 let errand = self.errand(number, to);
-                self.later(What::Submission(errand, bytes));
+                self.later(What::Proposal(errand, format, bytes));
             }
             Output::Event(event) => self.note(number, &event),
         }

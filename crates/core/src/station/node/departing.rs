@@ -1,0 +1,110 @@
+//! When a node that brought songs can leave: they have been played, or other nodes hold them.
+
+use std::time::Duration;
+
+use super::roles::Role;
+use super::{Frames, Node};
+use crate::station::queue::{EntryId, SharedEntry};
+use lanradio_wire::ids::FRAME_MICROS;
+
+impl Node {
+    /// Whether another node leads, and has played all of this node's songs.
+    pub fn has_followed_to_own_end(&self) -> bool {
+        matches!(self.role, Role::Following(_)) && !self.has_own_to_come()
+    }
+
+    /// Whether this node leads, all of its songs are over, and the station could continue without it.
+    pub fn has_led_to_own_end(&self) -> bool {
+        matches!(self.role, Role::Leading(_)) && !self.has_own_to_come() && self.is_dispensable()
+    }
+
+    /// Whether all of this node's songs are in the queue, and play on if it leaves now.
+    pub fn is_dispensable(&self) -> bool {
+        let roster = &self.session.roster;
+        match &self.role {
+            Role::Following(_) => {
+                self.session.plan.has_whole_queue()
+                    && !self.supplier.has_unplayed()
+                    && !self.has_to_encode()
+                    && self
+                        .own_encoded()
+                        .all(|entry| self.session.holdings.holders(entry) > 0)
+            }
+            Role::Leading(_) => roster
+                .heirs()
+                .iter()
+                .filter_map(|heir| roster.get(*heir))
+                .any(|heir| self.could_go_on(heir)),
+            _ => false,
+        }
+    }
+
+    /// How many other nodes hold all of one of this node's songs.
+    pub fn holders_of(&self, song: EntryId) -> usize {
+        self.session
+            .plan
+            .queue()
+            .get(song)
+            .map_or(0, |entry| self.session.holdings.holders(entry))
+    }
+
+    /// How many other nodes hold all of this node's encoded songs that are still to be played.
+    pub fn own_holders(&self) -> usize {
+        self.own_encoded()
+            .map(|entry| self.session.holdings.holders(entry))
+            .min()
+            .unwrap_or_default()
+    }
+
+    /// The length of this node's encoded songs that no other node holds in full.
+    pub fn unsafe_music(&self, frames: &dyn Frames) -> Duration {
+        let alone = self
+            .own_encoded()
+            .filter(|entry| self.session.holdings.holders(entry) == 0);
+        let lengths = alone.map(|entry| entry.frames().unwrap_or(frames.end(entry.encoding)));
+        Duration::from_micros(lengths.sum::<u64>().saturating_mul(FRAME_MICROS))
+    }
+
+    /// The user wants this follower to leave. It does so as soon as its songs are safe, or at once if it is asked again.
+    pub(super) fn depart(&mut self) {
+        let is_again = std::mem::replace(&mut self.departs, true);
+        if is_again || self.relieved.is_some() || !self.has_unsafe() {
+            self.become_gone();
+        }
+    }
+
+    pub(super) fn keep_departing(&mut self) {
+        match &self.role {
+            _ if !self.departs => {}
+            Role::Following(_) if !self.has_unsafe() => self.become_gone(),
+            Role::Leading(leader) if leader.leaving.is_none() => self.leave(),
+            _ => {}
+        }
+    }
+
+    pub(super) fn has_own_to_come(&self) -> bool {
+        self.stays
+            || self
+                .supplier
+                .has_songs_to_come(&self.session.plan, self.play_position())
+    }
+
+    /// Whether this follower has songs that others have yet to copy, and can.
+    fn has_unsafe(&self) -> bool {
+        let can_copy = self.config.http_port != 0 && self.leader_api().is_some();
+        can_copy
+            && (self.supplier.is_adding() || self.supplier.is_active() && !self.is_dispensable())
+    }
+
+    fn own_encoded(&self) -> impl Iterator<Item = &SharedEntry> {
+        let (plan, me, position) = (&self.session.plan, self.config.node, self.play_position());
+        let adopted = plan
+            .queue()
+            .encoded()
+            .filter(move |entry| entry.owner == me && !entry.is_encoded_by(me));
+        let own = self.supplier.encodings().chain(adopted);
+        own.filter(move |entry| {
+            !plan.queue().knows(entry.id) || plan.is_to_come(entry.id, position)
+        })
+    }
+}

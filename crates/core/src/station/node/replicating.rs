@@ -1,0 +1,340 @@
+//! The node's side of `station::replication`: it decides what this node needs, and sends the requests and watermarks.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use super::roles::Role;
+use super::{Event, Fetch, Frames, Node, Output};
+use crate::station::flaws::Flaw;
+use crate::station::plan::{Origin, Plan};
+use crate::station::queue::SharedEntry;
+use crate::station::released::PlanError;
+use crate::station::replication::{
+    self, Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want,
+    Wanted,
+};
+use lanradio_wire::asset::Asset;
+use lanradio_wire::control::{Held, Message};
+use lanradio_wire::cover::Cover;
+use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{PlanDigest, TrackId};
+
+impl Node {
+    /// The response to another node's request for a plan; none if this node holds a different one.
+    pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
+        self.latest = self.latest.max(now);
+        let session = &mut self.session;
+        let bytes = session.server.respond(&session.plan, request, self.latest);
+        if request.want == Want::Released
+            && bytes.is_some()
+            && matches!(self.role, Role::Leading(_))
+        {
+            session.plan.widen();
+            self.publish();
+        }
+        bytes
+    }
+
+    /// The response to this node's request for the plan `digest` has arrived.
+    ///
+    /// # Errors
+    /// Says why these bytes are not that plan.
+    pub fn handle_plan(
+        &mut self,
+        digest: PlanDigest,
+        bytes: &[u8],
+        now: Instant,
+    ) -> Result<(), PlanError> {
+        self.latest = self.latest.max(now);
+        let result =
+            Response::from_bytes(bytes, digest).and_then(|response| self.take_plan(response));
+        result.inspect_err(|error| self.count_rejected(error.reason()))
+    }
+
+    /// The packets that were requested are held now, or will not come. `has_new` says whether any of them was new.
+    pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
+        self.latest = self.latest.max(now);
+        self.session.copier.handle_response(has_new, self.latest);
+        self.timers.is_due = true;
+    }
+
+    /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
+    pub fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
+        let (element, plan) = (packet.element, &self.session.plan);
+        let index = self.session.numbering.index(element.index_high, packet.seq);
+        let is_ours = packet.station == self.config.station && element.plan == plan.digest();
+        let (asset, k) = plan
+            .timeline
+            .packet_at(index)
+            .filter(|_| is_ours && !element.flags.has(Flags::MIXED))?;
+        Some(asset.address(k))
+    }
+
+    /// The encodings and announcements whose packets this node has a use for. None while it does not know the whole queue.
+    pub fn needed_encodings(&self) -> Option<BTreeSet<TrackId>> {
+        let plan = &self.session.plan;
+        let scheduled = plan
+            .timeline
+            .spans()
+            .iter()
+            .filter_map(|span| span.asset())
+            .map(Asset::id);
+        let voices = plan.timeline.overlay().voices.iter().map(|voice| voice.id);
+        let songs = self.songs_with_packets().map(|entry| entry.encoding);
+        (!self.session.sync.is_loading()).then(|| scheduled.chain(voices).chain(songs).collect())
+    }
+
+    /// The artwork of the songs that have packets, each with its song.
+    pub fn covers(&self) -> impl Iterator<Item = (&SharedEntry, Cover)> {
+        self.songs_with_packets()
+            .filter_map(|entry| Some((entry, entry.label.cover?)))
+    }
+
+    /// The copies that come later than the first one that is missing, the latest first. They make room for it when memory is short.
+    pub fn copied_too_early(&self, frames: &dyn Frames) -> Vec<TrackId> {
+        let (plan, me) = (&self.session.plan, self.config.node);
+        let Some(missing) =
+            replication::first_missing(plan, me, self.wanted(), frames).map(Asset::id)
+        else {
+            return Vec::new();
+        };
+        let later = plan
+            .queue()
+            .encoded_ahead()
+            .skip_while(|entry| entry.encoding != missing)
+            .skip(1);
+        let mut later: Vec<_> = later
+            .filter(|entry| !entry.is_encoded_by(me))
+            .map(|entry| entry.encoding)
+            .collect();
+        later.reverse();
+        later
+    }
+
+    pub(super) fn peers(&self) -> Peers<'_> {
+        Peers {
+            me: self.config.node,
+            roster: &self.session.roster,
+            leader_api: self.leader_api(),
+            now: self.latest,
+        }
+    }
+
+    pub(super) fn leader_api(&self) -> Option<SocketAddr> {
+        match &self.role {
+            Role::Following(following) => following.http,
+            _ => None,
+        }
+    }
+
+    /// Requests what is missing. Returns the next deadline.
+    pub(super) fn tick_replication(&mut self, frames: &dyn Frames) -> Option<Instant> {
+        self.session.server.handle_timeout(self.latest);
+        let copies = match &self.role {
+            Role::Following(_) => self.config.standby || self.fetches,
+            Role::Leading(_) => true,
+            _ => return None,
+        };
+        let plan = self.sync_plan(copies);
+        self.notice_queue();
+        let packets = copies.then(|| self.copy_packets(frames)).flatten();
+        self.count_holders(frames);
+        [plan, packets].into_iter().flatten().min()
+    }
+
+    /// A voter holds a newer plan than this candidate.
+    pub(super) fn fetch_candidate_plan(&mut self, from: SocketAddr, digest: PlanDigest) {
+        let request = self.session.sync.request(&self.session.plan, digest);
+        self.outputs
+            .push_back(Output::Fetch(Fetch::Plan { from, request }));
+    }
+
+    /// Proposes again what a queue that has been replaced had, and the new one lacks.
+    pub(super) fn rescue_edits(&mut self) {
+        let session = &mut self.session;
+        if let Some(displaced) = session
+            .sync
+            .poll_displaced(&session.plan)
+            .filter(|_| !self.flaws.has(Flaw::DropsLosingEdits))
+        {
+            self.supplier.rescue(&displaced, &session.plan);
+        }
+    }
+
+    /// If the queue has another order, every node must report afresh how far it holds it.
+    pub(super) fn notice_queue(&mut self) {
+        let session = &mut self.session;
+        let Some(is_reordered) = session.holdings.handle_queue(&session.plan) else {
+            return;
+        };
+        session.copier.handle_change();
+        if is_reordered {
+            let at = session.roster.forget_copies(self.latest);
+            session.assessed_at = None;
+            // At a random time, because every node has the same news.
+            self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
+        }
+    }
+
+    fn take_plan(&mut self, response: Response) -> Result<(), PlanError> {
+        let position = self.play_position();
+        let (Role::Following(following), session) = (&mut self.role, &mut self.session) else {
+            return Ok(());
+        };
+        if response
+            .name()
+            .is_none_or(|(_, digest)| Some(digest) == following.named_plan())
+        {
+            session.sync.handle_response(
+                &mut session.plan,
+                response,
+                (self.config.node, following.term, position),
+            )?;
+            if following.named_plan() == Some(session.plan.digest()) {
+                following.base = following.newest;
+            }
+            session.copier.handle_change();
+            self.timers.is_due = true;
+            self.rescue_edits();
+            self.notice_queue();
+        } else if following.election.has_begun() {
+            session.sync.set_candidate(Some(response));
+        }
+        Ok(())
+    }
+
+    /// A follower that copies nothing needs the queue only to show it or to add to it, and the timeline only to tell a pause from a stall.
+    fn sync_plan(&mut self, copies: bool) -> Option<Instant> {
+        let (Role::Following(following), session) = (&mut self.role, &mut self.session) else {
+            return None;
+        };
+        let wants_queue = copies
+            || self.watched
+            || self.config.sends
+            || self.supplier.is_active()
+            || self.supplier.has_rescued();
+        let wants_timeline = wants_queue || following.is_idle;
+        let origin = session.plan.origin();
+        if !wants_queue && *origin == Origin::Complete
+            || !wants_timeline && *origin != Origin::Empty
+        {
+            (session.plan, session.sync, session.copier) =
+                (Plan::default(), PlanSync::default(), Copier::default());
+            following.base = None;
+        }
+        let leader = replication::Leader {
+            term: following.term,
+            api: following.http.filter(|_| wants_timeline)?,
+            digest: following.named_plan()?,
+            edition: following.edition,
+        };
+        if let Some(request) =
+            session
+                .sync
+                .poll_request(&session.plan, leader, wants_queue, self.latest)
+        {
+            self.outputs.push_back(Output::Fetch(Fetch::Plan {
+                from: leader.api,
+                request,
+            }));
+        }
+        session.sync.poll_timeout()
+    }
+
+    fn copy_packets(&mut self, frames: &dyn Frames) -> Option<Instant> {
+        let (wanted, leader_api, session) = (self.wanted(), self.leader_api(), &mut self.session);
+        let peers = Peers {
+            me: self.config.node,
+            roster: &session.roster,
+            leader_api,
+            now: self.latest,
+        };
+        if let Some(FramesRequest { from, asset, first }) =
+            session
+                .copier
+                .poll_request(&session.plan, peers, wanted, frames)
+        {
+            let (track, first) = asset.address(first);
+            self.outputs
+                .push_back(Output::Fetch(Fetch::Frames { from, track, first }));
+        }
+        session.copier.poll_timeout()
+    }
+
+    fn wanted(&self) -> Wanted {
+        Wanted {
+            position: self.play_position(),
+            from: self.copied_from(),
+            until: self.copied_to(),
+        }
+    }
+
+    fn songs_with_packets(&self) -> impl Iterator<Item = &SharedEntry> {
+        let rescued = self
+            .supplier
+            .additions()
+            .filter(|entry| entry.packets.is_some());
+        self.session
+            .plan
+            .queue()
+            .encoded()
+            .chain(self.supplier.encodings())
+            .chain(rescued)
+    }
+
+    /// Tells the owners what this node holds, and counts who holds its own songs.
+    fn count_holders(&mut self, frames: &dyn Frames) {
+        if !self.session.holdings.poll_due(self.latest) {
+            return;
+        }
+        let (me, station, position) = (self.config.node, self.config.station, self.play_position());
+        if self
+            .with_planner(frames, |planning| planning.review_losses())
+            .is_some()
+        {
+            self.publish();
+            // Every node knows that a leader holds its own songs.
+            let plan = &self.session.plan;
+            let is_asked = plan.queue().encoded().any(|entry| entry.owner != me);
+            self.session.held_to = is_asked
+                .then(|| Holdings::watermark(plan, me, position, frames).0)
+                .flatten();
+        }
+        let (leader_api, session) = (self.leader_api(), &mut self.session);
+        let peers = Peers {
+            me,
+            roster: &session.roster,
+            leader_api,
+            now: self.latest,
+        };
+        if self.config.standby && session.plan.has_whole_queue() {
+            for (owner, to) in
+                session
+                    .holdings
+                    .poll_owner_watermarks(&session.plan, peers, position, frames)
+            {
+                let message = Message::Held(Held {
+                    station,
+                    node: me,
+                    to,
+                });
+                let to = session.roster.get(owner).map(|owner| owner.addr);
+                self.outputs.extend(to.map(|to| Output::Control {
+                    to: Some(to),
+                    message,
+                }));
+            }
+        }
+        for SafeSong { entry, holders } in session.holdings.count(&session.plan, peers, position) {
+            self.outputs.push_back(Output::Event(Event::Safe {
+                song: entry.id,
+                title: entry.label.title.to_string(),
+                artist: entry.label.artist.to_string(),
+                nodes: holders.len(),
+                addrs: holders.into_iter().collect(),
+            }));
+        }
+        self.keep_departing();
+    }
+}

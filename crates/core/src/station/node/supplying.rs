@@ -1,0 +1,288 @@
+//! The node's side of `station::supplier`: the interface for sources and encoders, and the delivery of proposals.
+
+use std::time::Duration;
+
+use super::planning::ProposalFormat;
+use super::roles::Role;
+use super::{Event, Frames, Node, Output};
+use crate::station::flaws::Flaw;
+use crate::station::plan::Plan;
+use crate::station::queue::{EntryId, Proposal};
+use crate::station::released;
+use crate::station::replication::Peers;
+use crate::station::supplier::{EncoderEvent, Job, NewSong, Notice, Situation, Supplier};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, TrackId};
+
+/// The user is warned when this node's songs have not reached the leader for this long.
+const UNHEEDED_AFTER: Duration = Duration::from_secs(2);
+
+/// The warning that this node's songs cannot get into the queue.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Unheeded {
+    #[default]
+    No,
+    Since(Instant),
+    Reported,
+}
+
+impl Node {
+    /// Adds a song to the queue. If no station is on air, this node founds one.
+    pub fn add_song(&mut self, song: &NewSong) {
+        self.supplier.add(&NewSong {
+            source: song.source.filter(|_| !self.has(Flaw::RestartAddsAgain)),
+            is_listed: song.is_listed && !self.has(Flaw::ClearKeepsListing),
+            ..song.clone()
+        });
+        self.decide_songs();
+        self.timers.is_due = true;
+    }
+
+    /// Whether another song can be added now. A long list is added as the leader takes it, and as the queue has room.
+    pub fn has_room_for_songs(&self) -> bool {
+        self.supplier.has_room()
+    }
+
+    /// Says whether more songs will come from here. The station does not end until then. A sender starts with `true`.
+    pub fn set_listing(&mut self, is_listing: bool) {
+        self.timers.is_due |= self.supplier.set_listing(is_listing);
+    }
+
+    /// This node's songs replace those of senders that are gone.
+    pub fn replace_lists(&mut self) {
+        self.supplier.replace_lists();
+    }
+
+    /// Takes one of this node's songs out of the queue, because it cannot be played.
+    pub fn withdraw_song(&mut self, song: EntryId) {
+        self.supplier.withdraw(song);
+        self.timers.is_due = true;
+    }
+
+    /// Marks a song's file as missing, which ends its encoding, or as back.
+    pub fn set_song_missing(&mut self, song: EntryId, is_missing: bool) {
+        self.supplier.set_missing(song, is_missing);
+        self.timers.is_due = true;
+    }
+
+    /// Whether a song that was added here is in the queue, or on its way there.
+    pub fn supplies(&self, song: EntryId) -> bool {
+        self.supplier.supplies(&self.session.plan, song)
+    }
+
+    /// The next song of the queue, or of the `fallback`, to encode; see [`Supplier::next_job`].
+    pub fn next_to_encode(
+        &self,
+        frames: &dyn Frames,
+        fallback: bool,
+        is_read: impl Fn(TrackId) -> bool,
+    ) -> Option<Job> {
+        self.supplier
+            .next_job(self.supply_view(frames), fallback, is_read)
+    }
+
+    /// Starts an encoding of one of this node's songs, and returns the id under which to store its packets.
+    pub fn begin_encoding(&mut self, song: EntryId) -> Option<TrackId> {
+        self.timers.is_due = true;
+        self.supplier.begin(
+            &self.session.plan,
+            song,
+            self.flaws.has(Flaw::ReusesEncodingId),
+        )
+    }
+
+    /// Records the progress of an encoding.
+    pub fn handle_encoder(&mut self, encoding: TrackId, event: EncoderEvent) {
+        self.supplier
+            .handle_encoder(&self.session.plan, encoding, event);
+        self.timers.is_due = true;
+    }
+
+    /// An encoding has more packets.
+    pub fn handle_packets(&mut self) {
+        self.timers.is_due = true;
+    }
+
+    /// See [`Supplier::ready_to`].
+    pub fn ready_to(&self, encoding: TrackId, frames: &dyn Frames) -> Option<u64> {
+        self.supplier.ready_to(self.supply_view(frames), encoding)
+    }
+
+    /// See [`Supplier::ready_ahead`].
+    pub fn ready_ahead(&self, frames: &dyn Frames) -> u64 {
+        self.supplier.ready_ahead(self.supply_view(frames))
+    }
+
+    /// See [`Supplier::lap_after`].
+    pub fn lap_after(&self, last: TrackId) -> Option<(EntryId, TrackId)> {
+        self.supplier.lap_after(&self.session.plan, last)
+    }
+
+    /// Whether one of this node's songs is still to be encoded, or is being encoded.
+    pub fn has_to_encode(&self) -> bool {
+        self.supplier
+            .has_to_encode(&self.session.plan, self.play_position())
+    }
+
+    /// This node encodes no further song, because it is leaving and has no room for one.
+    pub fn stop_encoding(&mut self) {
+        self.supplier.stop_encoding();
+    }
+
+    /// See [`Supplier::dispensable`]. Report each encoding that is dropped with [`EncoderEvent::Dropped`].
+    pub fn dispensable(&self, can_encode: impl Fn(EntryId) -> bool) -> Vec<TrackId> {
+        self.supplier
+            .dispensable(&self.session.plan, self.play_position(), can_encode)
+    }
+
+    /// Puts this leader's own proposal before its planner.
+    pub(super) fn propose_to_self(&mut self) {
+        if matches!(self.role, Role::Leading(_))
+            && !self.is_handing_over()
+            && let Some(proposal) = self.poll_proposal()
+            && let Role::Leading(leader) = &mut self.role
+        {
+            self.timers.is_due |= !proposal.ops.is_empty(); // more may be waiting
+            let _is_repeated_if_refused = leader.planner.handle_proposal(proposal);
+        }
+    }
+
+    /// Sends this follower's proposal, or founds a station for a listener's songs. Returns the next deadline.
+    pub(super) fn tick_supplier(&mut self) -> Option<Instant> {
+        let following = match &self.role {
+            Role::Waiting { .. }
+                if !self.config.sends && (self.stays || self.supplier.has_unplayed()) =>
+            {
+                return self.found_when_due();
+            }
+            Role::Following(following)
+                if self.config.sends
+                    || self.supplier.is_active()
+                    || self.supplier.has_rescued() =>
+            {
+                following
+            }
+            _ => return None,
+        };
+        let is_in_step = self
+            .session
+            .sync
+            .is_in_step(&self.session.plan, following.term);
+        let Some(to) = following.http.filter(|_| is_in_step) else {
+            self.decide_songs();
+            return self.warn_if_unheeded(false);
+        };
+        if let Some(proposal) = self.poll_proposal() {
+            let plan = &self.session.plan;
+            let (format, bytes) = match plan.is_released() {
+                true => (
+                    ProposalFormat::Released,
+                    released::submission_of(&proposal, plan.queue()),
+                ),
+                false => (ProposalFormat::Current, proposal.to_bytes()),
+            };
+            self.outputs
+                .push_back(Output::Propose { to, format, bytes });
+        }
+        let current = self.current_song().and_then(|(current, _)| current.song());
+        if !self.is_asking()
+            && let Some(change) = self.supplier.poll_move(self.session.plan.queue(), current)
+        {
+            let number = self.random.bits();
+            self.handle_command(number, change, self.latest);
+        }
+        [self.warn_if_unheeded(true), self.supplier.poll_timeout()]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// A founder has no earlier run to look for, so it can start to encode at once.
+    pub(super) fn decide_songs(&mut self) {
+        if self.is_founding() || self.is_candidate_founder() {
+            self.with_supplier(Supplier::decide);
+        }
+    }
+
+    fn poll_proposal(&mut self) -> Option<Proposal> {
+        self.with_supplier(Supplier::poll_proposal)
+    }
+
+    fn with_supplier<T>(&mut self, step: impl FnOnce(&mut Supplier, Situation<'_>) -> T) -> T {
+        let (position, leader_api, leads) = (
+            self.play_position(),
+            self.leader_api(),
+            self.term().is_some(),
+        );
+        let peers = Peers {
+            me: self.config.node,
+            roster: &self.session.roster,
+            leader_api,
+            now: self.latest,
+        };
+        let leaves = self.is_leaving() && !leads;
+        let result = step(
+            &mut self.supplier,
+            Situation {
+                plan: &self.session.plan,
+                position,
+                peers,
+                leads,
+                leaves,
+            },
+        );
+        while let Some(notice) = self.supplier.poll_notice() {
+            self.tell(match notice {
+                Notice::Renamed(from, to) => Event::Renamed { from, to },
+                Notice::Resumed => Event::Found,
+                Notice::NotReplaced => Event::Warning(format!(
+                    "the old playlist stays in the queue: {} runs an older lanradio that cannot replace it; update \
+                     lanradio on that computer, or run lanradio stop and send again",
+                    self.leader_name()
+                )),
+            });
+        }
+        result
+    }
+
+    fn supply_view<'a>(&'a self, frames: &'a dyn Frames) -> (&'a Plan, FrameIndex, &'a dyn Frames) {
+        (&self.session.plan, self.play_position(), frames)
+    }
+
+    /// Warns once if the leader cannot be reached, or cannot copy this node's songs. Returns when that warning is due.
+    fn warn_if_unheeded(&mut self, has_plan: bool) -> Option<Instant> {
+        let is_uncopied = self.supplier.has_uncopied(&self.session.plan);
+        let is_unheeded = is_uncopied
+            || !has_plan
+                && (self.stays || self.supplier.is_adding())
+                && !self.session.sync.is_loading();
+        let since = match self.unheeded {
+            Unheeded::Reported => return None,
+            _ if !is_unheeded => {
+                self.unheeded = Unheeded::No;
+                return None;
+            }
+            Unheeded::No => self.latest,
+            Unheeded::Since(since) => since,
+        };
+        if self.latest < since + UNHEEDED_AFTER {
+            self.unheeded = Unheeded::Since(since);
+            return Some(since + UNHEEDED_AFTER);
+        }
+        self.unheeded = Unheeded::Reported;
+        let (leader, port) = (self.leader_name(), self.config.http_port);
+        let why = match self.leader_api() {
+            _ if is_uncopied => format!("{leader} cannot copy it. To play it sooner, open TCP port {port} in this computer's firewall and send it again"),
+            _ if self.is_behind_bridge() => "that station reaches this network through a bridge. To play it sooner, send it on the other network".into(),
+            Some(api) => format!(
+                "this computer cannot reach {leader} to add it. To play it sooner, open TCP port {} in that computer's firewall",
+                api.port()
+            ),
+            None => format!("this computer cannot reach {leader} to add it. To play it sooner, start {leader} without --http"),
+        };
+        self.tell(Event::Warning(format!(
+            "your music waits until the music from {leader} ends, because {why}"
+        )));
+        None
+    }
+}

@@ -1,0 +1,266 @@
+//! The plan: a station's timeline and queue, and the name under which the leader publishes them.
+//!
+//! A plan is named by a digest, never by its version alone, because two leaders of different terms can both make a "version 4"
+//! (trace 1). The digest covers the timeline and a [`Window`] of the queue, so adding songs far ahead leaves it unchanged.
+
+mod joints;
+mod position;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry, Stamp};
+use super::released::{MAX_TRACKS, ReleasedPlan, Window};
+use super::timeline::{Span, Timeline};
+pub use joints::{append_ending, append_song, is_last_of_sound};
+use lanradio_wire::asset::Asset;
+use lanradio_wire::{FrameIndex, NodeId, PlanDigest};
+pub use position::{OnAir, Song};
+
+/// The name of a published plan.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Name {
+    /// Orders the plans of one term.
+    pub version: u64,
+    /// The digest of the plan in the released format.
+    pub digest: PlanDigest,
+    /// How much of the queue that format shows.
+    pub window: Window,
+}
+
+/// Where a plan's queue comes from.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Origin {
+    /// Nothing has been received yet.
+    #[default]
+    Empty,
+    /// It is this node's own, or a full replica.
+    Complete,
+    /// It has only the entries around the cursor, while the rest is being loaded.
+    Partial,
+    /// It was imported from these bytes of a released leader.
+    Released(Vec<u8>),
+}
+
+/// The leader's state, or a follower's copy of it.
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    /// What plays when.
+    pub timeline: Timeline,
+    queue: Queue,
+    name: Name,
+    origin: Origin,
+    /// The state in which the leader last published it.
+    published: Option<Published>,
+}
+
+#[derive(Clone, Debug)]
+struct Published {
+    state: (u64, Stamp, Window),
+    hash: blake3::Hash,
+}
+
+impl Plan {
+    /// An empty plan whose timeline begins at `first`.
+    pub fn new(first: FrameIndex) -> Plan {
+        Plan {
+            timeline: Timeline::new(first),
+            ..Plan::default()
+        }
+    }
+
+    /// The queue.
+    pub fn queue(&self) -> &Queue {
+        &self.queue
+    }
+
+    /// The name under which it was published last.
+    pub fn name(&self) -> Name {
+        self.name
+    }
+
+    /// The digest of that name.
+    pub fn digest(&self) -> PlanDigest {
+        self.name.digest
+    }
+
+    /// The version of that name.
+    pub fn version(&self) -> u64 {
+        self.name.version
+    }
+
+    /// Rises with every change of the name or the queue. Heartbeats carry it, so followers notice edits beyond the window.
+    pub fn edition(&self) -> u64 {
+        self.name.version.saturating_add(self.queue.stamp().number)
+    }
+
+    /// Where its queue comes from.
+    pub fn origin(&self) -> &Origin {
+        &self.origin
+    }
+
+    /// Whether it comes from a released leader.
+    pub fn is_released(&self) -> bool {
+        matches!(self.origin, Origin::Released(_))
+    }
+
+    /// Whether the queue has everything that the leader's had.
+    pub fn has_whole_queue(&self) -> bool {
+        !matches!(self.origin, Origin::Empty | Origin::Partial)
+    }
+
+    /// How many more entries the leader takes. A released leader refuses a whole submission that has more, and counts its tombstones.
+    pub fn room(&self) -> usize {
+        match self.is_released() {
+            true => MAX_TRACKS.saturating_sub(self.queue.len() + self.queue.tombstones().count()),
+            false => MAX_ENTRIES.saturating_sub(self.queue.len()),
+        }
+    }
+
+    /// Applies an operation to the queue; see [`Queue::apply`].
+    pub fn apply(&mut self, author: u64, op: Op) {
+        self.queue.apply(author, op);
+    }
+
+    /// Changes the timeline while reading the queue.
+    pub fn edit_timeline<T>(&mut self, edit: impl FnOnce(&mut Timeline, &Queue) -> T) -> T {
+        edit(&mut self.timeline, &self.queue)
+    }
+
+    /// Takes the timeline that the leader has published under this name.
+    pub fn install_timeline(&mut self, name: Name, timeline: Timeline) {
+        (self.name, self.timeline, self.published) = (name, timeline, None);
+    }
+
+    /// Takes another queue, and returns the old one.
+    pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
+        self.origin = origin;
+        std::mem::replace(&mut self.queue, queue)
+    }
+
+    /// Makes this the plan of a new leader, which numbers its operations as `author`. The name stays if it still fits, so that the
+    /// standbys can cover for the new leader from its first frame on.
+    pub fn take_over(&mut self, author: u64) {
+        self.queue.claim(author);
+        self.origin = Origin::Complete;
+        let (mut plan, published) = self.export();
+        plan.set_version(self.name.version);
+        self.published = (plan.digest() == self.name.digest).then_some(published);
+    }
+
+    /// Shows as much of the queue as fits from the next publication on, because a released node has asked for the plan.
+    pub fn widen(&mut self) {
+        self.name.window = Window::Wide;
+    }
+
+    /// Gives the leader's plan a new name if it has changed. This must precede every packet and heartbeat.
+    pub fn publish(&mut self) {
+        let state = (
+            self.timeline.revision(),
+            self.queue.stamp(),
+            self.name.window,
+        );
+        if self
+            .published
+            .as_ref()
+            .is_some_and(|published| published.state == state)
+        {
+            return;
+        }
+        let (mut plan, published) = self.export();
+        let content = |Published {
+                           state: (revision, _, window),
+                           hash,
+                       }: &Published| (*revision, *window, *hash);
+        if self.published.as_ref().map(content) != Some(content(&published)) {
+            self.name.version += 1;
+            plan.set_version(self.name.version);
+            self.name.digest = plan.digest();
+        }
+        self.published = Some(published);
+    }
+
+    /// The released plan without a version, and what it was made from.
+    fn export(&self) -> (ReleasedPlan, Published) {
+        let plan = ReleasedPlan::export(&self.timeline, &self.queue, self.name.window, 0);
+        let state = (
+            self.timeline.revision(),
+            self.queue.stamp(),
+            self.name.window,
+        );
+        let hash = blake3::hash(&plan.to_bytes());
+        (plan, Published { state, hash })
+    }
+
+    /// Names the plan by its version, which is wrong. The simulator shows that its invariants catch this.
+    #[cfg(debug_assertions)]
+    pub fn name_by_version(&mut self) {
+        self.name.digest = PlanDigest(self.name.version as u32 & 0x00ff_ffff);
+    }
+
+    /// The plan for a released node, or none if this copy of the queue cannot reproduce it.
+    pub fn released_bytes(&self) -> Option<Vec<u8>> {
+        if let Origin::Released(bytes) = &self.origin {
+            return Some(bytes.clone());
+        }
+        let Name {
+            version,
+            digest,
+            window,
+        } = self.name;
+        let plan = ReleasedPlan::export(&self.timeline, &self.queue, window, version);
+        (plan.digest() == digest).then(|| plan.to_bytes())
+    }
+
+    /// Whether everything has been scheduled, and nothing more will come.
+    pub fn is_exhausted(&self) -> bool {
+        let timeline = &self.timeline;
+        self.queue.is_exhausted()
+            && !timeline.is_live()
+            && timeline
+                .overlay()
+                .voices_from(timeline.end())
+                .next()
+                .is_none()
+    }
+
+    /// The entry whose current packets these are.
+    pub fn entry_of(&self, asset: Asset) -> Option<&SharedEntry> {
+        self.queue
+            .by_encoding(asset.id())
+            .filter(|entry| entry.packets.is_some())
+    }
+
+    /// The songs that are scheduled and not over at `index`. One may appear more than once.
+    pub fn scheduled(&self, index: FrameIndex) -> impl Iterator<Item = &SharedEntry> {
+        let ids = self.timeline.spans_from(index).filter_map(Span::entry);
+        ids.filter_map(|id| self.queue.get(id))
+    }
+
+    /// Whether a song is playing at `index` or is still to come.
+    pub fn is_to_come(&self, id: EntryId, index: FrameIndex) -> bool {
+        self.queue.is_upcoming(id) || self.scheduled(index).any(|entry| entry.id == id)
+    }
+
+    /// The owners of the songs that are playing at `index` or are still to come.
+    pub fn owners(&self, index: FrameIndex) -> BTreeSet<NodeId> {
+        let encoded = self.scheduled(index).chain(self.queue.encoded_ahead());
+        let unencoded = self
+            .queue
+            .awaited_owners()
+            .chain(self.queue.state().gone.iter().copied());
+        encoded.map(|entry| entry.owner).chain(unencoded).collect()
+    }
+
+    /// The entries with packets, in the order in which nodes report how far they hold them.
+    pub fn holdings_order(&self) -> Vec<&SharedEntry> {
+        let mut entries: Vec<_> = self.queue.encoded().collect();
+        if self.is_released() {
+            entries.sort_by_key(|entry| entry.added); // that leader keeps the fallback among the other songs
+        }
+        entries
+    }
+}

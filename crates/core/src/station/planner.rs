@@ -1,0 +1,210 @@
+//! The planner: the leader's part in turning the queue into a timeline.
+//!
+//! It is the only writer of the plan. Commands, proposals and its own decisions all end in [`Planning::apply`], so the followers can repeat
+//! them. A change takes effect no earlier than the horizon, because standbys may already have covered that far (trace 12).
+//!
+//! * `commands`: what users ask for
+//! * `proposals`: what the owners of songs ask for
+//! * `schedule`: appending the next song, and taking songs back
+//! * `losses`: owners that are gone, and packets that nobody can copy
+//! * `voices`: announcements
+
+mod commands;
+mod losses;
+mod proposals;
+mod schedule;
+mod voices;
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use super::plan::Plan;
+use super::queue::{EntryId, Op, Proposal, ProposalError, Queue};
+use super::random::Random;
+use super::replication::{Copier, Peers};
+pub use commands::heard_song;
+use lanradio_wire::frames::Frames;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId};
+pub use schedule::after_live;
+
+/// The distance from a standby's base to its horizon, in frames.
+pub const CUSHION_FRAMES: u64 = 25;
+/// How far ahead the timeline is scheduled: twice the horizon, so that a change is announced a horizon before it takes effect. As much
+/// must be ready before a run starts, so that an unsteady source does not end it at once.
+pub const PLANNED_FRAMES: u64 = 2 * CUSHION_FRAMES;
+/// The most proposals that wait for the next turn.
+const MAX_WAITING: usize = 64;
+
+/// The planner's state, which lasts for one term.
+#[derive(Clone, Debug)]
+pub struct Planner {
+    /// Marks this term's operations; never 0.
+    author: u64,
+    random: Random,
+    proposals: VecDeque<Proposal>,
+    /// A song or a list was cut short, because its sender was gone or could not be reached.
+    has_lost_music: bool,
+    /// Until when a sender is known to be waiting to leave.
+    awaited_until: Option<Instant>,
+    /// The node whose songs are to replace those of senders that are gone.
+    replaced_by: Option<NodeId>,
+    notices: VecDeque<Notice>,
+}
+
+/// What the planner's node has to do or report.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Notice {
+    /// Listeners must not play these frames.
+    Hush(Range<FrameIndex>),
+    /// A user has skipped this node's live sound.
+    LiveSkipped,
+    /// This song has a new title.
+    Retitled(EntryId),
+    /// A warning for the user.
+    Warning(String),
+}
+
+/// The state of the leader's transmission.
+#[derive(Clone, Debug)]
+pub struct Air {
+    /// The next frame that the leader sends.
+    pub next: FrameIndex,
+    /// The first frame that no node has sent.
+    pub unsent: FrameIndex,
+    /// The frame that users are hearing.
+    pub heard: FrameIndex,
+    /// The frames that listeners have been told not to play.
+    pub hushed: Range<FrameIndex>,
+    /// No run is on air.
+    pub is_idle: bool,
+    /// The number of slots since the last frame was due.
+    pub silent_slots: u64,
+    /// The followers have had a heartbeat in this term, and may be covering by this plan.
+    pub is_announced: bool,
+    /// The leader is waiting to leave.
+    pub leaves: bool,
+    /// Live sound or an announcement may still come from this node, so the station must not end.
+    pub stays: bool,
+    /// This node has live sound.
+    pub has_live: bool,
+}
+
+/// The planner at work, with everything that it needs for one step.
+pub struct Planning<'a> {
+    planner: &'a mut Planner,
+    plan: &'a mut Plan,
+    copier: &'a Copier,
+    peers: Peers<'a>,
+    frames: &'a dyn Frames,
+    air: Air,
+}
+
+impl Planner {
+    /// The planner of a new term.
+    pub fn new(seed: u64) -> Planner {
+        let mut random = Random::new(seed);
+        Planner {
+            author: random.bits() | 1,
+            random,
+            proposals: VecDeque::new(),
+            has_lost_music: false,
+            awaited_until: None,
+            replaced_by: None,
+            notices: VecDeque::new(),
+        }
+    }
+
+    /// The number that marks this term's operations.
+    pub fn author(&self) -> u64 {
+        self.author
+    }
+
+    /// Whether some music was not played, because its sender was gone or could not be reached.
+    pub fn has_lost_music(&self, queue: &Queue) -> bool {
+        let left = queue.count_unavailable();
+        self.has_lost_music || left.sender_gone + left.no_copy > 0
+    }
+
+    /// Records that some was.
+    pub fn handle_lost_music(&mut self) {
+        self.has_lost_music = true;
+    }
+
+    /// Keeps a proposal for [`Planning::take_proposals`].
+    ///
+    /// # Errors
+    /// If too many are waiting.
+    pub fn handle_proposal(&mut self, proposal: Proposal) -> Result<(), ProposalError> {
+        if self.proposals.len() >= MAX_WAITING {
+            return Err(ProposalError::Busy);
+        }
+        self.proposals.push_back(proposal);
+        Ok(())
+    }
+
+    /// The next thing for the node to do or report.
+    pub fn poll_notice(&mut self) -> Option<Notice> {
+        self.notices.pop_front()
+    }
+
+    /// Starts a step of work on `plan`.
+    pub fn work<'a>(
+        &'a mut self,
+        plan: &'a mut Plan,
+        (copier, peers): (&'a Copier, Peers<'a>),
+        frames: &'a dyn Frames,
+        air: Air,
+    ) -> Planning<'a> {
+        Planning {
+            planner: self,
+            plan,
+            copier,
+            peers,
+            frames,
+            air,
+        }
+    }
+}
+
+impl Planning<'_> {
+    /// Applies an operation to the queue, under the next number.
+    pub fn apply(&mut self, op: Op) {
+        self.plan.apply(self.planner.author, op);
+    }
+
+    /// The first frame that may be changed. Nothing after the end of a run has been announced.
+    fn horizon(&self) -> FrameIndex {
+        let unsent = self.air.unsent;
+        if self.air.is_idle {
+            return unsent;
+        }
+        let run_end = self.plan.timeline.last_run().and_then(|run| run.end);
+        let horizon = unsent.plus(CUSHION_FRAMES);
+        run_end.map_or(horizon, |end| end.min(horizon)).max(unsent)
+    }
+
+    /// The timeline has changed from `index` on, so a run that was to end after that must end with the timeline.
+    fn mend_run(&mut self, index: FrameIndex) {
+        let run_end = self.plan.timeline.last_run().and_then(|run| run.end);
+        if run_end.is_some_and(|end| end > index) {
+            let end = known_end(self.plan, self.air.stays);
+            self.plan.timeline.set_run_end(end);
+        }
+    }
+
+    /// Schedules what is needed after an edit that was made at `horizon`.
+    fn finish_edit(&mut self, horizon: FrameIndex) {
+        self.extend(self.air.next);
+        if !self.plan.queue().is_paused() {
+            self.mend_run(horizon);
+        }
+    }
+}
+
+/// Where the station ends, if that is known. It does not end while its leader `stays`.
+pub fn known_end(plan: &Plan, stays: bool) -> Option<FrameIndex> {
+    plan.timeline
+        .closed_end()
+        .filter(|_| !stays && plan.is_exhausted())
+}

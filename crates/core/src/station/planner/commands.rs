@@ -1,0 +1,300 @@
+//! The effect of each command on the plan.
+//!
+//! A command takes effect at the horizon. Listeners are told at once not to play the frames before that, and fade out together. Users
+//! refer to what they hear, which was on air one buffer ago.
+
+use std::ops::Range;
+
+use super::schedule::is_queued;
+use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning};
+use crate::station::plan::{OnAir, Plan};
+use crate::station::queue::{Entry, EntryId, Op, RequestId, SharedEntry, Turn};
+use lanradio_wire::asset::Asset;
+use lanradio_wire::command::{Change, Outcome, Refusal};
+use lanradio_wire::{FrameIndex, TrackId};
+
+/// The frames that sound devices have already been given, and that cannot be hushed.
+const HUSHES_AFTER: u64 = 6;
+/// How far beyond the encoded part a seek may go, in frames. The encoder needs some seconds for these 15 minutes.
+const SEEKS_AHEAD: u64 = 45_000;
+
+/// What users hear at frame `heard`, and how many of its frames are over. After a skip or in a pause, it is what they will hear next.
+pub fn heard_song(
+    plan: &Plan,
+    heard: FrameIndex,
+    hushed: &Range<FrameIndex>,
+    next: FrameIndex,
+) -> Option<(OnAir, u64)> {
+    if plan.timeline.is_live() {
+        return Some((OnAir::Live, 0));
+    }
+    let is_hushed = heard.plus(HUSHES_AFTER) >= hushed.start && heard < hushed.end;
+    let heard = if is_hushed { hushed.end } else { heard };
+    let (song, frames) = plan
+        .awaited(next.plus(CUSHION_FRAMES))
+        .or_else(|| plan.music_at(heard))?;
+    Some((OnAir::Song(song), frames))
+}
+
+impl Planning<'_> {
+    /// Carries out the command with this number, and records its outcome in the queue.
+    pub fn carry_out(&mut self, number: u64, change: Change) -> Outcome {
+        let horizon = self.horizon();
+        let outcome = self.change(change);
+        self.finish_edit(horizon);
+        self.apply(Op::Receipt(RequestId::Command(number), outcome));
+        outcome
+    }
+
+    fn change(&mut self, change: Change) -> Outcome {
+        let (is_paused, is_live) = (self.plan.queue().is_paused(), self.plan.timeline.is_live());
+        let is_live_id = |id: TrackId| id == OnAir::Live.id();
+        match change {
+            Change::Announce {
+                voice,
+                owner,
+                frames,
+            } => self.announce(voice, owner, frames)?,
+            Change::Remove(voice) if self.plan.timeline.overlay().voice(voice).is_some() => {
+                self.cancel_voice(voice)
+            }
+            Change::Next(Some(id)) | Change::Remove(id) if is_live_id(id) => self.skip_live(),
+            Change::Next(None) if is_live => self.skip_live(),
+            Change::Previous
+            | Change::Play(_)
+            | Change::Seek(_)
+            | Change::SeekBy(_)
+            | Change::Pause
+            | Change::Toggle
+                if is_live =>
+            {
+                return Err(Refusal::Live);
+            }
+            Change::Next(None) => self.skip(self.heard()?.0),
+            Change::Next(Some(id)) => {
+                // If it is gone, somebody else has skipped it already.
+                if let Some(song) = self.plan.queue().resolve(id).map(|entry| entry.id) {
+                    self.skip(song);
+                }
+            }
+            Change::Previous => {
+                let (song, _) = self.heard()?;
+                let before = self
+                    .plan
+                    .queue()
+                    .before(song)
+                    .map_or(song, |before| before.id);
+                self.play(before.into())?;
+            }
+            Change::Play(id) => self.play(id)?,
+            Change::Seek(frame) => self.seek(|_| frame)?,
+            Change::SeekBy(by) => self.seek(|at| at.saturating_add_signed(by))?,
+            Change::Pause | Change::Toggle if !is_paused => self.pause(),
+            Change::Resume | Change::Toggle if is_paused => self.apply(Op::Pause(false)),
+            Change::Pause | Change::Resume | Change::Toggle => {}
+            Change::Remove(id) => self.remove(self.song(id)?.id),
+            Change::Move { song, before } => {
+                let before = before.map(|before| self.song(before)).transpose()?;
+                self.reorder(Op::Move(
+                    self.song(song)?.id,
+                    before.map(|before| before.id),
+                ));
+            }
+            Change::Clear => self.reorder(Op::Clear(self.coming_song())),
+            Change::Shuffle => {
+                let seed = self.planner.random.bits();
+                self.reorder(Op::Shuffle(seed));
+            }
+            Change::Repeat(repeat) => self.reorder(Op::Repeat(repeat)),
+        }
+        Ok(())
+    }
+
+    /// Applies an operation that may change what comes after the current song.
+    pub(super) fn reorder(&mut self, op: Op) {
+        self.unschedule();
+        self.apply(op);
+    }
+
+    pub(super) fn remove(&mut self, song: EntryId) {
+        self.skip(song);
+        self.reorder(Op::Remove(song));
+    }
+
+    fn song(&self, id: TrackId) -> Result<SharedEntry, Refusal> {
+        self.plan
+            .queue()
+            .resolve(id)
+            .filter(is_queued)
+            .cloned()
+            .ok_or(Refusal::NoSuchSong)
+    }
+
+    fn heard(&self) -> Result<(EntryId, u64), Refusal> {
+        let heard = heard_song(self.plan, self.air.heard, &self.air.hushed, self.air.next);
+        heard
+            .and_then(|(what, frames)| Some((what.song()?, frames)))
+            .ok_or(Refusal::NothingPlays)
+    }
+
+    /// The song that plays at the horizon, or with which a pause or live sound ends.
+    fn coming_song(&self) -> Option<EntryId> {
+        let awaited = match self.plan.timeline.is_live() {
+            true => self.plan.queue().cued(),
+            false => self.plan.awaited(self.air.next.plus(CUSHION_FRAMES)),
+        };
+        awaited
+            .or_else(|| self.plan.music_at(self.horizon()))
+            .map(|(song, _)| song)
+    }
+
+    /// Stops what is playing: it is hushed up to the horizon, and cut there.
+    fn stop_song(&mut self) {
+        if self.plan.timeline.is_live() {
+            return;
+        }
+        let (until, hushed) = (self.horizon(), &self.air.hushed);
+        let from = match self.air.heard.plus(HUSHES_AFTER) {
+            from if hushed.contains(&from) => hushed.start,
+            from => from.min(until),
+        };
+        // An announcement is in the same frames.
+        let mut voices = self.plan.timeline.overlay().voices_from(from);
+        let speaks = voices.any(|voice| voice.first.is_some_and(|first| first < until));
+        drop(voices);
+        if !self.air.is_idle && from != until && !speaks {
+            self.air.hushed = from..until;
+            self.planner.notices.push_back(Notice::Hush(from..until));
+        }
+        self.cut(until);
+    }
+
+    /// Skips a song, unless it is over by the horizon. Two users who skip the same song therefore skip only one.
+    fn skip(&mut self, song: EntryId) {
+        if self.coming_song() != Some(song) {
+            return;
+        }
+        self.stop_song();
+        self.apply(Op::Pass(song));
+        let queue = self.plan.queue();
+        if queue
+            .get(song)
+            .is_none_or(|entry| entry.turn == Turn::Fallback)
+        {
+            return;
+        }
+        // The next song is cued if a pause or a repetition must know it, or if it has to be waited for and so may be skipped in turn.
+        let is_cued = |next: &&SharedEntry| {
+            queue.is_paused() || queue.state().repeats_one || self.frames.end(next.encoding) == 0
+        };
+        let next = queue
+            .playable()
+            .find(|next| next.id != song)
+            .filter(is_cued);
+        if let Some(next) = next.map(|next| next.id) {
+            self.apply(Op::Pass(next)); // keeps unavailable entries ahead of the cursor
+            self.apply(Op::Cue(next, 0));
+        }
+    }
+
+    fn skip_live(&mut self) {
+        if std::mem::take(&mut self.air.has_live) {
+            self.switch_live(None);
+            self.planner.notices.push_back(Notice::LiveSkipped);
+        }
+    }
+
+    fn play(&mut self, id: TrackId) -> Outcome {
+        self.jump(&*self.song(id)?, 0)?;
+        if self.plan.queue().is_paused() {
+            self.apply(Op::Pause(false));
+        }
+        Ok(())
+    }
+
+    fn seek(&mut self, target: impl Fn(u64) -> u64) -> Outcome {
+        let (song, played) = self.heard()?;
+        let entry = self
+            .plan
+            .queue()
+            .get(song)
+            .cloned()
+            .ok_or(Refusal::NoSuchSong)?;
+        let encoded = self
+            .frames
+            .end(entry.encoding)
+            .saturating_sub(PLANNED_FRAMES);
+        let (frame, length) = match entry.expected_frames() {
+            Some(expected) => (
+                target(played),
+                entry.frames().unwrap_or(expected.max(encoded)),
+            ),
+            None => (target(played).min(encoded), u64::MAX), // a pipe cannot hurry
+        };
+        if frame >= length {
+            self.skip(song);
+            return Ok(());
+        }
+        if entry.frames().is_none() && frame > encoded + SEEKS_AHEAD {
+            return Err(Refusal::NotReady);
+        }
+        self.jump(&entry, frame)
+    }
+
+    /// Continues with this frame of a song, unless nobody has it. What is still to be encoded or copied is waited for.
+    fn jump(&mut self, entry: &Entry, frame: u64) -> Outcome {
+        let is_held = entry.packets.is_some() && self.frames.held_from(entry.encoding, frame) > 0;
+        let is_out_of_reach = match &entry.packets {
+            Some(_) => {
+                entry.is_encoded_by(self.peers.me) && frame < self.frames.end(entry.encoding)
+            }
+            None => self
+                .peers
+                .roster
+                .get(entry.owner)
+                .is_some_and(|owner| owner.fell_silent),
+        };
+        if !is_held && (is_out_of_reach || !self.may_arrive(entry, Asset::Audio(entry.encoding))) {
+            return Err(Refusal::NotHeld);
+        }
+        self.stop_song();
+        self.apply(Op::Cue(entry.id, frame));
+        Ok(())
+    }
+
+    /// Ends the run at the horizon. The song resumes with the first frame that was not heard.
+    fn pause(&mut self) {
+        let (horizon, hushed) = (self.horizon(), &self.air.hushed);
+        let unheard = self.air.heard.plus(HUSHES_AFTER);
+        let unheard = if hushed.contains(&unheard) {
+            hushed.end
+        } else {
+            unheard
+        }
+        .min(horizon);
+        if let Some((song, frame)) = self
+            .plan
+            .queue()
+            .cued()
+            .or_else(|| self.plan.music_at(unheard))
+        {
+            self.stop_song();
+            let sent = self
+                .plan
+                .timeline
+                .spans_from(unheard)
+                .filter(|span| span.first > unheard);
+            self.rewind(sent.cloned().collect::<Vec<_>>().iter());
+            self.apply(Op::Cue(song, frame));
+        }
+        if !self.air.is_idle {
+            let end = self
+                .plan
+                .timeline
+                .closed_end()
+                .map_or(horizon, |end| end.min(horizon));
+            self.plan.timeline.set_run_end(Some(end));
+        }
+        self.apply(Op::Pause(true));
+    }
+}

@@ -1,0 +1,263 @@
+//! Owners that are gone, and packets that nobody can copy.
+//!
+//! Nothing is removed for these reasons. The entries are marked and skipped, and play again when their owner or their packets return.
+//! Packets are given up only when the horizon forces it, because a node may still turn up with them. If a sender is waiting to leave, they
+//! are given up at once: they would hold back every watermark, and the sender would never learn that its own songs are safe.
+
+use super::schedule::is_held;
+use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning, known_end};
+use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry};
+use crate::station::timeline::Span;
+use lanradio_wire::FrameIndex;
+use lanradio_wire::asset::Asset;
+
+impl Planning<'_> {
+    /// Restores the songs whose packets have returned, and gives up on lost ones if a sender is waiting to leave.
+    pub fn review_losses(&mut self) {
+        for entry in self
+            .plan
+            .queue()
+            .encoded_ahead()
+            .cloned()
+            .collect::<Vec<_>>()
+        {
+            let held = self.frames.held_from(entry.encoding, 0);
+            if !entry.is_whole()
+                && entry
+                    .finished()
+                    .is_some_and(|finished| held >= finished.frames && held > 0)
+            {
+                self.apply(Op::Lose(entry.id, None));
+            } else if self.is_awaited() && entry.loss.is_none() {
+                let is_lost = |(asset, length): &(Asset, Option<u64>)| {
+                    length.is_none_or(|length| asset.held_from(0, self.frames) < length)
+                        && !self.may_arrive(&entry, *asset)
+                };
+                match entry.assets().find(is_lost) {
+                    Some((Asset::Audio(_), _)) => self.lose(&entry, held),
+                    Some(_) => self.apply(Op::Lose(entry.id, Some(Loss::Joints))),
+                    None => {}
+                }
+            }
+        }
+    }
+
+    /// Records which of the owners are gone, and which are back.
+    pub(super) fn review_owners(&mut self) {
+        let (queue, peers) = (self.plan.queue(), self.peers);
+        let back = queue
+            .state()
+            .gone
+            .iter()
+            .copied()
+            .find(|owner| peers.is_present(*owner));
+        let gone = queue
+            .awaited_owners()
+            .find(|owner| !peers.is_present(*owner));
+        if let Some(owner) = back {
+            self.apply(Op::Owner(owner, Presence::Present));
+        }
+        let Some(owner) = gone else { return };
+        let (was_adding, before) = (
+            self.plan.queue().presence(owner) == Presence::Adding,
+            self.plan.queue().count_unavailable(),
+        );
+        self.apply(Op::Owner(owner, Presence::Gone));
+        let count = self
+            .plan
+            .queue()
+            .count_unavailable()
+            .sender_gone
+            .saturating_sub(before.sender_gone);
+        self.planner.has_lost_music |= was_adding;
+        let what = match count {
+            0 => return,
+            1 => {
+                "1 song is unavailable until its sender returns: nobody has a copy of it".to_owned()
+            }
+            _ => format!(
+                "{count} songs are unavailable until their sender returns: nobody has a copy of them"
+            ),
+        };
+        self.planner.notices.push_back(Notice::Warning(what));
+    }
+
+    /// Passes over the `next` song of the queue or the fallback if its frames will never be here. Returns whether the queue has changed.
+    pub(super) fn skip_lost(&mut self, next: Option<(SharedEntry, u64)>) -> bool {
+        let Some((entry, from)) = next else {
+            return self.resume_abandoned();
+        };
+        if entry.frames().is_some_and(|frames| from >= frames) {
+            self.apply(Op::Pass(entry.id)); // it is shorter than it seemed when it was cued
+            return true;
+        }
+        let is_lost = entry.packets.is_some()
+            && !is_held(&entry, from, self.frames)
+            && !self.may_arrive(&entry, Asset::Audio(entry.encoding));
+        if is_lost {
+            self.lose(&entry, self.frames.end(entry.encoding));
+        }
+        is_lost
+    }
+
+    /// A user has jumped to a song that is now unavailable, and nothing follows it. What played before continues, rather than nothing.
+    fn resume_abandoned(&mut self) -> bool {
+        let (plan, queue) = (&*self.plan, self.plan.queue());
+        let end = queue.cued().and_then(|_| known_end(plan, self.air.stays));
+        let last = end.and_then(|end| plan.timeline.spans().back()?.position_at(end));
+        let can_resume = |(id, frame): &(_, u64)| {
+            queue.get(*id).is_some_and(|entry| {
+                queue.unavailable(entry).is_none()
+                    && is_held(entry, *frame, self.frames)
+                    && entry.frames().is_none_or(|end| *frame < end)
+            })
+        };
+        let resumed = last.filter(can_resume);
+        resumed
+            .map(|(id, frame)| self.apply(Op::Cue(id, frame)))
+            .is_some()
+    }
+
+    /// Closes the last span if its length is known, or if the rest of it is lost. Returns false if it stays open.
+    pub(super) fn close_last_span(&mut self, next: FrameIndex) -> bool {
+        let Some(span) = self
+            .plan
+            .timeline
+            .spans()
+            .back()
+            .filter(|last| last.frames.is_none())
+            .cloned()
+        else {
+            return true;
+        };
+        let Some((asset, from)) = span.packet_at(span.first) else {
+            self.plan.timeline.cut(span.first.max(self.horizon()));
+            return true;
+        };
+        let known = self.plan.entry_of(asset).and_then(|entry| entry.frames());
+        // What was on air stays where it was, even if its owner says that the song is shorter.
+        let (played, sent) = (
+            from + next.since(span.first),
+            from + self.air.next.since(span.first),
+        );
+        let length = known.map_or(asset.held_end(self.frames).max(played), |length| {
+            length.max(sent)
+        });
+        if known.is_none()
+            && (length > played.saturating_add(self.gives_up_ahead()) || self.may_continue(&span))
+        {
+            return false;
+        }
+        let end = span.first.plus(length.saturating_sub(from));
+        self.plan.timeline.cut(end);
+        if known.is_none() {
+            self.give_up(&span, end);
+        }
+        true
+    }
+
+    /// Cuts the scheduled song whose rest is soon due and is nowhere to be had.
+    pub(super) fn cut_lost(&mut self, next: FrameIndex) {
+        let ahead = self.gives_up_ahead();
+        let ready = self.plan.ready_end(next, ahead, self.frames);
+        let Some(span) = self
+            .plan
+            .timeline
+            .span_at(ready)
+            .filter(|_| ready < next.plus(ahead))
+        else {
+            return;
+        };
+        let Some(((asset, from), span_end)) = span.packet_at(span.first).zip(span.end()) else {
+            return;
+        };
+        // There may be more beyond a hole.
+        let held = span
+            .first
+            .plus(asset.held_end(self.frames).saturating_sub(from))
+            .max(ready);
+        let run = self.plan.timeline.last_run();
+        let is_announced =
+            self.air.is_announced && run.is_some_and(|run| run.end.is_none_or(|end| ready < end));
+        let earliest = next.max(self.air.unsent).plus(CUSHION_FRAMES);
+        let end = if is_announced {
+            held.max(earliest)
+        } else {
+            held
+        };
+        if end < span_end && !self.may_continue(span) {
+            let span = span.clone();
+            self.cut(end);
+            self.give_up(&span, end);
+            self.mend_run(end);
+        }
+    }
+
+    fn may_continue(&self, span: &Span) -> bool {
+        self.copier.may_continue(self.plan, self.peers, span)
+    }
+
+    pub(super) fn may_arrive(&self, entry: &Entry, asset: Asset) -> bool {
+        self.copier.may_arrive(self.plan, self.peers, entry, asset)
+    }
+
+    /// A span has been cut at `end` for want of packets. If the song is being encoded afresh, it continues from there.
+    fn give_up(&mut self, span: &Span, end: FrameIndex) {
+        let (Some(audio @ Asset::Audio(_)), Some((id, frame))) =
+            (span.asset(), span.position_at(end))
+        else {
+            return;
+        };
+        if let Some(entry) = self.plan.entry_of(audio).cloned() {
+            self.lose(&entry, frame);
+        }
+        let queue = self.plan.queue();
+        if self.plan.entry_of(audio).is_none()
+            && queue
+                .get(id)
+                .is_some_and(|entry| queue.unavailable(entry).is_none())
+        {
+            self.apply(Op::Cue(id, frame));
+        }
+    }
+
+    /// Nobody can copy the frames of an entry from `end` on.
+    fn lose(&mut self, entry: &Entry, end: u64) {
+        // Its sender was restarted, and can encode it again.
+        if !entry.is_encoded_by(entry.owner) && self.peers.is_present(entry.owner) {
+            return self.apply(Op::Update(
+                Entry {
+                    packets: None,
+                    ..entry.clone()
+                }
+                .into(),
+            ));
+        }
+        self.apply(Op::Lose(entry.id, Some(Loss::From(end))));
+        self.planner.has_lost_music |= end > 0;
+        let (rest, title) = (
+            if end > 0 { "the rest of " } else { "" },
+            &entry.label.title,
+        );
+        self.planner.notices.push_back(Notice::Warning(format!(
+            "{rest}\"{title}\" is lost: its sender is gone or cannot be reached, and nobody has a copy"
+        )));
+    }
+
+    fn is_awaited(&self) -> bool {
+        self.air.leaves
+            || self
+                .planner
+                .awaited_until
+                .is_some_and(|until| self.peers.now < until)
+    }
+
+    /// How many frames ahead lost packets are given up.
+    fn gives_up_ahead(&self) -> u64 {
+        if self.is_awaited() {
+            u64::MAX
+        } else {
+            PLANNED_FRAMES
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The effect of proposals on the plan, whether they come from another node or from the leader itself.
+
+use std::time::Duration;
+
+use super::{Notice, PLANNED_FRAMES, Planning};
+use crate::station::queue::{Entry, Op, Place, Presence, Proposal, RequestId, SharedEntry};
+use lanradio_wire::NodeId;
+
+/// How long a sender counts as waiting to leave after it has said so: three of its proposals.
+const AWAITED_FOR: Duration = Duration::from_millis(1_500);
+
+impl Planning<'_> {
+    /// Carries out the proposals that are waiting.
+    pub fn take_proposals(&mut self) {
+        while let Some(proposal) = self.planner.proposals.pop_front() {
+            self.take_proposal(proposal);
+        }
+        if let Some(owner) = self.planner.replaced_by.take().filter(|_| !self.air.leaves) {
+            self.replace_with(owner);
+        }
+    }
+
+    fn take_proposal(&mut self, proposal: Proposal) {
+        let Proposal {
+            node,
+            number,
+            ops,
+            is_adding,
+            leaves,
+            replaces,
+        } = proposal;
+        let request = number.map(|number| RequestId::Proposal(node, number));
+        if request.is_some_and(|request| self.plan.queue().receipt(request).is_some()) {
+            return;
+        }
+        let (horizon, before) = (
+            self.horizon(),
+            (self.plan.queue().stamp(), self.plan.timeline.revision()),
+        );
+        for op in ops {
+            match op {
+                Op::Add(ref entries, _)
+                    if entries
+                        .iter()
+                        .all(|entry| self.plan.queue().knows(entry.id)) => {}
+                Op::Add(_, Place::End) => self.apply(op),
+                Op::Add(..) => self.reorder(op),
+                Op::Update(entry) => self.update(node, entry),
+                Op::Remove(id) if self.plan.queue().get(id).is_some() => self.remove(id),
+                Op::Remove(id) if !self.plan.queue().knows(id) => self.apply(op),
+                _ => {}
+            }
+        }
+        let presence = if is_adding {
+            Presence::Adding
+        } else {
+            Presence::Present
+        };
+        if self.plan.queue().presence(node) != presence {
+            self.apply(Op::Owner(node, presence));
+        }
+        if self.plan.timeline.revision() != before.1 {
+            self.finish_edit(horizon);
+        }
+        if let Some(request) = request.filter(|_| self.plan.queue().stamp() != before.0) {
+            self.apply(Op::Receipt(request, Ok(())));
+        }
+        if leaves {
+            self.planner.awaited_until = Some(self.peers.now + AWAITED_FOR);
+        }
+        if replaces {
+            self.planner.replaced_by = Some(node);
+        }
+    }
+
+    /// Only its owner may change an entry. A restarted sender may take over the entries of an owner that is gone.
+    fn update(&mut self, node: NodeId, entry: SharedEntry) {
+        let Some(known) = self
+            .plan
+            .queue()
+            .get(entry.id)
+            .filter(|known| !known.agrees_with(&entry))
+        else {
+            return;
+        };
+        if entry.owner != node || known.owner != node && self.peers.is_present(known.owner) {
+            return;
+        }
+        self.planner.has_lost_music &= known.owner == node; // a restarted sender continues its list
+        let (old, new) = (&known.label, &entry.label);
+        if (&old.title, &old.artist) != (&new.title, &new.artist) {
+            self.plan
+                .timeline
+                .retitle(entry.id, &new.title, &new.artist);
+            self.planner.notices.push_back(Notice::Retitled(entry.id));
+        }
+        self.apply(Op::Update(entry));
+    }
+
+    /// Removes the songs of senders that are gone, as soon as one of `owner`'s can play in their place.
+    fn replace_with(&mut self, owner: NodeId) {
+        let horizon = self.horizon();
+        let mut gone = self.plan.owners(self.air.unsent);
+        gone.retain(|other| !self.peers.is_present(*other));
+        let can_begin = |entry: &Entry| {
+            let enough = entry.frames().unwrap_or(u64::MAX).min(PLANNED_FRAMES);
+            entry.owner == owner && enough > 0 && self.frames.held_from(entry.encoding, 0) >= enough
+        };
+        let mut encoded = self
+            .plan
+            .scheduled(horizon)
+            .chain(self.plan.queue().encoded_ahead());
+        if gone.is_empty() || !encoded.any(|entry| can_begin(entry)) {
+            return;
+        }
+        drop(encoded);
+        let is_gone = |id| {
+            self.plan
+                .queue()
+                .get(id)
+                .is_some_and(|entry| gone.contains(&entry.owner))
+        };
+        let first = self
+            .plan
+            .timeline
+            .spans_from(horizon)
+            .find(|span| span.entry().is_some_and(is_gone));
+        if let Some(first) = first.map(|span| span.first.max(horizon)) {
+            self.cut(first);
+        }
+        gone.into_iter()
+            .for_each(|owner| self.apply(Op::Evict(owner)));
+        self.finish_edit(horizon);
+    }
+}

@@ -1,0 +1,153 @@
+//! Scheduling of announcements.
+//!
+//! An announcement starts as soon as the leader holds it and the previous one has ended. That of a microphone starts when its first frame
+//! is here, and stays a second behind, in which it is copied. If nothing more arrives, it ends by itself.
+
+use super::{CUSHION_FRAMES, PLANNED_FRAMES, Planning};
+use crate::station::mix::{ATTACK, HOLD, MAX_VOICE_FRAMES, MAX_VOICES, Voice};
+use crate::station::timeline::KEPT_FRAMES;
+use lanradio_wire::asset::Asset;
+use lanradio_wire::command::{Outcome, Refusal};
+use lanradio_wire::{FrameIndex, NodeId, TrackId};
+
+/// The frames of notice before a voice, in which sound devices are opened and amplifiers wake up.
+const LEAD_IN: u64 = 50;
+/// Music that ends within this many frames is followed by silence, before the end of the run would have to be announced.
+const CARRIES_AHEAD: u64 = CUSHION_FRAMES + 5;
+
+impl Planning<'_> {
+    /// Gives the next voice its place, and makes sure that there are frames to carry it.
+    pub fn schedule_voices(&mut self) {
+        let next = self.air.next;
+        self.plan
+            .timeline
+            .change_overlay(|overlay| overlay.prune(next.minus(KEPT_FRAMES)));
+        let voices = &self.plan.timeline.overlay().voices;
+        let free = voices
+            .iter()
+            .filter_map(Voice::end)
+            .max()
+            .map(|end| end.plus(HOLD));
+        if let Some(Voice {
+            id,
+            owner,
+            frames,
+            first,
+        }) = voices.iter().find(|voice| voice.end().is_none()).copied()
+        {
+            if let Some(first) = first {
+                if next.since(first) >= (self.frames.end(id) + CUSHION_FRAMES).min(MAX_VOICE_FRAMES)
+                {
+                    self.end_voice(id, 0);
+                }
+            } else if self.frames.held_from(id, 0) >= frames.unwrap_or(1) {
+                let first = Some(self.horizon().plus(ATTACK).max(next.plus(LEAD_IN))).max(free);
+                self.change_voice(id, |voice| voice.first = first);
+            } else if !self
+                .copier
+                .may_voice_arrive(self.plan, self.peers, Asset::Audio(id), owner)
+            {
+                self.remove_voice(id);
+            }
+        }
+        self.carry_voices();
+    }
+
+    /// Accepts an announcement, or learns its length.
+    pub(super) fn announce(&mut self, id: TrackId, owner: NodeId, frames: Option<u64>) -> Outcome {
+        let overlay = self.plan.timeline.overlay();
+        match (overlay.voice(id), frames) {
+            (Some(Voice { frames: None, .. }), Some(frames)) => self.end_voice(id, frames),
+            (Some(_), _) => {}
+            (None, _) if overlay.voices_from(self.air.next).count() >= MAX_VOICES => {
+                return Err(Refusal::TooManyVoices);
+            }
+            (None, _) => self.plan.timeline.change_overlay(|overlay| {
+                let frames = frames.map(|frames| frames.min(MAX_VOICE_FRAMES));
+                overlay.voices.push(Voice {
+                    id,
+                    owner,
+                    frames,
+                    first: None,
+                });
+                true
+            }),
+        }
+        Ok(())
+    }
+
+    /// Removes an announcement. If the music has begun to fade for it by the horizon, it ends there instead.
+    pub(super) fn cancel_voice(&mut self, id: TrackId) {
+        let horizon = self.horizon();
+        match self
+            .plan
+            .timeline
+            .overlay()
+            .voice(id)
+            .and_then(|voice| voice.first)
+        {
+            Some(first) if first < horizon.plus(ATTACK) => self.change_voice(id, |voice| {
+                voice.frames = Some(horizon.since(first).min(voice.frames.unwrap_or(u64::MAX)));
+            }),
+            _ => self.remove_voice(id),
+        }
+    }
+
+    /// Where the music ends, pauses or stalls under a voice, silence takes its place.
+    fn carry_voices(&mut self) {
+        let next = self.air.next;
+        if !self.speaks_from(next) {
+            return;
+        }
+        self.extend(next);
+        // A hole before the horizon may still be filled.
+        let (from, needed) = match self.air.is_idle {
+            true => (next, PLANNED_FRAMES),
+            false => (self.horizon(), CARRIES_AHEAD),
+        };
+        let ready = self.plan.ready_end(from, needed, self.frames);
+        if ready < next.plus(needed) && self.speaks_from(ready) {
+            self.interrupt(ready, 0);
+            self.plan
+                .timeline
+                .append_silence(ready.plus(PLANNED_FRAMES));
+            self.mend_run(next.plus(CUSHION_FRAMES - 1));
+        }
+    }
+
+    fn speaks_from(&self, index: FrameIndex) -> bool {
+        self.plan
+            .timeline
+            .overlay()
+            .voices_from(index)
+            .any(|voice| voice.first.is_some())
+    }
+
+    /// Sets a voice's length to `frames`, or to as many as have been on air.
+    fn end_voice(&mut self, id: TrackId, frames: u64) {
+        let next = self.horizon().minus(HOLD).max(self.air.next);
+        self.change_voice(id, |voice| {
+            let spoken = voice.first.map_or(0, |first| next.since(first));
+            voice.frames = Some(frames.min(MAX_VOICE_FRAMES).max(spoken));
+        });
+    }
+
+    fn change_voice(&mut self, id: TrackId, change: impl FnOnce(&mut Voice)) {
+        let timeline = &mut self.plan.timeline;
+        timeline.change_overlay(|overlay| {
+            overlay
+                .voices
+                .iter_mut()
+                .find(|voice| voice.id == id)
+                .map(change)
+                .is_some()
+        });
+    }
+
+    fn remove_voice(&mut self, id: TrackId) {
+        self.plan.timeline.change_overlay(|overlay| {
+            overlay.voices.retain(|voice| voice.id != id);
+            true
+        });
+    }
+}

@@ -1,0 +1,285 @@
+//! The effect of each operation.
+//!
+//! Every operation is total: one that names an unknown entry changes nothing, except that a removal is remembered.
+
+use super::lane::{Key, Lane};
+use super::order::{cursor_key, start};
+use super::{
+    Cursor, Entry, EntryId, Laps, MAX_ENTRIES, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op, Place,
+    Presence, Queue, RequestId, SharedEntry, Tombstone, Turn,
+};
+use crate::station::random::Random;
+use lanradio_wire::NodeId;
+use lanradio_wire::command::{Outcome, Repeat};
+
+impl Queue {
+    /// Applies an operation, and logs it under the next number. `author` identifies the leader's term; see [`Stamp`](super::Stamp).
+    pub fn apply(&mut self, author: u64, mut op: Op) {
+        let number = self.stamp().number.saturating_add(1);
+        match &mut op {
+            Op::Add(entries, place) => self.add(entries, *place, number),
+            Op::Update(entry) => self.update(entry),
+            Op::Remove(id) => self.remove(*id, true),
+            Op::Retire(id) => self.remove(*id, false),
+            Op::Clear(kept) => self.clear(*kept),
+            Op::Evict(owner) => self.remove_where(|_, entry| entry.owner == *owner),
+            Op::Move(id, before) => self.move_before(*id, *before),
+            Op::Shuffle(seed) => self.shuffle(*seed),
+            Op::Repeat(repeat) => self.set_repeat(*repeat, number),
+            Op::Pause(is_paused) => self.state.is_paused = *is_paused,
+            Op::Cue(id, frame) => self.cue(*id, (*frame).min(MAX_FRAMES)),
+            Op::Pass(id) => self.pass(*id),
+            Op::Lose(id, loss) => self.lane_of(*id).0.update(*id, |entry| {
+                entry.loss = loss.filter(|_| entry.packets.is_some());
+                entry.loss = entry.loss.filter(|_| entry.is_valid());
+            }),
+            Op::Owner(owner, presence) => self.set_presence(*owner, *presence),
+            Op::Receipt(request, outcome) => self.record(*request, *outcome),
+        }
+        let Queue {
+            main,
+            fallback,
+            state,
+            ..
+        } = self;
+        (state.gone).retain(|owner| main.awaits(*owner) || fallback.awaits(*owner));
+        self.log.push(author, op);
+    }
+
+    /// The entries are stamped in place, so that the log shares them with the queue.
+    fn add(&mut self, entries: &mut [SharedEntry], mut place: Place, number: u64) {
+        for entry in entries {
+            if self.knows(entry.id) || self.len() >= MAX_ENTRIES {
+                continue;
+            }
+            if entry.list.is_some()
+                && self.state.cleared.contains(&entry.owner)
+                && entry.turn != Turn::Fallback
+            {
+                self.tombstones.push(Tombstone::of(entry, true));
+                continue;
+            }
+            if entry.added != number {
+                entry.make_mut().added = number;
+            }
+            if entry.turn == Turn::Fallback {
+                self.fallback.insert_after(Key::MAX, entry.clone());
+                continue;
+            }
+            if entry.turn == Turn::Looped && !self.is_looped() {
+                self.state.spent = self.passed().map(|entry| entry.id).collect();
+                let includes_earlier = false;
+                self.state.laps = Some(Laps {
+                    since: number,
+                    includes_earlier,
+                });
+            }
+            let after = self.place(place, entry);
+            self.main.insert_after(after, entry.clone());
+            match place {
+                Place::End if self.is_guest(entry) => self.state.last_guest = Some(entry.id),
+                Place::End => {}
+                _ => place = Place::After(entry.id),
+            }
+        }
+    }
+
+    /// The key after which a new entry goes.
+    fn place(&self, place: Place, entry: &Entry) -> Key {
+        let cursor = cursor_key(&self.main, self.state.cursor);
+        let after = match place {
+            Place::Next => Some(cursor),
+            Place::Before(id) => self.main.key(id).map(|key| key - 1),
+            Place::After(id) => self.main.key(id),
+            Place::End => None,
+        };
+        match (after, self.is_looped()) {
+            (Some(after), true) => after,
+            // Among the played entries it would never be heard.
+            (Some(after), false) => after.max(cursor),
+            (None, _) if self.is_guest(entry) => self.place_of_guest(),
+            (None, _) => Key::MAX,
+        }
+    }
+
+    fn update(&mut self, new: &Entry) {
+        self.lane_of(new.id).0.update(new.id, |entry| {
+            let is_same_encoding = entry.encoding == new.encoding && new.packets.is_some();
+            *entry = Entry {
+                list: entry.list,
+                turn: entry.turn,
+                added: entry.added,
+                loss: entry.loss.filter(|_| is_same_encoding),
+                ..new.clone()
+            };
+        });
+    }
+
+    fn remove(&mut self, id: EntryId, was_removed: bool) {
+        if self.state.repeats_one && self.state.cursor.entry() == Some(id) {
+            let next = self
+                .playable()
+                .map(|entry| entry.id)
+                .find(|next| *next != id);
+            match next {
+                Some(next) => self.cue(next, 0),
+                None => self.state.repeats_one = false,
+            }
+        }
+        self.release_cursor(id);
+        self.state.spent.remove(&id);
+        match self.lane_of(id).0.remove(id) {
+            Some(entry) => self.tombstones.push(Tombstone::of(&entry, was_removed)),
+            None if was_removed => self.tombstones.push(Tombstone::of_unknown(id)),
+            None => {}
+        }
+    }
+
+    /// Moves a cursor that refers to this entry to the position before it.
+    fn release_cursor(&mut self, id: EntryId) {
+        let (lane, cursor) = self.lane_of(id);
+        if cursor.entry() == Some(id) {
+            let before = lane.range(..cursor_key(lane, *cursor)).next_back();
+            *cursor = before.map_or(Cursor::Start, |before| Cursor::After(before.id));
+        }
+    }
+
+    fn clear(&mut self, kept: Option<EntryId>) {
+        self.state.cleared = self.state.adding.clone();
+        self.remove_where(|queue, entry| {
+            Some(entry.id) != kept && entry.turn != Turn::Fallback && queue.is_upcoming(entry.id)
+        });
+    }
+
+    fn remove_where(&mut self, goes: impl Fn(&Queue, &Entry) -> bool) {
+        let all = self.entries().chain(self.fallback_entries());
+        let gone: Vec<EntryId> = all
+            .filter(|entry| goes(self, entry))
+            .map(|entry| entry.id)
+            .collect();
+        gone.into_iter().for_each(|id| self.remove(id, true));
+    }
+
+    fn move_before(&mut self, id: EntryId, before: Option<EntryId>) {
+        let is_known = before.is_none_or(|before| before != id && self.main.key(before).is_some());
+        let Some(key) = self.main.key(id).filter(|_| is_known) else {
+            return;
+        };
+        let cursor = cursor_key(&self.main, self.state.cursor);
+        let after = before.and_then(|before| self.main.key(before));
+        let mut after = after.map_or(Key::MAX, |before| before - 1);
+        if !self.is_looped() && key > cursor {
+            after = after.max(cursor);
+        }
+        if let Some(entry) = self.main.remove(id) {
+            self.main.insert_after(after, entry);
+        }
+    }
+
+    fn shuffle(&mut self, seed: u64) {
+        let cursor = cursor_key(&self.main, self.state.cursor);
+        // In a loop, all others come after the entry at the cursor.
+        let fixed = if self.is_looped() { cursor } else { 0 };
+        let mut entries: Vec<_> = self.main.range(fixed..=cursor).cloned().collect();
+        let first = entries.len();
+        entries.extend(
+            self.main
+                .range(..fixed)
+                .chain(self.main.range(cursor + 1..))
+                .cloned(),
+        );
+        Random::new(seed).shuffle(&mut entries[first..]);
+        self.main = Lane::of(entries);
+    }
+
+    fn set_repeat(&mut self, repeat: Repeat, number: u64) {
+        self.state.repeats_one = repeat == Repeat::One;
+        match repeat {
+            Repeat::All if !self.is_looped() => {
+                let includes_earlier = true;
+                self.state.laps = Some(Laps {
+                    since: number,
+                    includes_earlier,
+                });
+            }
+            Repeat::Off => {
+                // Without a loop, only the cursor says what has been played.
+                for id in std::mem::take(&mut self.state.spent) {
+                    let is_ahead =
+                        self.main.key(id) > Some(cursor_key(&self.main, self.state.cursor));
+                    if is_ahead && let Some(entry) = self.main.remove(id) {
+                        self.main.insert_after(0, entry);
+                        if self.state.cursor == Cursor::Start {
+                            self.state.cursor = Cursor::After(id);
+                        }
+                    }
+                }
+                self.state.laps = None;
+            }
+            Repeat::All | Repeat::One => {}
+        }
+    }
+
+    fn cue(&mut self, id: EntryId, frame: u64) {
+        if self.get(id).is_some() {
+            self.state.spent.remove(&id);
+            *self.lane_of(id).1 = Cursor::At(id, frame);
+        }
+    }
+
+    fn pass(&mut self, id: EntryId) {
+        let Some(entry) = self.get(id) else { return };
+        if self.is_guest(entry) {
+            self.state.spent.insert(id);
+        }
+        // Unavailable entries that are skipped must stay ahead of the cursor, or they would count as played.
+        let first = start(&self.main, self.state.cursor);
+        if !self.is_looped()
+            && let Some(key) = self.main.key(id).filter(|key| *key > first)
+            && self.main.range(first..key).next().is_some()
+            && let Some(entry) = self.main.remove(id)
+        {
+            self.main.insert_after(first.saturating_sub(1), entry);
+        }
+        *self.lane_of(id).1 = Cursor::After(id);
+    }
+
+    fn set_presence(&mut self, owner: NodeId, presence: Presence) {
+        let state = &mut self.state;
+        if presence != Presence::Adding {
+            state.adding.remove(&owner);
+            state.cleared.remove(&owner);
+        } else if state.adding.len() < MAX_OWNERS {
+            state.adding.insert(owner);
+        }
+        match presence {
+            Presence::Gone => state.gone.insert(owner),
+            Presence::Adding | Presence::Present => state.gone.remove(&owner),
+        };
+    }
+
+    fn record(&mut self, request: RequestId, outcome: Outcome) {
+        let state = &mut self.state;
+        match request {
+            RequestId::Command(number) => state.commands.push_back((number, outcome)),
+            RequestId::Proposal(node, number) => {
+                state.proposals.retain(|(other, _)| *other != node);
+                state.proposals.push_back((node, number));
+            }
+        }
+        state
+            .commands
+            .drain(..state.commands.len().saturating_sub(MAX_RECEIPTS));
+        state
+            .proposals
+            .drain(..state.proposals.len().saturating_sub(MAX_RECEIPTS));
+    }
+
+    /// The lane that has this entry, or else the main one, with its cursor.
+    fn lane_of(&mut self, id: EntryId) -> (&mut Lane, &mut Cursor) {
+        match self.fallback.key(id) {
+            Some(_) => (&mut self.fallback, &mut self.state.fallback_cursor),
+            None => (&mut self.main, &mut self.state.cursor),
+        }
+    }
+}

@@ -1,0 +1,314 @@
+//! One place in the queue, and the three ids that belong to it.
+//!
+//! | id | names | lasts |
+//! |---|---|---|
+//! | [`SourceId`] | a file on one computer | across restarts of its sender |
+//! | [`EntryId`] | a place in the queue | until the entry is removed |
+//! | an encoding id (`TrackId`) | one set of packets | until the packets are discarded |
+
+use std::fmt;
+use std::num::NonZeroU16;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use lanradio_wire::apart::BEGINNING_FRAMES;
+use lanradio_wire::asset::{Asset, Joint};
+use lanradio_wire::control::MAX_TEXT_BYTES;
+use lanradio_wire::cover::Cover;
+use lanradio_wire::{NodeId, TrackId, clip};
+
+/// The longest song, in frames: more than two years.
+pub const MAX_FRAMES: u64 = 1 << 32;
+
+/// Names a place in the queue. It is the API's `id`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct EntryId(pub [u8; 16]);
+
+impl fmt::Display for EntryId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        TrackId::from(*self).fmt(f)
+    }
+}
+
+/// Commands and released nodes have only one type of id.
+impl From<EntryId> for TrackId {
+    fn from(id: EntryId) -> TrackId {
+        TrackId(id.0)
+    }
+}
+
+/// Names a file. The low 40 bits are a hash of its computer and path, and the others a hash of its size and modification time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SourceId(pub u64);
+
+impl SourceId {
+    const LOCATION_BITS: u32 = 40;
+
+    /// Combines the two hashes.
+    pub fn new(location: u64, state: u64) -> SourceId {
+        SourceId(state << SourceId::LOCATION_BITS | SourceId(location).location())
+    }
+
+    /// The part that stays the same when the file is changed.
+    pub fn location(self) -> u64 {
+        self.0 & ((1 << SourceId::LOCATION_BITS) - 1)
+    }
+}
+
+/// Names the songs of one `send` or `add` command. A restarted sender continues the list of its previous run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ListId(pub u64);
+
+/// How often a song's sender wants it to play.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Turn {
+    /// Once, even if the queue is a loop.
+    Once,
+    /// On every lap. Adding such a song turns the queue into a loop.
+    Looped,
+    /// Whenever the queue has nothing to play.
+    Fallback,
+}
+
+/// What users see of a song.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Label {
+    /// The title, or the file's name.
+    pub title: Box<str>,
+    /// May be empty.
+    pub artist: Box<str>,
+    /// May be empty.
+    pub album: Box<str>,
+    /// The artwork.
+    pub cover: Option<Cover>,
+    /// The length according to the file, in frames; 0 if it is unknown.
+    pub expected_frames: u64,
+}
+
+impl Label {
+    /// A label with only a title and an artist.
+    pub fn new(title: &str, artist: &str) -> Label {
+        Label {
+            title: title.into(),
+            artist: artist.into(),
+            ..Label::default()
+        }
+    }
+
+    /// This label, cut to the protocol's limits.
+    pub fn clipped(&self) -> Label {
+        let text = |text: &str| clip(text, MAX_TEXT_BYTES).into();
+        Label {
+            title: text(&self.title),
+            artist: text(&self.artist),
+            album: text(&self.album),
+            cover: self.cover.filter(Cover::is_possible),
+            expected_frames: self.expected_frames.min(MAX_FRAMES),
+        }
+    }
+
+    fn is_valid(&self) -> bool {
+        let texts = [&self.title, &self.artist, &self.album];
+        texts.iter().all(|text| text.len() <= MAX_TEXT_BYTES)
+            && self.cover.as_ref().is_none_or(Cover::is_possible)
+            && self.expected_frames <= MAX_FRAMES
+    }
+}
+
+/// The length and hash of a finished encoding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finished {
+    /// The number of frames.
+    pub frames: u64,
+    /// BLAKE3 over all of them.
+    pub hash: [u8; 32],
+}
+
+/// What an encoder has produced so far.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Packets {
+    /// The node that encoded them.
+    pub encoder: NodeId,
+    /// None while more frames may come.
+    pub finished: Option<Finished>,
+    /// The encoding that this one continues without a gap. If set, there is a [`Joint::Beginning`].
+    pub follows: Option<TrackId>,
+    /// There is a [`Joint::Ending`].
+    pub has_ending: bool,
+    /// The encoding that a [`Joint::Lap`] leads into, and the joint's length.
+    pub lap: Option<(TrackId, NonZeroU16)>,
+}
+
+impl Packets {
+    /// An encoding that has just begun.
+    pub fn begun_by(encoder: NodeId) -> Packets {
+        Packets {
+            encoder,
+            finished: None,
+            follows: None,
+            has_ending: false,
+            lap: None,
+        }
+    }
+}
+
+/// The part of an entry that nobody can copy, as found by the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Loss {
+    /// The frames from this one on.
+    From(u64),
+    /// Only the joints.
+    Joints,
+}
+
+/// A song in the queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    /// Its place in the queue.
+    pub id: EntryId,
+    /// The node that has the file, and encodes it when its turn is near.
+    pub owner: NodeId,
+    /// None for a song that was added on its own, such as an upload.
+    pub list: Option<ListId>,
+    /// None if a restarted sender is not to recognise it.
+    pub source: Option<SourceId>,
+    /// How often it plays.
+    pub turn: Turn,
+    /// What users see.
+    pub label: Label,
+    /// The id of its packets. The first encoding has the same bytes as `id`, because released nodes know only one id for both.
+    pub encoding: TrackId,
+    /// None while nothing is encoded.
+    pub packets: Option<Box<Packets>>,
+    /// The owner cannot open the file at the moment.
+    pub is_missing: bool,
+    /// What nobody can copy of the current encoding.
+    pub loss: Option<Loss>,
+    /// The number of the operation that added it.
+    pub added: u64,
+}
+
+impl Entry {
+    /// A song that is not encoded yet.
+    pub fn new(id: EntryId, owner: NodeId, turn: Turn, label: &Label) -> Entry {
+        Entry {
+            id,
+            owner,
+            list: None,
+            source: None,
+            turn,
+            label: label.clipped(),
+            encoding: id.into(),
+            packets: None,
+            is_missing: false,
+            loss: None,
+            added: 0,
+        }
+    }
+
+    /// The length and hash of the encoding, once it is finished.
+    pub fn finished(&self) -> Option<Finished> {
+        self.packets.as_ref()?.finished
+    }
+
+    /// The number of frames that can be played, once that is known.
+    pub fn frames(&self) -> Option<u64> {
+        match self.loss {
+            Some(Loss::From(end)) => Some(end),
+            _ => self.finished().map(|finished| finished.frames),
+        }
+    }
+
+    /// The length to show: [`Entry::frames`], or until then what the file says.
+    pub fn expected_frames(&self) -> Option<u64> {
+        let expected = Some(self.label.expected_frames).filter(|frames| *frames > 0);
+        self.frames().filter(|frames| *frames > 0).or(expected)
+    }
+
+    /// Whether it is encoded to its end, and none of its frames is lost.
+    pub fn is_whole(&self) -> bool {
+        self.finished().is_some() && !matches!(self.loss, Some(Loss::From(_)))
+    }
+
+    /// Whether `node` has produced the current packets.
+    pub fn is_encoded_by(&self, node: NodeId) -> bool {
+        (self.packets.as_ref()).is_some_and(|packets| packets.encoder == node)
+    }
+
+    /// Whether an [`Op::Update`](super::Op::Update) with `other` would change nothing.
+    pub fn agrees_with(&self, other: &Entry) -> bool {
+        (self.owner, self.source, self.encoding, self.is_missing)
+            == (other.owner, other.source, other.encoding, other.is_missing)
+            && (&self.label, &self.packets) == (&other.label, &other.packets)
+    }
+
+    /// The assets that make up a full copy, each with its length if that is known.
+    pub fn assets(&self) -> impl Iterator<Item = (Asset, Option<u64>)> + use<> {
+        let packets = self.packets.as_ref().filter(|_| self.loss.is_none());
+        let joints = packets.map_or([None; 3], |packets| {
+            let lap = packets.lap.map(|(_, frames)| u64::from(frames.get()));
+            [
+                packets
+                    .follows
+                    .map(|_| (Joint::Beginning, BEGINNING_FRAMES)),
+                // An ending is copied in one response, so its first frame stands for all of it.
+                packets.has_ending.then_some((Joint::Ending, 1)),
+                lap.map(|frames| (Joint::Lap, frames)),
+            ]
+        });
+        let id = self.encoding;
+        let joints = joints.into_iter().flatten();
+        let joints = joints.map(move |(joint, frames)| (Asset::Joint(id, joint), Some(frames)));
+        [(Asset::Audio(id), self.frames())]
+            .into_iter()
+            .chain(joints)
+    }
+
+    /// Whether an entry that came from the network is within the protocol's limits.
+    pub fn is_valid(&self) -> bool {
+        let frames = self.finished().map(|finished| finished.frames);
+        self.label.is_valid() && frames.max(self.frames()) <= Some(MAX_FRAMES)
+    }
+}
+
+/// An entry that the queue, its log and its snapshots share. Cloning it copies only a pointer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SharedEntry(Arc<Entry>);
+
+impl SharedEntry {
+    pub(super) fn make_mut(&mut self) -> &mut Entry {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+impl From<Entry> for SharedEntry {
+    fn from(entry: Entry) -> SharedEntry {
+        SharedEntry(Arc::new(entry))
+    }
+}
+
+impl Deref for SharedEntry {
+    type Target = Entry;
+
+    fn deref(&self) -> &Entry {
+        &self.0
+    }
+}
+
+impl Serialize for SharedEntry {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Entry::serialize(self, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for SharedEntry {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<SharedEntry, D::Error> {
+        let entry = Entry::deserialize(deserializer)?;
+        match entry.is_valid() {
+            true => Ok(entry.into()),
+            false => Err(serde::de::Error::custom("entry out of range")),
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The edits that a node must propose again when it finds that the leader's queue comes from another history.
+//!
+//! This happens when a partition heals, and when a new leader lacks the last operations of the old one. Comparing states instead of
+//! logs lets any node that holds an edit rescue it, however it came by the edit, and makes it harmless for several nodes to do so.
+
+use super::{Entry, EntryId, Place, Queue, SharedEntry, Turn};
+
+impl Queue {
+    /// The entries of this queue that `other` has never had and that are still to be heard, each with its place. `is_on_air` names those
+    /// that have been scheduled and are not over.
+    pub fn additions_missing_from(
+        &self,
+        other: &Queue,
+        is_on_air: impl Fn(EntryId) -> bool,
+    ) -> Vec<(SharedEntry, Place)> {
+        let (mut additions, mut place) = (Vec::new(), Place::End);
+        // A queue that has passed through a released leader knows an entry by the id of its encoding.
+        let is_known =
+            |entry: &Entry| other.knows(entry.id) || other.by_encoding(entry.encoding).is_some();
+        for entry in self.entries().rev() {
+            if is_known(entry) {
+                // A guest goes wherever guests go: its neighbour here may be a whole lap away there.
+                place = if other.is_upcoming(entry.id) {
+                    Place::Before(entry.id)
+                } else {
+                    place
+                };
+            } else if self.is_upcoming(entry.id) || is_on_air(entry.id) {
+                // Whether it repeats must not depend on when it is added.
+                let turn = match self.repeats(entry) {
+                    true if other.is_looped() => Turn::Looped,
+                    true => entry.turn,
+                    false => Turn::Once,
+                };
+                let is_guest = other.is_looped() && turn == Turn::Once;
+                let entry = match turn == entry.turn {
+                    true => entry.clone(),
+                    false => Entry {
+                        turn,
+                        ..Entry::clone(entry)
+                    }
+                    .into(),
+                };
+                additions.push((entry, if is_guest { Place::End } else { place }));
+            }
+        }
+        additions.reverse();
+        let fallback = self.fallback_entries().filter(|entry| !is_known(entry));
+        additions.extend(fallback.map(|entry| (entry.clone(), Place::End)));
+        additions
+    }
+
+    /// The entries that were removed from this queue and not from `other`, which may yet be given them by a node that missed the removal.
+    pub fn removals_missing_from(&self, other: &Queue) -> Vec<EntryId> {
+        let removed = self.tombstones().filter(|tombstone| tombstone.was_removed);
+        removed
+            .map(|tombstone| tombstone.id)
+            .filter(|id| !other.has_dropped(*id))
+            .collect()
+    }
+}

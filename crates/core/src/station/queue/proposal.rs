@@ -1,0 +1,69 @@
+//! Proposals: the operations that a node asks the leader to apply.
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use super::op::Op;
+use lanradio_wire::NodeId;
+
+/// The most entries that a node puts into one proposal.
+pub const MAX_PROPOSED: usize = 500;
+
+/// A batch of operations from one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Proposal {
+    /// The node that proposes them.
+    pub node: NodeId,
+    /// Rises with each of its proposals, so that a late one cannot undo a newer one. Released nodes do not number theirs.
+    pub number: Option<u64>,
+    /// Only [`Op::Add`], [`Op::Update`] and [`Op::Remove`].
+    pub ops: Vec<Op>,
+    /// The node will add more.
+    pub is_adding: bool,
+    /// The node is waiting to leave until others hold its songs.
+    pub leaves: bool,
+    /// Its songs replace those of senders that are gone.
+    pub replaces: bool,
+}
+
+/// Why a proposal is refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum ProposalError {
+    /// It cannot be parsed, is out of range, or has operations that only the leader may use.
+    #[error("malformed submission of {0} bytes")]
+    Malformed(usize),
+    /// This node does not lead, or is about to leave.
+    #[error("another computer leads the station, or is about to take over")]
+    NotLeading,
+    /// The leader has had no Hello from the node, so it could not copy from it.
+    #[error("the leader has not heard from the sending computer yet")]
+    Stranger,
+    /// Too many proposals are waiting.
+    #[error("the leader is busy with other songs")]
+    Busy,
+    /// The queue has no room for the new entries.
+    #[error("the queue is full: it has {} songs", super::MAX_ENTRIES)]
+    Full,
+}
+
+impl Proposal {
+    /// The body of `POST /queue`.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        postcard::to_stdvec(self).unwrap_or_default()
+    }
+
+    /// Parses such a body.
+    ///
+    /// # Errors
+    /// If it is malformed.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Proposal, ProposalError> {
+        let is_allowed = |op: &Op| matches!(op, Op::Add(..) | Op::Update(_) | Op::Remove(_));
+        let proposal = postcard::from_bytes::<Proposal>(bytes)
+            .ok()
+            .filter(|proposal| {
+                proposal.ops.iter().all(is_allowed)
+                    && proposal.ops.iter().map(Op::weight).sum::<usize>() <= MAX_PROPOSED
+            });
+        proposal.ok_or(ProposalError::Malformed(bytes.len()))
+    }
+}

@@ -1,0 +1,103 @@
+//! Snapshots: a whole queue at one stamp, for followers that the log cannot bring up to date.
+//!
+//! The items start just before the cursor, so that a follower can play and even lead with only the first few of them.
+
+use serde::{Deserialize, Serialize};
+
+use super::lane::Lane;
+use super::log::Log;
+use super::order::cursor_key;
+use super::{MAX_ENTRIES, MAX_PLAYED, Queue, SharedEntry, Stamp, State, Tombstone, Turn};
+
+/// One element of a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Item {
+    /// The next entry of the queue or of the fallback.
+    Entry(SharedEntry),
+    /// The next of the entries that belong before all others.
+    Front(SharedEntry),
+    /// The next tombstone.
+    Gone(Tombstone),
+}
+
+/// A queue as a flat list. It shares its entries with the queue.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Snapshot {
+    /// The state that it shows.
+    pub stamp: Stamp,
+    /// Everything but the items.
+    pub state: State,
+    /// The entries and tombstones.
+    pub items: Vec<Item>,
+}
+
+impl Snapshot {
+    /// The most items: a full queue, and as many tombstones.
+    pub const MAX_ITEMS: usize = 2 * MAX_ENTRIES;
+}
+
+impl Queue {
+    /// Takes a snapshot.
+    pub fn snapshot(&self) -> Snapshot {
+        let behind = self.main.range(..cursor_key(&self.main, self.state.cursor));
+        let first = behind
+            .rev()
+            .nth(MAX_PLAYED)
+            .and_then(|entry| self.main.key(entry.id));
+        let first = first.unwrap_or(0);
+        let entries = self.main.range(first..).chain(self.fallback_entries());
+        let items = (entries.cloned().map(Item::Entry))
+            .chain(self.main.range(..first).cloned().map(Item::Front))
+            .chain(self.tombstones().copied().map(Item::Gone));
+        Snapshot {
+            stamp: self.stamp(),
+            state: self.state.clone(),
+            items: items.collect(),
+        }
+    }
+
+    /// The queue that a snapshot shows. References to entries that it lacks are dropped.
+    pub fn restore(snapshot: Snapshot) -> Queue {
+        let mut queue = Queue {
+            state: snapshot.state,
+            log: Log::starting_at(snapshot.stamp),
+            ..Queue::default()
+        };
+        let (mut front, mut main, mut fallback) = (Vec::new(), Vec::new(), Vec::new());
+        for item in snapshot.items {
+            match item {
+                Item::Gone(tombstone) => queue.tombstones.push(tombstone),
+                _ if front.len() + main.len() + fallback.len() >= MAX_ENTRIES => {}
+                Item::Entry(entry) | Item::Front(entry) if entry.turn == Turn::Fallback => {
+                    fallback.push(entry);
+                }
+                Item::Entry(entry) => main.push(entry),
+                Item::Front(entry) => front.push(entry),
+            }
+        }
+        front.append(&mut main);
+        (queue.main, queue.fallback) = (Lane::of(front), Lane::of(fallback));
+        let state = &mut queue.state;
+        state.spent.retain(|id| queue.main.key(*id).is_some());
+        for (lane, cursor) in [
+            (&queue.main, &mut state.cursor),
+            (&queue.fallback, &mut state.fallback_cursor),
+        ] {
+            if cursor_key(lane, *cursor) == 0 {
+                *cursor = Default::default();
+            }
+        }
+        queue
+    }
+
+    /// Gives a queue that no leader has numbered a history of its own, so that followers can ask for the operations after it.
+    pub fn claim(&mut self, author: u64) {
+        let Stamp {
+            author: known,
+            number,
+        } = self.stamp();
+        if known == 0 {
+            self.log = Log::starting_at(Stamp { author, number });
+        }
+    }
+}

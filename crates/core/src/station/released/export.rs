@@ -1,0 +1,176 @@
+//! Projection of a timeline and a queue into a released plan.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::format::{
+    Hints, Known, LIVE, MAX_TRACKS, PASSED, Placed, ReleasedPlan, SILENCE, Track, Turns, Wishes,
+};
+use crate::station::queue::{
+    Cursor, Entry, EntryId, MAX_PLAYED, Queue, SharedEntry, Tombstone, Turn,
+};
+use crate::station::timeline::{Source, Span, Timeline};
+use lanradio_wire::NodeId;
+
+/// How many commands a released plan remembers.
+const MAX_DONE: usize = 64;
+/// Places that a wide window leaves free, for a released leader to add songs.
+const SPARE_TRACKS: usize = 96;
+
+/// How much of the queue a released plan contains.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Window {
+    /// The scheduled songs and the next few. The cost of an edit then does not depend on the length of the queue.
+    #[default]
+    Narrow,
+    /// As much as fits, because a released node takes part in the station.
+    Wide,
+}
+
+impl Window {
+    /// The most tracks in all, and the most of the fallback.
+    fn limits(self) -> (usize, usize) {
+        match self {
+            Window::Narrow => (8, 2),
+            Window::Wide => (MAX_TRACKS - SPARE_TRACKS, MAX_TRACKS / 4),
+        }
+    }
+}
+
+impl ReleasedPlan {
+    /// The plan that shows this timeline and a window of this queue. Every node gets the same bytes from the same state.
+    pub fn export(
+        timeline: &Timeline,
+        queue: &Queue,
+        window: Window,
+        version: u64,
+    ) -> ReleasedPlan {
+        let (tracks, cursor) = tracks(timeline, queue, window);
+        let state = queue.state();
+        let track = |id: EntryId| queue.get(id).map(|entry| entry.encoding);
+        let fallback = match state.fallback_cursor {
+            Cursor::Start => None,
+            Cursor::After(id) => track(id).map(|track| (track, PASSED)),
+            Cursor::At(id, frame) => track(id).map(|track| (track, frame)),
+        };
+        let known = Known {
+            version,
+            runs: timeline.runs().clone(),
+            entries: timeline.spans().iter().map(placed).collect(),
+            end: timeline.end(),
+            looped: queue.is_looped(),
+            tracks,
+            cursor,
+            open: state.adding.iter().copied().collect(),
+        };
+        let older = state.commands.len().saturating_sub(MAX_DONE);
+        let wishes = Wishes {
+            paused: state.is_paused,
+            repeated: state
+                .cursor
+                .entry()
+                .filter(|_| state.repeats_one)
+                .and_then(track),
+            next: queue
+                .cued()
+                .and_then(|(id, frame)| Some((track(id)?, frame))),
+            fallback,
+            overlay: timeline.overlay().clone(),
+            done: state.commands.iter().skip(older).copied().collect(),
+        };
+        ReleasedPlan { known, wishes }
+    }
+}
+
+fn placed(span: &Span) -> Placed {
+    let (track, from) = match span.packet_at(span.first) {
+        Some((asset, k)) => asset.address(k),
+        None if span.source == Source::Live => (LIVE, 0),
+        None => (SILENCE, 0),
+    };
+    Placed {
+        track,
+        first: span.first,
+        frames: span.frames,
+        from,
+        title: span.title.clone(),
+        artist: span.artist.clone(),
+    }
+}
+
+/// The tracks of the window, and the number of them that are behind the cursor.
+fn tracks(timeline: &Timeline, queue: &Queue, window: Window) -> (Vec<Track>, usize) {
+    let (most, most_fallback) = window.limits();
+    // A released leader would wait for ever for a song whose file is missing.
+    let is_listed =
+        |entry: &&SharedEntry| entry.packets.is_some() || queue.unavailable(entry).is_none();
+    let cued = queue.cued().and_then(|(id, _)| queue.get(id));
+    let played = match window {
+        Window::Narrow => 1,
+        Window::Wide if queue.is_looped() && queue.len() <= most => most,
+        Window::Wide => MAX_PLAYED,
+    };
+    let mut behind: Vec<_> = queue.passed().take(played).filter(is_listed).collect();
+    behind.reverse();
+    behind.extend(cued);
+    let fallback: Vec<_> = match queue.fallback_entries().nth(most_fallback) {
+        None => queue.fallback_entries().filter(is_listed).collect(),
+        Some(_) => queue.playable_fallback().take(most_fallback).collect(),
+    };
+    let mut seen: BTreeSet<EntryId> = behind
+        .iter()
+        .chain(&fallback)
+        .map(|entry| entry.id)
+        .collect();
+    let on_air: Vec<_> = (timeline.spans().iter())
+        .filter_map(|span| queue.get(span.entry()?))
+        .collect();
+    // A loop that fits keeps its order, so only one that does not is continued from its beginning.
+    let room = most.saturating_sub(seen.len() + on_air.len()).max(1);
+    let near = queue.waiting().take(room).filter(is_listed);
+    let ahead = near
+        .chain(queue.playable())
+        .filter(|entry| seen.insert(entry.id));
+    let ahead: Vec<_> = ahead.take(room).collect();
+    let earlier = on_air.into_iter().filter(|entry| seen.insert(entry.id));
+
+    let track = |entry: &SharedEntry| Track::of(entry, turns(queue, entry));
+    let mut tracks: Vec<_> = earlier.chain(behind).map(track).collect();
+    if window == Window::Wide {
+        // Released senders need the tombstones in order to stop submitting removed songs.
+        let room = most.saturating_sub(seen.len()).max(SPARE_TRACKS / 2);
+        let latest = queue.tombstones().rev().take(MAX_TRACKS);
+        let removed = latest.filter(|tombstone| tombstone.was_removed).take(room);
+        tracks.splice(..0, removed.map(removed_track));
+    }
+    let cursor = tracks.len();
+    tracks.extend(ahead.into_iter().chain(fallback).map(track));
+    (tracks, cursor)
+}
+
+fn turns(queue: &Queue, entry: &Entry) -> Turns {
+    match entry.turn {
+        Turn::Fallback => Turns::Fallback,
+        _ if queue.repeats(entry) => Turns::Always,
+        _ if queue.is_spent(entry.id) => Turns::Over,
+        _ => Turns::Once,
+    }
+}
+
+/// It is empty as well as removed, so that the first release skips it too.
+fn removed_track(tombstone: &Tombstone) -> Track {
+    Track {
+        id: tombstone.id.into(),
+        owner: NodeId(tombstone.list.map_or(0, |list| list.0)),
+        title: "".into(),
+        artist: "".into(),
+        frames: Some(0),
+        hash: None,
+        hints: Hints {
+            turns: Turns::Removed,
+            origin: tombstone.source,
+            ..Hints::default()
+        },
+    }
+}

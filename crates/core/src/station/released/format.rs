@@ -1,0 +1,349 @@
+//! The bytes of a released plan.
+//!
+//! The first release reads the postcard form of [`Known`] and ignores what follows. The second appends *hints* in columns, each with one
+//! value per track. A column that is missing, malformed or of the wrong length leaves its values at their defaults.
+
+use std::collections::VecDeque;
+use std::num::NonZeroU16;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use crate::station::mix::Overlay;
+use crate::station::queue::{
+    Entry, EntryId, Finished, Label, ListId, Loss, MAX_FRAMES, Packets, SourceId, Turn,
+};
+use lanradio_wire::command::Outcome;
+use lanradio_wire::control::{MAX_TEXT_BYTES, RunInfo};
+use lanradio_wire::cover::Cover;
+use lanradio_wire::{FrameIndex, NodeId, PlanDigest, TrackId};
+
+/// The id of live sound, in a plan and in commands.
+pub const LIVE: TrackId = TrackId(*b"lanradio: live  ");
+/// The id of the silence that carries an announcement when there is no music.
+pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
+/// The longest response to a request for a plan.
+pub const MAX_PLAN_BYTES: usize = 2 << 20;
+/// The most tracks in a released plan or submission.
+pub const MAX_TRACKS: usize = 4_096;
+
+/// Why a response is not the plan that was requested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum PlanError {
+    /// It is longer than any plan.
+    #[error("the plan has {0} bytes, more than the limit of {MAX_PLAN_BYTES}")]
+    TooLong(usize),
+    /// It cannot be parsed.
+    #[error("malformed plan of {0} bytes")]
+    Malformed(usize),
+    /// This part of it is out of order or out of range.
+    #[error("the plan has {0} out of order or out of range")]
+    Range(&'static str),
+    /// It is another plan.
+    #[error("received plan {got:06x} instead of {asked:06x}")]
+    Digest {
+        /// The digest that was requested.
+        asked: u32,
+        /// The digest of the response.
+        got: u32,
+    },
+}
+
+impl PlanError {
+    /// The name under which it is counted.
+    pub const fn reason(&self) -> &'static str {
+        match self {
+            PlanError::TooLong(_) => "plan_too_long",
+            PlanError::Malformed(_) => "plan_malformed",
+            PlanError::Range(_) => "plan_range",
+            PlanError::Digest { .. } => "plan_digest",
+        }
+    }
+}
+
+/// A plan in the released format.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReleasedPlan {
+    pub(super) known: Known,
+    pub(super) wishes: Wishes,
+}
+
+/// The part that the first release knows, and that the digest covers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Known {
+    pub(super) version: u64,
+    pub(super) runs: VecDeque<RunInfo>,
+    pub(super) entries: Vec<Placed>,
+    pub(super) end: FrameIndex,
+    pub(super) looped: bool,
+    pub(super) tracks: Vec<Track>,
+    pub(super) cursor: usize,
+    pub(super) open: Vec<NodeId>,
+}
+
+/// A span.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Placed {
+    pub(super) track: TrackId,
+    pub(super) first: FrameIndex,
+    pub(super) frames: Option<u64>,
+    pub(super) from: u64,
+    pub(super) title: String,
+    pub(super) artist: String,
+}
+
+/// An entry of the queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Track {
+    pub(super) id: TrackId,
+    pub(super) owner: NodeId,
+    pub(super) title: Box<str>,
+    pub(super) artist: Box<str>,
+    pub(super) frames: Option<u64>,
+    /// A length without a hash means that the rest is lost.
+    pub(super) hash: Option<[u8; 32]>,
+    #[serde(skip)]
+    pub(super) hints: Hints,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Hints {
+    pub(super) turns: Turns,
+    pub(super) origin: Option<SourceId>,
+    pub(super) after: Option<TrackId>,
+    pub(super) ends_elsewhere: bool,
+    pub(super) lap: Option<(TrackId, NonZeroU16)>,
+    pub(super) is_unencoded: bool,
+    pub(super) album: Box<str>,
+    pub(super) cover: Option<Cover>,
+    pub(super) expected_frames: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Turns {
+    /// From the first release, which repeats everything in a loop.
+    #[default]
+    Unspecified,
+    Always,
+    Once,
+    Over,
+    Removed,
+    Fallback,
+}
+
+/// The state that commands have set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Wishes {
+    pub(super) paused: bool,
+    pub(super) repeated: Option<TrackId>,
+    pub(super) next: Option<(TrackId, u64)>,
+    /// The frame [`PASSED`] means after this track.
+    pub(super) fallback: Option<(TrackId, u64)>,
+    pub(super) overlay: Overlay,
+    pub(super) done: VecDeque<(u64, Outcome)>,
+}
+
+pub(super) const PASSED: u64 = u64::MAX;
+
+impl ReleasedPlan {
+    /// Rises with every change.
+    pub fn version(&self) -> u64 {
+        self.known.version
+    }
+
+    /// Sets the version.
+    pub fn set_version(&mut self, version: u64) {
+        self.known.version = version;
+    }
+
+    /// The plan's name: the first 24 bits of BLAKE3 over the part that the first release knows.
+    pub fn digest(&self) -> PlanDigest {
+        let hash = blake3::hash(&append(Vec::new(), &self.known));
+        let [a, b, c, ..] = *hash.as_bytes();
+        PlanDigest(u32::from_be_bytes([0, a, b, c]))
+    }
+
+    /// The whole plan. The labels are left out if there is no room for them.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let tracks = &self.known.tracks;
+        let plan = append(
+            append_hints(append(Vec::new(), &self.known), tracks),
+            &self.wishes,
+        );
+        let needed = plan.len();
+        let mut plan = append_labels(plan, tracks);
+        if plan.len() > MAX_PLAN_BYTES {
+            plan.truncate(needed);
+        }
+        plan
+    }
+
+    /// Parses the plan that `digest` names.
+    ///
+    /// # Errors
+    /// Says why these bytes are not that plan.
+    pub fn from_bytes(bytes: &[u8], digest: PlanDigest) -> Result<ReleasedPlan, PlanError> {
+        if bytes.len() > MAX_PLAN_BYTES {
+            return Err(PlanError::TooLong(bytes.len()));
+        }
+        let malformed = |_| PlanError::Malformed(bytes.len());
+        let (mut known, mut rest): (Known, _) =
+            postcard::take_from_bytes(bytes).map_err(malformed)?;
+        read_hints(&mut rest, &mut known.tracks);
+        let wishes = take(&mut rest);
+        read_labels(&mut rest, &mut known.tracks);
+        if known.version >= 1 << 60 {
+            return Err(PlanError::Range("version"));
+        }
+        if known.cursor > known.tracks.len() || !are_valid(&known.tracks) {
+            return Err(PlanError::Range("list"));
+        }
+        let plan = ReleasedPlan { known, wishes };
+        match (digest.0, plan.digest().0) {
+            (asked, got) if asked != got => Err(PlanError::Digest { asked, got }),
+            _ => Ok(plan),
+        }
+    }
+}
+
+impl Track {
+    pub(super) fn of(entry: &Entry, turns: Turns) -> Track {
+        let packets = entry.packets.as_deref();
+        let joints = packets.filter(|_| entry.loss.is_none());
+        Track {
+            id: entry.encoding,
+            owner: entry.owner,
+            title: entry.label.title.clone(),
+            artist: entry.label.artist.clone(),
+            frames: entry.frames(),
+            hash: entry
+                .finished()
+                .filter(|_| entry.is_whole())
+                .map(|finished| finished.hash),
+            hints: Hints {
+                turns,
+                origin: entry.source,
+                after: joints.and_then(|packets| packets.follows),
+                ends_elsewhere: joints.is_some_and(|packets| packets.has_ending),
+                lap: joints.and_then(|packets| packets.lap),
+                is_unencoded: packets.is_none(),
+                album: entry.label.album.clone(),
+                cover: entry.label.cover,
+                expected_frames: entry.label.expected_frames,
+            },
+        }
+    }
+
+    pub(super) fn to_entry(&self, id: EntryId, turn: Turn) -> Entry {
+        let hints = &self.hints;
+        let label = Label {
+            album: hints.album.clone(),
+            cover: hints.cover,
+            expected_frames: hints.expected_frames,
+            ..Label::new(&self.title, &self.artist)
+        };
+        let packets = Packets {
+            encoder: self.owner,
+            finished: self
+                .frames
+                .zip(self.hash)
+                .map(|(frames, hash)| Finished { frames, hash }),
+            follows: hints.after,
+            has_ending: hints.ends_elsewhere,
+            lap: hints.lap,
+        };
+        Entry {
+            list: Some(ListId(self.owner.0)),
+            source: hints.origin,
+            encoding: self.id,
+            packets: (!hints.is_unencoded || self.frames.is_some()).then(|| Box::new(packets)),
+            loss: self.frames.filter(|_| self.hash.is_none()).map(Loss::From),
+            ..Entry::new(id, self.owner, turn, &label)
+        }
+    }
+}
+
+impl Turns {
+    pub(super) fn to_turn(self, is_looped: bool) -> Turn {
+        match self {
+            Turns::Fallback => Turn::Fallback,
+            Turns::Always => Turn::Looped,
+            Turns::Unspecified | Turns::Removed if is_looped => Turn::Looped,
+            _ => Turn::Once,
+        }
+    }
+}
+
+pub(super) fn are_valid(tracks: &[Track]) -> bool {
+    tracks.len() <= MAX_TRACKS
+        && tracks.iter().all(|track| {
+            track.title.len().max(track.artist.len()) <= MAX_TEXT_BYTES
+                && track.frames <= Some(MAX_FRAMES)
+        })
+}
+
+pub(super) fn append_hints(bytes: Vec<u8>, tracks: &[Track]) -> Vec<u8> {
+    let bytes = append_column(bytes, tracks, |hints| &hints.turns);
+    let bytes = append_column(bytes, tracks, |hints| &hints.origin);
+    let bytes = append_column(bytes, tracks, |hints| &hints.after);
+    let bytes = append_column(bytes, tracks, |hints| &hints.ends_elsewhere);
+    let bytes = append_column(bytes, tracks, |hints| &hints.lap);
+    append_column(bytes, tracks, |hints| &hints.is_unencoded)
+}
+
+pub(super) fn read_hints(rest: &mut &[u8], tracks: &mut [Track]) {
+    read_column(rest, tracks, |hints| &mut hints.turns);
+    read_column(rest, tracks, |hints| &mut hints.origin);
+    read_column(rest, tracks, |hints| &mut hints.after);
+    read_column(rest, tracks, |hints| &mut hints.ends_elsewhere);
+    read_column(rest, tracks, |hints| &mut hints.lap);
+    read_column(rest, tracks, |hints| &mut hints.is_unencoded);
+}
+
+pub(super) fn append_labels(bytes: Vec<u8>, tracks: &[Track]) -> Vec<u8> {
+    let bytes = append_column(bytes, tracks, |hints| &hints.album);
+    let bytes = append_column(bytes, tracks, |hints| &hints.cover);
+    append_column(bytes, tracks, |hints| &hints.expected_frames)
+}
+
+pub(super) fn read_labels(rest: &mut &[u8], tracks: &mut [Track]) {
+    read_column(rest, tracks, |hints| &mut hints.album);
+    read_column(rest, tracks, |hints| &mut hints.cover);
+    read_column(rest, tracks, |hints| &mut hints.expected_frames);
+}
+
+pub(super) fn append(bytes: Vec<u8>, value: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(value, bytes).unwrap_or_default()
+}
+
+/// Reads an optional value. If it is malformed, it and everything after it count as missing.
+pub(super) fn take<T: DeserializeOwned + Default>(rest: &mut &[u8]) -> T {
+    let (value, after) = postcard::take_from_bytes(rest).unwrap_or_default();
+    *rest = after;
+    value
+}
+
+fn append_column<T: Serialize>(
+    bytes: Vec<u8>,
+    tracks: &[Track],
+    field: fn(&Hints) -> &T,
+) -> Vec<u8> {
+    append(
+        bytes,
+        &Vec::from_iter(tracks.iter().map(|track| field(&track.hints))),
+    )
+}
+
+fn read_column<T: DeserializeOwned>(
+    rest: &mut &[u8],
+    tracks: &mut [Track],
+    field: fn(&mut Hints) -> &mut T,
+) {
+    let values: Vec<T> = take(rest);
+    if values.len() == tracks.len() {
+        for (track, value) in tracks.iter_mut().zip(values) {
+            *field(&mut track.hints) = value;
+        }
+    }
+}

@@ -1,0 +1,278 @@
+//! What this node holds, and which other nodes hold its own songs.
+//!
+//! Each node reports a *watermark*: the last encoded entry up to which it holds everything that is still to be played. A sender counts
+//! the nodes whose watermarks have passed each of its songs. Such a song is *safe*: it plays on if the sender dies.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::time::Duration;
+
+use super::copier::ELIGIBLE_FRAMES;
+use super::peers::Peers;
+use crate::station::plan::Plan;
+use crate::station::queue::{Entry, EntryId, SharedEntry, Stamp};
+use crate::station::roster::Peer;
+use lanradio_wire::asset::Asset;
+use lanradio_wire::frames::Frames;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId, TrackId};
+
+/// How often the holders of this node's songs are counted, while few songs are encoded.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// The shortest interval between two reports about one song.
+const REPORT_EVERY: Duration = Duration::from_secs(3);
+
+/// One of this node's songs has gained holders.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SafeSong {
+    /// The song.
+    pub entry: SharedEntry,
+    /// The address of each other node that holds all of it.
+    pub holders: Vec<IpAddr>,
+}
+
+/// Tracks who holds what.
+#[derive(Debug, Default)]
+pub struct Holdings {
+    /// The order that the known watermarks refer to.
+    order: Vec<TrackId>,
+    /// The state of the queue from which that order was taken, and its last command.
+    seen: (Stamp, Option<u64>),
+    /// By encoding, for this node's songs that are still to be played.
+    safety: BTreeMap<TrackId, Safety>,
+    count_at: Option<Instant>,
+    notify_at: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Safety {
+    holders: usize,
+    reported: usize,
+    reported_at: Option<Instant>,
+}
+
+impl Holdings {
+    /// If the queue has changed, returns whether that makes the known watermarks wrong: the encoded entries have another order, or a command
+    /// may have brought back songs that counted as played.
+    pub fn handle_queue(&mut self, plan: &Plan) -> Option<bool> {
+        let queue = plan.queue();
+        let seen = (
+            queue.stamp(),
+            queue.state().commands.back().map(|(number, _)| *number),
+        );
+        if self.seen == seen {
+            return None;
+        }
+        let was_commanded = std::mem::replace(&mut self.seen, seen).1 != seen.1;
+        let places: BTreeMap<TrackId, usize> = self.order.iter().copied().zip(0..).collect();
+        self.order = plan
+            .holdings_order()
+            .iter()
+            .map(|entry| entry.encoding)
+            .collect();
+        let is_stale = was_commanded
+            || !self
+                .order
+                .is_sorted_by_key(|id| places.get(id).copied().unwrap_or(usize::MAX));
+        self.count_at.take_if(|_| is_stale);
+        Some(is_stale)
+    }
+
+    /// By how much periodic work over the encoded entries is slowed down.
+    pub fn weight(&self) -> u32 {
+        1 + self.order.len() as u32 / 256
+    }
+
+    /// Whether it is time to count again. That needs no wake-up of its own.
+    pub fn poll_due(&mut self, now: Instant) -> bool {
+        let is_due = self.count_at.is_none_or(|at| now >= at);
+        if is_due {
+            self.count_at = Some(now + LOOK_EVERY * self.weight());
+        }
+        is_due
+    }
+
+    /// This node's watermark, and whether it holds everything that will ever be played.
+    pub fn watermark(
+        plan: &Plan,
+        me: NodeId,
+        position: FrameIndex,
+        frames: &dyn Frames,
+    ) -> (Option<TrackId>, bool) {
+        let mut watermark = None;
+        for (entry, is_held) in holdings(plan, me, position, frames) {
+            if !is_held {
+                return (watermark, false);
+            }
+            watermark = Some(entry.encoding);
+        }
+        let is_known = plan.has_whole_queue()
+            && (!plan.queue().is_empty() || !plan.timeline.spans().is_empty());
+        (watermark, is_known && plan.queue().is_complete())
+    }
+
+    /// The watermarks to send to single owners now. They cover what the general one cannot: songs beyond the first one that is missing,
+    /// and guests, which a node with an older queue could pass without knowing them.
+    pub fn poll_owner_watermarks(
+        &mut self,
+        plan: &Plan,
+        peers: Peers<'_>,
+        position: FrameIndex,
+        frames: &dyn Frames,
+    ) -> BTreeMap<NodeId, TrackId> {
+        let (mut lacking, mut watermarks) = (BTreeSet::new(), BTreeMap::new());
+        if self.notify_at.is_some_and(|at| peers.now < at) {
+            return watermarks;
+        }
+        self.notify_at = Some(peers.now + peers.roster.hello_every());
+        for (entry, is_held) in holdings(plan, peers.me, position, frames) {
+            let adds_something = !lacking.is_empty() || plan.queue().is_guest(entry);
+            if !is_held {
+                lacking.insert(entry.owner);
+            } else if adds_something && !lacking.contains(&entry.owner) {
+                watermarks.insert(entry.owner, entry.encoding);
+            }
+        }
+        watermarks
+    }
+
+    /// Counts the holders of this node's songs, and returns those that are worth reporting.
+    pub fn count(&mut self, plan: &Plan, peers: Peers<'_>, position: FrameIndex) -> Vec<SafeSong> {
+        let (order, now) = (plan.holdings_order(), peers.now);
+        let is_own = |entry: &Entry| entry.owner == peers.me;
+        if peers.roster.is_learning(now)
+            || self.safety.is_empty() && !order.iter().any(|entry| is_own(entry))
+        {
+            return Vec::new();
+        }
+        let places: BTreeMap<TrackId, usize> =
+            order.iter().map(|entry| entry.encoding).zip(0..).collect();
+        let fresh_for = 3 * peers.roster.hello_every().max(LOOK_EVERY * self.weight());
+        let has_guests = order
+            .iter()
+            .any(|entry| is_own(entry) && plan.queue().is_guest(entry));
+        let reached = |(node, peer): (NodeId, &Peer)| {
+            let own = peer
+                .own_held_to
+                .filter(|(_, at)| now.since(*at) <= fresh_for);
+            let named = peer.held_to.into_iter().chain(own.map(|(id, _)| id));
+            let named = named.filter_map(|id| places.get(&id).copied());
+            let place = named
+                .filter(|place| !has_guests || is_own(order[*place]))
+                .max()?;
+            (peers.is_present(node) && !peer.fell_silent).then_some((place, peer.addr.ip()))
+        };
+        let mut reached: Vec<(usize, IpAddr)> = peers.roster.peers().filter_map(reached).collect();
+        reached.sort_unstable();
+        let before = std::mem::take(&mut self.safety);
+        let own = order
+            .iter()
+            .enumerate()
+            .filter(|(_, entry)| is_own(entry) && plan.is_to_come(entry.id, position));
+        let mut news = Vec::new();
+        for (place, entry) in own {
+            let first =
+                reached.partition_point(|(reached, _)| *reached < place || !entry.is_whole());
+            let mut safety = before.get(&entry.encoding).copied().unwrap_or_default();
+            if safety.update(reached.len() - first, now) {
+                let holders = reached[first..].iter().map(|(_, addr)| *addr).collect();
+                news.push(SafeSong {
+                    entry: (*entry).clone(),
+                    holders,
+                });
+            }
+            self.safety.insert(entry.encoding, safety);
+        }
+        news
+    }
+
+    /// The number of other nodes that hold all of one of this node's songs.
+    pub fn holders(&self, entry: &Entry) -> usize {
+        let safety = self
+            .safety
+            .get(&entry.encoding)
+            .filter(|_| entry.packets.is_some());
+        safety.map_or(0, |safety| safety.holders)
+    }
+
+    /// Whether an entry is the last encoded one, so that a node with that watermark holds all that can be copied.
+    pub fn is_last(&self, watermark: Option<TrackId>) -> bool {
+        watermark.is_some() && watermark == self.order.last().copied()
+    }
+}
+
+impl Safety {
+    /// Returns whether the new number is to be reported.
+    fn update(&mut self, holders: usize, now: Instant) -> bool {
+        self.holders = holders;
+        if holders == 0 {
+            self.reported = 0;
+        }
+        let is_news = holders > self.reported
+            && self
+                .reported_at
+                .is_none_or(|at| now.since(at) >= REPORT_EVERY);
+        if is_news {
+            (self.reported, self.reported_at) = (holders, Some(now));
+        }
+        is_news
+    }
+}
+
+/// Whether this node holds the next [`ELIGIBLE_FRAMES`] frames, or all that there are.
+pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> bool {
+    let ready = plan.ready_end(position, ELIGIBLE_FRAMES, frames);
+    let mut held = ready.since(position);
+    if held >= ELIGIBLE_FRAMES || plan.timeline.closed_end() != Some(ready) {
+        return held >= ELIGIBLE_FRAMES;
+    }
+    let queue = plan.queue();
+    let cued = |id: EntryId| {
+        queue
+            .cued()
+            .filter(|(cued, _)| *cued == id)
+            .map_or(0, |(_, frame)| frame)
+    };
+    for entry in queue.playable().chain(queue.playable_fallback()) {
+        let from = cued(entry.id);
+        let more = frames.held_from(entry.encoding, from);
+        held += more;
+        if held >= ELIGIBLE_FRAMES || entry.frames().is_none_or(|frames| from + more < frames) {
+            return held >= ELIGIBLE_FRAMES;
+        }
+    }
+    queue.state().adding.is_empty()
+}
+
+/// The encoded entries in order, each with whether this node holds all that is still to be played of it.
+fn holdings<'a>(
+    plan: &'a Plan,
+    me: NodeId,
+    position: FrameIndex,
+    frames: &'a dyn Frames,
+) -> impl Iterator<Item = (&'a SharedEntry, bool)> {
+    let mut to_play: BTreeMap<Asset, u64> = BTreeMap::new();
+    for (asset, k) in plan
+        .timeline
+        .spans_from(position)
+        .filter_map(|span| span.packet_at(position))
+    {
+        to_play.entry(asset).or_insert(k);
+    }
+    plan.holdings_order().into_iter().map(move |entry| {
+        let is_held = |(asset, length): (Asset, Option<u64>), first: u64| {
+            length.is_some_and(|length| {
+                entry.is_encoded_by(me) || first + asset.held_from(first, frames) >= length
+            })
+        };
+        let audio = Asset::Audio(entry.encoding);
+        let is_whole = match to_play.get(&audio) {
+            _ if plan.queue().is_upcoming(entry.id) => {
+                entry.assets().all(|asset| is_held(asset, 0))
+            }
+            Some(first) => is_held((audio, entry.frames()), *first),
+            None => true,
+        };
+        (entry, is_whole)
+    })
+}

@@ -1,0 +1,296 @@
+//! The next proposal: the difference between what this node knows of its songs and what the queue shows.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use super::Supplier;
+use crate::station::plan::Plan;
+use crate::station::queue::{
+    Entry, EntryId, MAX_PROPOSED, Op, Place, Presence, Proposal, Queue, RequestId, SharedEntry,
+};
+use crate::station::replication::Peers;
+use lanradio_wire::FrameIndex;
+use lanradio_wire::command::Change;
+use lanradio_wire::time::Instant;
+
+/// How long the leader has to get a proposal into this node's queue before it is repeated.
+const SUBMIT_AGAIN: Duration = Duration::from_millis(500);
+
+/// The state of the node whose songs are proposed.
+#[derive(Clone, Copy, Debug)]
+pub struct Situation<'a> {
+    /// Its plan, whose queue must be whole and lead up to the leader's.
+    pub plan: &'a Plan,
+    /// The frame that goes on air next.
+    pub position: FrameIndex,
+    /// The other nodes.
+    pub peers: Peers<'a>,
+    /// It leads.
+    pub leads: bool,
+    /// It is waiting to leave.
+    pub leaves: bool,
+}
+
+/// The proposals that are under way.
+#[derive(Debug, Default)]
+pub(super) struct Proposing {
+    number: u64,
+    /// When the last one is repeated, unless the queue has its receipt by then.
+    repeat_at: Option<Instant>,
+    /// Songs that a released leader has appended, and that belong elsewhere.
+    misplaced: VecDeque<(EntryId, Place)>,
+    /// The last of them that was moved, and the song that it was put before.
+    moved: Option<(EntryId, Option<EntryId>)>,
+}
+
+impl Proposing {
+    pub(super) fn enter_station(&mut self) {
+        *self = Proposing {
+            number: self.number,
+            ..Proposing::default()
+        };
+    }
+}
+
+impl Supplier {
+    /// The proposal to make now, if any.
+    pub fn poll_proposal(&mut self, situation: Situation<'_>) -> Option<Proposal> {
+        let Situation {
+            plan,
+            peers,
+            leads,
+            leaves,
+            ..
+        } = situation;
+        let (queue, now) = (plan.queue(), peers.now);
+        if self
+            .settled
+            .is_some_and(|(stamp, until)| stamp == queue.stamp() && now < until)
+        {
+            return None;
+        }
+        self.forget_done(situation);
+        self.decide(situation);
+        let is_done = leads
+            || queue
+                .receipt(RequestId::Proposal(self.me, self.proposing.number))
+                .is_some();
+        self.proposing.repeat_at.take_if(|at| is_done || now >= *at);
+        self.settled = Some((
+            queue.stamp(),
+            self.proposing.repeat_at.unwrap_or(now + SUBMIT_AGAIN),
+        ));
+        if self.proposing.repeat_at.is_some() {
+            return None;
+        }
+        let mut ops = self.updates(situation);
+        let room = (MAX_PROPOSED - ops.len()).min(plan.room());
+        let added = self.push_additions(&mut ops, room, plan);
+        let is_adding = self.is_listing
+            || !self.undecided.is_empty()
+            || self
+                .additions
+                .iter()
+                .skip(added)
+                .any(|(entry, _)| entry.owner == self.me);
+        let replaces = self.is_replacing(situation);
+        if ops.is_empty()
+            && is_adding == (queue.presence(self.me) == Presence::Adding)
+            && !leaves
+            && !replaces
+        {
+            return None;
+        }
+        self.proposing.number += 1;
+        self.proposing.repeat_at = (!leads).then_some(now + SUBMIT_AGAIN);
+        let number = (!leads).then_some(self.proposing.number);
+        Some(Proposal {
+            node: self.me,
+            number,
+            ops,
+            is_adding,
+            leaves,
+            replaces,
+        })
+    }
+
+    /// When an unconfirmed proposal is repeated.
+    pub fn poll_timeout(&self) -> Option<Instant> {
+        self.proposing.repeat_at
+    }
+
+    /// A released leader can only append, so a song that belongs elsewhere is moved there by a command. `current` is the song on air.
+    pub fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
+        let (song, place) = self.proposing.misplaced.pop_front()?;
+        let after = |id: EntryId| queue.after(id).map(|next| next.id);
+        let before = match (place, self.proposing.moved) {
+            (Place::After(id), Some((last, before))) if id == last => before,
+            (Place::After(id), _) => after(id),
+            (Place::Next, _) => current.and_then(after),
+            (Place::Before(id), _) => Some(id),
+            (Place::End, _) => None,
+        };
+        self.proposing.moved = Some((song, before));
+        Some(Change::Move {
+            song: song.into(),
+            before: before.map(Into::into),
+        })
+    }
+
+    /// Drops the records that the queue has caught up with.
+    fn forget_done(&mut self, Situation { plan, position, .. }: Situation<'_>) {
+        let queue = plan.queue();
+        let is_foreign = |entry: &Entry| plan.is_released() && entry.owner != self.me;
+        while let Some((entry, place)) = self
+            .additions
+            .front()
+            .filter(|(entry, _)| queue.knows(entry.id) || is_foreign(entry))
+        {
+            if plan.is_released() && *place != Place::End && !is_foreign(entry) {
+                self.proposing.misplaced.push_back((entry.id, *place));
+            }
+            self.additions.pop_front();
+        }
+        let is_removed = |id: &EntryId| match plan.is_released() {
+            true => queue.get(*id).is_none_or(|entry| is_foreign(entry)),
+            false => queue.has_dropped(*id),
+        };
+        while self.removals.first().is_some_and(is_removed) {
+            self.removals.pop_first();
+        }
+        if self.used.len() > 2 * queue.len() {
+            self.used.retain(|id| !queue.has_dropped(*id));
+        }
+        let ids: Vec<EntryId> = self
+            .encodings
+            .keys()
+            .copied()
+            .filter(|id| !self.supplies(plan, *id))
+            .collect();
+        ids.iter().for_each(|id| _ = self.encodings.remove(id));
+        if plan.is_released() && !self.has_loop {
+            let over = plan
+                .timeline
+                .spans()
+                .iter()
+                .filter(|span| span.is_over(position) && span.joint().is_none());
+            let own = over
+                .filter_map(|span| queue.get(span.entry()?))
+                .filter(|entry| entry.owner == self.me);
+            self.played.extend(
+                own.filter(|entry| queue.repeats(entry))
+                    .map(|entry| entry.id),
+            );
+        }
+    }
+
+    /// The removals and updates that the queue lacks, most urgent first.
+    fn updates(&mut self, situation: Situation<'_>) -> Vec<Op> {
+        let (plan, me) = (situation.plan, self.me);
+        let queue = plan.queue();
+        let lacks = |known: &Entry, own: &Entry| match plan.is_released() {
+            false => !known.agrees_with(own),
+            true => is_news_to_released_leader(known, own),
+        };
+        let is_news = |own: &SharedEntry| {
+            queue
+                .get(own.id)
+                .is_some_and(|known| known.owner == me && lacks(known, own))
+        };
+        let without_packets = |entry: &Entry, is_missing| {
+            SharedEntry::from(Entry {
+                packets: None,
+                is_missing,
+                loss: None,
+                ..entry.clone()
+            })
+        };
+        let removals = self
+            .removals
+            .iter()
+            .take(MAX_PROPOSED)
+            .filter(|id| !queue.has_dropped(**id));
+        let mut ops: Vec<Op> = removals.map(|id| Op::Remove(*id)).collect();
+        // The queue may have gone back to a state from before an encoding was dropped.
+        let stale = queue.encoded().filter(|entry| {
+            entry.is_encoded_by(me)
+                && !self.encodings.contains_key(&entry.id)
+                && !self.resets.contains_key(&entry.id)
+        });
+        let own = self
+            .encodings
+            .values()
+            .cloned()
+            .chain(stale.map(|entry| without_packets(entry, false)));
+        ops.extend(
+            own.filter(is_news)
+                .take(MAX_PROPOSED - ops.len())
+                .map(Op::Update),
+        );
+        let mut done = Vec::new();
+        for (id, is_missing) in &self.resets {
+            match queue
+                .get(*id)
+                .map(|entry| without_packets(entry, *is_missing))
+            {
+                _ if ops.len() == MAX_PROPOSED => break,
+                Some(entry) if is_news(&entry) => ops.push(Op::Update(entry)),
+                None if !queue.knows(*id) && self.is_adding() => {}
+                _ => done.push(*id),
+            }
+        }
+        done.iter().for_each(|id| _ = self.resets.remove(id));
+        let adoptions = self.adoptions(situation, MAX_PROPOSED - ops.len());
+        ops.extend(adoptions.into_iter().map(Op::Update));
+        ops
+    }
+
+    /// Appends up to `room` of the waiting entries, and returns how many.
+    fn push_additions(&self, ops: &mut Vec<Op>, room: usize, plan: &Plan) -> usize {
+        let mut last: Option<(EntryId, Place)> = None;
+        for (entry, place) in self
+            .additions
+            .iter()
+            .take(room)
+            .filter(|(entry, _)| entry.owner == self.me || !plan.is_released())
+        {
+            let entry = match self.encodings.get(&entry.id) {
+                Some(own) => Entry {
+                    list: entry.list,
+                    ..Entry::clone(own)
+                }
+                .into(),
+                None if entry.is_encoded_by(self.me) => Entry {
+                    packets: None,
+                    ..Entry::clone(entry)
+                }
+                .into(),
+                None => entry.clone(),
+            };
+            // Several songs that are each to play next end up in the reverse order, so those are not batched.
+            let continues = last.is_some_and(|(id, same)| {
+                *place == Place::After(id)
+                    || *place == same && matches!(same, Place::End | Place::Before(_))
+            });
+            last = Some((entry.id, *place));
+            match ops.last_mut() {
+                Some(Op::Add(entries, _)) if continues => entries.push(entry),
+                _ => ops.push(Op::Add(vec![entry], *place)),
+            }
+        }
+        room.min(self.additions.len())
+    }
+}
+
+/// A released leader takes over only these changes. The first release does not even record that a song is unencoded.
+fn is_news_to_released_leader(known: &Entry, own: &Entry) -> bool {
+    match own.packets {
+        None => own.is_missing && known.frames().is_none() || known.is_whole(),
+        Some(_) => {
+            known.packets.is_none()
+                || known.frames().is_none() && own.frames().is_some()
+                || (&known.label.title, &known.label.artist)
+                    != (&own.label.title, &own.label.artist)
+        }
+    }
+}

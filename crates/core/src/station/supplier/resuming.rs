@@ -1,0 +1,320 @@
+//! Recognition of a restarted sender's songs.
+//!
+//! A sender counts as restarted if a list with its files is still playing and that list's owner is gone. It then takes over the entries of
+//! its previous run wherever users have moved them, and does not add the songs that were played or removed. In every other case a song is
+//! meant to be heard again, and is added again. A loop is never added twice, even while its owner is present.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use super::proposing::Situation;
+use super::{Notice, Supplier};
+use crate::station::plan::Plan;
+use crate::station::queue::{Entry, EntryId, ListId, Place, Presence, SharedEntry, SourceId, Turn};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId};
+
+/// After this time in a station, a node has heard every other one that is present.
+const KNOWS_OTHERS: Duration = Duration::from_secs(4);
+/// A leader that can replace songs has done so within this time.
+const REPLACES_WITHIN: Duration = Duration::from_secs(10);
+
+/// What a sender knows of earlier lists.
+#[derive(Debug)]
+pub(super) struct Resuming {
+    knows_others_at: Instant,
+    /// Built when the first song is looked up, and dropped after the last.
+    earlier: Option<EarlierLists>,
+    /// This node's songs that are in the queue under another owner, by that owner. It takes them over when the owner is gone.
+    claims: BTreeMap<NodeId, VecDeque<SharedEntry>>,
+    has_resumed: bool,
+    /// This node's songs replace those of senders that are gone, and since when it has asked for that.
+    replaces: Option<Option<Instant>>,
+}
+
+/// The unfinished lists of other nodes.
+#[derive(Debug, Default)]
+struct EarlierLists {
+    owners: BTreeMap<ListId, NodeId>,
+    /// Their entries and tombstones, by the location of the file.
+    songs: BTreeMap<(u64, Turn), Vec<(ListId, EntryId, SourceId)>>,
+}
+
+impl Resuming {
+    pub(super) fn new(now: Instant) -> Resuming {
+        Resuming {
+            knows_others_at: now + KNOWS_OTHERS,
+            earlier: None,
+            claims: BTreeMap::new(),
+            has_resumed: false,
+            replaces: None,
+        }
+    }
+
+    pub(super) fn enter_station(&mut self, now: Instant) {
+        *self = Resuming {
+            replaces: self.replaces.map(|_| None),
+            ..Resuming::new(now)
+        };
+    }
+
+    pub(super) fn claim(&mut self, owner: NodeId, song: SharedEntry) {
+        self.claims.entry(owner).or_default().push_back(song);
+    }
+
+    pub(super) fn claims(&self) -> impl Iterator<Item = &SharedEntry> {
+        self.claims.values().flatten()
+    }
+
+    /// Whether an owner is gone, or none if it is too early to tell.
+    fn is_gone(&self, owner: NodeId, Situation { plan, peers, .. }: Situation<'_>) -> Option<bool> {
+        let is_known =
+            peers.now >= self.knows_others_at || plan.queue().presence(owner) == Presence::Gone;
+        match peers.is_present(owner) {
+            true => Some(false),
+            false => is_known.then_some(true),
+        }
+    }
+}
+
+impl EarlierLists {
+    fn of(plan: &Plan, me: NodeId, position: FrameIndex) -> EarlierLists {
+        let queue = plan.queue();
+        let others = || {
+            queue
+                .entries()
+                .chain(queue.fallback_entries())
+                .filter(|entry| entry.owner != me)
+        };
+        let mut lists = EarlierLists::default();
+        for entry in others().filter(|entry| entry.source.is_some()) {
+            if let Some(list) = entry.list.filter(|list| {
+                !lists.owners.contains_key(list) && plan.is_to_come(entry.id, position)
+            }) {
+                lists.owners.insert(list, entry.owner);
+            }
+        }
+        let entries = others().map(|entry| (entry.list, entry.id, entry.source, entry.turn));
+        let tombstones = queue
+            .tombstones()
+            .map(|gone| (gone.list, gone.id, gone.source, gone.turn));
+        for (list, id, source, turn) in entries
+            .chain(tombstones)
+            .take_while(|_| !lists.owners.is_empty())
+        {
+            if let Some((list, source)) = list
+                .filter(|list| lists.owners.contains_key(list))
+                .zip(source)
+            {
+                let same = lists
+                    .songs
+                    .entry((source.location(), turn))
+                    .or_insert_with(|| Vec::with_capacity(1));
+                same.push((list, id, source));
+            }
+        }
+        lists
+    }
+}
+
+impl Supplier {
+    /// This node's songs are to replace those of senders that are gone, instead of continuing them.
+    pub fn replace_lists(&mut self) {
+        self.resuming.replaces = Some(None);
+    }
+
+    /// Sorts the new songs into those that are in the queue already and those that have to be added. They keep their order.
+    pub fn decide(&mut self, situation: Situation<'_>) {
+        while let Some((song, _)) = self.undecided.front().cloned() {
+            let Some(earlier) = self.find_earlier(&song, situation) else {
+                return;
+            };
+            let Some((mut song, place)) = self.undecided.pop_front() else {
+                return;
+            };
+            let Some((list, id)) = earlier else {
+                if song.list.is_some_and(|list| list != self.list) {
+                    song = Entry {
+                        list: Some(self.list),
+                        ..Entry::clone(&song)
+                    }
+                    .into();
+                }
+                self.additions.push_back((song, place));
+                continue;
+            };
+            self.list = list;
+            self.encodings.remove(&song.id);
+            if !std::mem::replace(&mut self.resuming.has_resumed, true) {
+                self.notices.push_back(Notice::Resumed);
+            }
+            if let Some(entry) = situation.plan.queue().get(id) {
+                self.used.insert(id);
+                self.notices.push_back(Notice::Renamed(song.id, id));
+                self.resuming.claim(
+                    entry.owner,
+                    Entry {
+                        id,
+                        list: Some(list),
+                        ..Entry::clone(&song)
+                    }
+                    .into(),
+                );
+            }
+        }
+        self.resuming.earlier.take_if(|_| !self.is_listing);
+    }
+
+    /// The list and entry of a song in a previous run, if there is one. None if it is too early to tell.
+    fn find_earlier(
+        &mut self,
+        song: &Entry,
+        situation: Situation<'_>,
+    ) -> Option<Option<(ListId, EntryId)>> {
+        let Situation { plan, position, .. } = situation;
+        let Some(source) = song.source.filter(|_| self.resuming.replaces.is_none()) else {
+            return Some(None);
+        };
+        let lists = self
+            .resuming
+            .earlier
+            .take()
+            .unwrap_or_else(|| EarlierLists::of(plan, self.me, position));
+        let same = lists
+            .songs
+            .get(&(source.location(), song.turn))
+            .into_iter()
+            .flatten();
+        // A file that has changed takes the place of its old version, unless that is over.
+        let same = same.filter(|(_, id, other)| *other == source || plan.queue().is_upcoming(*id));
+        let is_gone = |list: &ListId| {
+            lists
+                .owners
+                .get(list)
+                .and_then(|owner| self.resuming.is_gone(*owner, situation))
+        };
+        let best = same.min_by_key(|(list, id, _)| {
+            (
+                *list != self.list,
+                is_gone(list) == Some(false),
+                plan.queue().get(*id).is_none(),
+            )
+        });
+        let found = match best {
+            None => Some(None),
+            Some((list, id, _)) if song.turn != Turn::Once => Some(Some((*list, *id))),
+            Some((list, id, _)) => is_gone(list).map(|is_gone| is_gone.then_some((*list, *id))),
+        };
+        self.resuming.earlier = Some(lists);
+        found
+    }
+
+    /// Up to `room` claimed entries whose owners are gone, as they will be under this node.
+    pub(super) fn adoptions(&mut self, situation: Situation<'_>, room: usize) -> Vec<SharedEntry> {
+        let (plan, mut adoptions) = (situation.plan, Vec::new());
+        let owners: Vec<NodeId> = self.resuming.claims.keys().copied().collect();
+        for owner in owners {
+            if self.resuming.is_gone(owner, situation) != Some(true) {
+                continue;
+            }
+            let mut songs = self.resuming.claims.remove(&owner).unwrap_or_default();
+            let mut kept = Vec::new();
+            while adoptions.len() < room
+                && let Some(song) = songs.pop_front()
+            {
+                let entry = plan.queue().get(song.id);
+                let is_usable =
+                    entry.is_some_and(|entry| entry.is_whole() && entry.source == song.source);
+                match entry {
+                    Some(entry) if entry.owner == self.me => {}
+                    Some(entry) if entry.owner != owner => self.resuming.claim(entry.owner, song),
+                    Some(entry) if !plan.is_released() => {
+                        adoptions.push(adopted(entry, &song, is_usable));
+                        kept.push(song);
+                    }
+                    Some(_) if is_usable => kept.push(song),
+                    Some(_) if !plan.is_to_come(song.id, situation.position) => {}
+                    None if plan.queue().knows(song.id) => {}
+                    // A released leader cannot change an entry's owner. It drops the old entry once the new one can play.
+                    _ => {
+                        let entry = self.renew(&song);
+                        self.additions.push_back((entry, Place::End));
+                    }
+                }
+            }
+            kept.into_iter()
+                .rev()
+                .for_each(|song| songs.push_front(song));
+            if !songs.is_empty() {
+                self.resuming.claims.insert(owner, songs);
+            }
+        }
+        adoptions
+    }
+
+    /// The same song under a new id, and without packets.
+    pub(super) fn renew(&mut self, song: &Entry) -> SharedEntry {
+        let id = self.random_id();
+        self.notices.push_back(Notice::Renamed(song.id, id));
+        let entry = Entry {
+            list: song.list,
+            source: song.source,
+            ..Entry::new(id, self.me, song.turn, &song.label)
+        };
+        entry.into()
+    }
+
+    /// Whether the leader is still to be asked to replace the songs of senders that are gone.
+    pub(super) fn is_replacing(
+        &mut self,
+        Situation {
+            plan,
+            position,
+            peers,
+            leads,
+            ..
+        }: Situation<'_>,
+    ) -> bool {
+        let Some(asked_since) = &mut self.resuming.replaces else {
+            return false;
+        };
+        let (now, knows_others) = (peers.now, peers.now >= self.resuming.knows_others_at);
+        let owners = plan.owners(position);
+        if owners.iter().all(|owner| peers.is_present(*owner)) {
+            // A sender that goes later was not there to be replaced.
+            self.resuming.replaces.take_if(|_| knows_others);
+            return false;
+        }
+        if !owners.contains(&self.me) || leads && !knows_others {
+            return false;
+        }
+        let has_failed =
+            plan.is_released() && now.since(*asked_since.get_or_insert(now)) >= REPLACES_WITHIN;
+        if has_failed {
+            self.resuming.replaces = None;
+            self.notices.push_back(Notice::NotReplaced);
+        }
+        !has_failed
+    }
+}
+
+/// The entry with `song`'s owner and file. It keeps its packets if they are usable.
+fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEntry {
+    let (owner, source, is_missing) = (song.owner, song.source, false);
+    let adopted = Entry {
+        owner,
+        source,
+        is_missing,
+        ..entry.clone()
+    };
+    match is_usable {
+        true => adopted.into(),
+        false => Entry {
+            label: song.label.clone(),
+            packets: None,
+            loss: None,
+            ..adopted
+        }
+        .into(),
+    }
+}

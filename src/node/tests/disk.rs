@@ -1,0 +1,268 @@
+//! Files and encoders in memory.
+//!
+//! A song is only a length. Its packets name the song and the frame, so a test can tell exactly what was heard.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use crossbeam_channel::{Receiver, Sender, TrySendError, bounded, unbounded};
+
+use crate::error::AppError;
+use crate::outlets::on_air::SILENT_PACKET;
+use crate::sources::encoder::{Encoded, Encoder, Encoding, Next};
+use crate::sources::song_list::{Found, Song, Songs};
+use crate::sources::voice::Voice;
+use crate::sources::workers::Workers;
+use lanradio_core::station::queue::{EntryId, Label, SourceId};
+use lanradio_wire::TrackId;
+
+/// The first byte of an Opus packet with 20 ms of stereo.
+const OPUS_20_MS: u8 = 0xfc;
+
+/// A frame of a song.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Frame {
+    pub(super) song: String,
+    pub(super) number: u64,
+}
+
+impl Frame {
+    pub(super) fn parse(packet: &[u8]) -> Option<Frame> {
+        let text = std::str::from_utf8(packet.strip_prefix(&[OPUS_20_MS])?).ok()?;
+        let (song, number) = text.split_once('#')?;
+        Some(Frame {
+            song: song.into(),
+            number: number.parse().ok()?,
+        })
+    }
+}
+
+/// The files that all computers of a test see. Clones share them.
+#[derive(Clone, Default)]
+pub(super) struct Disk(Rc<RefCell<State>>);
+
+#[derive(Default)]
+struct State {
+    files: Files,
+    encoders: Vec<FakeEncoder>,
+    ids: u128,
+}
+
+#[derive(Default)]
+struct Files {
+    /// The title of each song, and its length in frames.
+    songs: BTreeMap<PathBuf, (String, u64)>,
+    is_away: bool,
+    /// By title: the settings of its last encoder, and how many frames all of them have made.
+    encoded: BTreeMap<String, (Encoding, u64)>,
+}
+
+impl Files {
+    fn open(&self, file: &Path) -> Option<(String, u64)> {
+        self.songs.get(file).filter(|_| !self.is_away).cloned()
+    }
+}
+
+struct FakeEncoder {
+    to: Sender<Encoded>,
+    next: Receiver<Next>,
+    waiting: VecDeque<Encoded>,
+    /// The song, its next frame and its length.
+    reading: Option<(String, u64, u64)>,
+    has_open_track: bool,
+    encoding: Encoding,
+}
+
+impl Disk {
+    pub(super) fn put(&self, name: &str, seconds: u64) {
+        self.put_at(name.as_ref(), name, Some(seconds));
+    }
+
+    pub(super) fn delete(&self, name: &str) {
+        self.put_at(name.as_ref(), name, None);
+    }
+
+    pub(super) fn put_at(&self, path: &Path, title: &str, seconds: Option<u64>) {
+        let songs = &mut self.0.borrow_mut().files.songs;
+        songs.remove(path);
+        songs.extend(seconds.map(|seconds| (path.into(), (title.into(), seconds * 50))));
+    }
+
+    /// Unplugs the disk, or plugs it in again. Files that are open stay readable.
+    pub(super) fn set_away(&self, is_away: bool) {
+        self.0.borrow_mut().files.is_away = is_away;
+    }
+
+    pub(super) fn encoding_of(&self, title: &str) -> Encoding {
+        self.0.borrow().files.encoded[title].0
+    }
+
+    pub(super) fn frames_encoded(&self, title: &str) -> u64 {
+        self.0.borrow().files.encoded[title].1
+    }
+
+    /// How many encoders are running.
+    pub(super) fn encoders(&self) -> usize {
+        self.0.borrow().encoders.len()
+    }
+
+    /// Lets every encoder run until it blocks.
+    pub(super) fn work(&self) {
+        let State {
+            files, encoders, ..
+        } = &mut *self.0.borrow_mut();
+        encoders.retain_mut(|encoder| encoder.work(files));
+    }
+}
+
+impl Workers for Disk {
+    fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError> {
+        let (state, (to, found)) = (&mut *self.0.borrow_mut(), unbounded());
+        for file in songs.files {
+            state.ids += 1;
+            let name = songs
+                .name
+                .clone()
+                .unwrap_or_else(|| file.display().to_string());
+            let hash = u64::from_be_bytes(
+                *blake3::hash(name.as_bytes())
+                    .as_bytes()
+                    .first_chunk()
+                    .unwrap(),
+            );
+            let song = match state.files.open(&file) {
+                None => Found::Nothing(format!("{name}: no such file")),
+                Some((title, expected_frames)) => Found::Song(Song {
+                    id: EntryId(state.ids.to_be_bytes()),
+                    file,
+                    source: (!songs.is_new).then_some(SourceId(hash)),
+                    label: Label {
+                        expected_frames,
+                        ..Label::new(&title, "")
+                    },
+                    is_fallback: false,
+                    missing: None,
+                }),
+            };
+            to.send(song).unwrap();
+        }
+        Ok(found)
+    }
+
+    fn encode(
+        &self,
+        track: TrackId,
+        file: PathBuf,
+        encoding: Encoding,
+    ) -> Result<Encoder, AppError> {
+        let (state, (to, encoded), (answers, next)) =
+            (&mut *self.0.borrow_mut(), bounded(1_000), bounded(1));
+        let mut encoder = FakeEncoder {
+            to,
+            next,
+            waiting: VecDeque::new(),
+            reading: None,
+            has_open_track: false,
+            encoding,
+        };
+        encoder.open(track, &file, &mut state.files);
+        state.encoders.push(encoder);
+        Ok(Encoder::from_channels(encoded, answers))
+    }
+
+    fn encode_voice(
+        &self,
+        file: PathBuf,
+        name: String,
+        _: bool,
+        _: Encoding,
+    ) -> Result<Voice, AppError> {
+        let (to, packets) = bounded(1);
+        let voice = self
+            .0
+            .borrow()
+            .files
+            .open(&file)
+            .map(|(_, frames)| vec![SILENT_PACKET.to_vec(); frames as usize]);
+        to.send(voice.ok_or(format!("{name}: no such file")))
+            .unwrap();
+        Ok(Voice::recording(packets))
+    }
+
+    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError> {
+        let (to, back) = unbounded();
+        for (song, _) in files
+            .iter()
+            .filter(|(_, file)| self.0.borrow().files.open(file).is_some())
+        {
+            to.send(*song).unwrap();
+        }
+        Ok(back)
+    }
+}
+
+impl FakeEncoder {
+    fn open(&mut self, id: TrackId, file: &Path, files: &mut Files) {
+        let Some((title, frames)) = files.open(file) else {
+            return self.waiting.extend([
+                Encoded::Unopened(format!("{}: no such file", file.display())),
+                Encoded::Read,
+            ]);
+        };
+        self.close();
+        files.encoded.entry(title.clone()).or_default().0 = self.encoding;
+        self.reading = Some((title.clone(), 0, frames));
+        // A real encoder reports a track with its first packet.
+        if frames > 0 {
+            self.has_open_track = true;
+            let (artist, album) = Default::default();
+            self.waiting.push_back(Encoded::Track {
+                id,
+                title,
+                artist,
+                album,
+                cover: None,
+            });
+        }
+    }
+
+    fn close(&mut self) {
+        if std::mem::take(&mut self.has_open_track) {
+            self.waiting.push_back(Encoded::TrackEnd);
+        }
+    }
+
+    /// Returns `false` once the encoder has ended or is not wanted any more.
+    fn work(&mut self, files: &mut Files) -> bool {
+        loop {
+            if let Some(encoded) = self.waiting.pop_front() {
+                let is_last = matches!(encoded, Encoded::End);
+                match self.to.try_send(encoded) {
+                    Ok(()) if !is_last => continue,
+                    Err(TrySendError::Full(encoded)) => self.waiting.push_front(encoded),
+                    _ => return false,
+                }
+                return true;
+            }
+            match self.reading.take() {
+                Some((song, number, frames)) if number < frames => {
+                    let packet = [&[OPUS_20_MS], format!("{song}#{number}").as_bytes()].concat();
+                    self.waiting.push_back(Encoded::Packet(packet.into()));
+                    files.encoded.get_mut(&song).unwrap().1 += 1;
+                    self.reading = Some((song, number + 1, frames));
+                }
+                Some(_) => self.waiting.push_back(Encoded::Read),
+                None => match self.next.try_recv() {
+                    Ok(Next::File(track, file)) => self.open(track, &file, files),
+                    Ok(Next::Lap(..) | Next::End) => {
+                        self.close();
+                        self.waiting.push_back(Encoded::End);
+                    }
+                    Err(error) => return error.is_empty(),
+                },
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! A sender that joins a running station: what it reports, and when it may exit.
+
+use super::{Flags, World, flags, no_standby};
+
+#[test]
+fn music_for_a_leader_without_an_api_is_reported_and_plays_after_that_station() {
+    let mut world = World::new();
+    world.disk.put("a", 6);
+    world.disk.put("b", 2);
+    let room = world.listen("room", &no_standby());
+    let leader = world.send(
+        "kitchen",
+        &["a"],
+        &Flags {
+            hides_api: true,
+            ..flags()
+        },
+    );
+    world.wait_event(leader, "track");
+    let joiner = world.send("hall", &["b"], &flags());
+    world.wait_success(leader);
+    world.wait_success(joiner);
+    let warnings = world[joiner].warnings();
+    assert!(
+        matches!(warnings[..], [text] if text.contains("without --http")),
+        "{warnings:?}"
+    );
+    assert_eq!(
+        world[joiner].events("off_air").len(),
+        2,
+        "the other station, and its own"
+    );
+    assert_eq!(world[room].runs(), [("a", 0, 300), ("b", 0, 100)]);
+    assert_eq!(world[room].events("on_air").len(), 2);
+}
+
+#[test]
+fn leader_leaves_after_its_own_files_and_the_songs_of_others_continue() {
+    let mut world = World::new();
+    world.disk.put("a", 6);
+    world.disk.put("b", 4);
+    let room = world.listen_once("room", &flags());
+    let leader = world.send("kitchen", &["a"], &flags());
+    world.wait_event(room, "tuned_in");
+    let other = world.send("hall", &["b"], &flags());
+    world.wait_event(other, "safe");
+    assert!(world[other].says("kitchen is on air with \"a\": your music joins the queue"));
+    world.wait_success(leader);
+    assert_eq!(world[leader].events("handed_over").len(), 1);
+    assert!(world[room].exit.is_none() && world[other].exit.is_none());
+    world.wait_success(other);
+    world.wait_success(room);
+    assert_eq!(world[room].events("off_air")[0]["reason"], "ended");
+    assert_eq!(world[room].runs(), [("a", 0, 300), ("b", 0, 200)]);
+    assert_eq!(world[room].heard.len(), 500, "no gap");
+}
+
+#[test]
+fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
+    let mut world = World::new();
+    world.disk.put("a", 8);
+    let sender = world.send(
+        "kitchen",
+        &["a"],
+        &Flags {
+            quorum: Some(2),
+            ..flags()
+        },
+    );
+    world.wait_event(sender, "warning");
+    assert!(world[sender].warnings()[0].contains("2 computers must agree"));
+    assert!(world[sender].events("on_air").is_empty());
+    // Any node counts, also one that never takes over. Its own wish for a quorum has no effect.
+    let first = world.listen(
+        "hall",
+        &Flags {
+            quorum: Some(3),
+            ..no_standby()
+        },
+    );
+    world.wait_event(sender, "on_air");
+    world.wait_event(first, "tuned_in");
+    world.until("a warning", |world| {
+        world[first]
+            .warnings()
+            .iter()
+            .any(|text| text.contains("set it to 2"))
+    });
+    assert_eq!(world.status(sender)["quorum"], 2);
+
+    world.kill(first);
+    world.wait_event(sender, "stepped_down");
+    let before = world[sender].events("took_over").len();
+    world.run(1.0);
+    assert_eq!(world[sender].member().engine.node.term(), None);
+    let second = world.listen_once("bar", &flags());
+    let took_over = world.wait_events(sender, "took_over", before + 1);
+    assert!(took_over["silence_ms"].as_u64() > Some(200), "{took_over}");
+    world.wait_success(second);
+    world.wait_success(sender);
+    assert_eq!(world[sender].events("off_air")[0]["reason"], "ended");
+}

@@ -1,0 +1,167 @@
+//! Songs that are uploaded to a running node.
+
+use serde_json::{Value, json};
+
+use super::{Flags, World, flags, no_standby};
+use crate::sources::encoder::Encoding;
+use crate::sources::upload::uploads::Place;
+use lanradio_core::station::queue::{self, EntryId};
+use lanradio_media::opus::EncoderConfig;
+use lanradio_wire::command::Change;
+
+const END: Place = Place::Queue(queue::Place::End);
+const MINUTE: u64 = 60 * 50;
+
+#[test]
+fn long_upload_plays_to_its_end_on_a_lone_listener_without_standby() {
+    let mut world = World::new();
+    let room = world.listen("room", &no_standby());
+    for round in 1..=2 {
+        let seconds = if round == 1 { 330 } else { 2 };
+        let upload = world.upload(room, "song", Some(seconds), END);
+        assert_eq!(
+            (&upload.lines[0]["title"], &upload.lines[0]["duration_ms"]),
+            (&json!("song"), &json!(seconds * 1_000))
+        );
+        assert_eq!(upload.lines[1..], [json!({ "safe_on": 0 })]);
+        world.run(seconds as f64 + 5.0);
+        assert_eq!(world[room].runs()[round - 1..], [("song", 0, seconds * 50)]);
+        assert_eq!(world[room].events("off_air").len(), round);
+        assert!(!upload.has_file());
+        assert_eq!(world[room].member().library.bytes_held(), 0);
+    }
+    assert_eq!(world[room].warnings(), [""; 0]);
+}
+
+#[test]
+fn uploads_play_in_their_places_with_the_settings_of_their_node() {
+    let mut world = World::with(&["a", "b"]);
+    let config = EncoderConfig {
+        bitrate_kbps: 32,
+        complexity: 3,
+    };
+    let room = world.listen(
+        "room",
+        &Flags {
+            encoding: Encoding {
+                config,
+                levels: true,
+                has_fallback: false,
+            },
+            ..no_standby()
+        },
+    );
+    let sender = world.send("kitchen", &["a", "b"], &flags());
+    world.wait_event(room, "tuned_in");
+    let last = world.upload(room, "last", Some(5), END);
+    let before = queue::Place::Before(EntryId(
+        super::track_id(last.lines[0]["id"].as_str().unwrap()).0,
+    ));
+    world.upload(room, "third", Some(5), Place::Queue(before));
+    world.upload(room, "next", Some(5), Place::Queue(queue::Place::Next));
+    assert_eq!(world.titles(sender), ["a*", "next", "b", "third", "last"]);
+    let encoding = world.disk.encoding_of("last");
+    assert_eq!(
+        (
+            encoding.config.bitrate_kbps,
+            encoding.config.complexity,
+            encoding.levels
+        ),
+        (32, 3, true)
+    );
+    let status = world.status(sender);
+    let roles: Vec<&Value> = status["nodes"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|node| &node["role"])
+        .collect();
+    assert_eq!(roles, ["leader", "listener"]);
+}
+
+#[test]
+fn upload_that_is_reported_safe_survives_its_node() {
+    for receiver in [flags(), no_standby()] {
+        let mut world = World::new();
+        world.disk.put("a", 10);
+        let (receiver, room) = (
+            world.listen("receiver", &receiver),
+            world.listen("room", &flags()),
+        );
+        world.send("kitchen", &["a"], &flags());
+        world.wait_event(room, "tuned_in");
+        let upload = world.upload(receiver, "wish", Some(200), END);
+        assert!(
+            upload.lines[1]["safe_on"].as_u64() >= Some(1),
+            "{:?}",
+            upload.lines
+        );
+        world.kill(receiver);
+        world.run(215.0);
+        assert_eq!(world[room].runs(), [("a", 0, 500), ("wish", 0, 10_000)]);
+    }
+}
+
+#[test]
+fn upload_of_two_days_is_encoded_as_needed_blocks_nothing_and_stops_when_removed() {
+    let mut world = World::with(&["a"]);
+    let room = world.listen("room", &flags());
+    world.send("kitchen", &["a"], &flags());
+    world.wait_event(room, "tuned_in");
+    let days = world.upload(room, "days", Some(48 * 3_600), END);
+    assert_eq!(days.lines[1], json!({ "safe_on": 0 }));
+    assert_eq!(
+        world.upload(room, "short", Some(3), END).lines[1],
+        json!({ "safe_on": 1 })
+    );
+    world.run(10.0);
+    assert!((MINUTE..5 * MINUTE).contains(&world.disk.frames_encoded("days")));
+    assert!(days.has_file());
+
+    let song = world.song(room, "days");
+    world.change(room, Change::Remove(song));
+    world.run(2.0);
+    assert_eq!(world.disk.encoders(), 0);
+    assert!(!days.has_file());
+    world.run(55.0);
+    assert_eq!(world[room].songs(), ["a", "short"]);
+}
+
+#[test]
+fn unplayable_upload_is_refused_and_founds_no_station() {
+    let mut world = World::new();
+    let room = world.listen("room", &flags());
+    let upload = world.upload(room, "letter", None, END);
+    assert!(
+        matches!(&upload.lines[..], [line] if line["error"].as_str().unwrap().starts_with("letter: ")),
+        "{:?}",
+        upload.lines
+    );
+    world.run(3.0);
+    assert!(
+        !upload.has_file() && world[room].events("on_air").is_empty() && world[room].exit.is_none()
+    );
+}
+
+#[test]
+fn files_of_uploads_are_limited_and_those_of_encoded_songs_make_room() {
+    let mut world = World::new();
+    world.disk.put("a", 3_600);
+    let sender = world.send("kitchen", &["a"], &flags());
+    world.wait_event(sender, "track");
+    let short = world.upload(sender, "short", Some(3), Place::Queue(queue::Place::Next));
+    let long: Vec<_> = (0..129)
+        .map(|n| world.upload(sender, &n.to_string(), Some(7_200), END))
+        .collect();
+    assert!(!short.has_file() && long[..128].iter().all(|upload| upload.has_file()));
+    assert!(
+        long[128].lines[0]["error"]
+            .as_str()
+            .unwrap()
+            .contains("too many uploaded songs"),
+        "{:?}",
+        long[128].lines
+    );
+    world.change(sender, Change::Next(None));
+    assert_eq!(world.wait_events(sender, "track", 2)["title"], "short");
+}

@@ -1,0 +1,425 @@
+//! Participants on a lossless virtual network, in virtual time.
+//!
+//! This is a second driver. Datagrams and node API requests are passed in memory, a [`Disk`] stands in for files and encoders, and the
+//! loudspeaker records which frames it is given.
+
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::ops::{Index, IndexMut};
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::disk::{Disk, Frame};
+use crate::control::error::RequestError;
+use crate::control::remotes::Control;
+use crate::control::request::{Answer, Request, RequestKind};
+use crate::error::AppError;
+use crate::node::http_client::{FetchError, Fetched, Job};
+use crate::node::member::{Member, MemberConfig, Network, Output};
+use crate::node::participant::{Participant, Role, Sources, SpeakerState};
+use crate::notice::Line;
+use crate::sources::encoder::Encoding;
+use lanradio_core::engine::{self, Datagram};
+use lanradio_core::playout::player::{self, BufferChoice};
+use lanradio_core::station::node::{self, ProposalFormat};
+use lanradio_core::station::random::Random;
+use lanradio_core::station::replication::PlanRequest;
+use lanradio_sys::clock::Clock;
+use lanradio_wire::room::Volume;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Channel, FrameIndex, NodeId, PlanDigest, StationId};
+
+const LATENCY: Duration = Duration::from_millis(1);
+/// A condition that does not hold by then never will.
+const TIMEOUT: Duration = Duration::from_secs(120);
+const PORT: u16 = 5007;
+
+/// A participant in a [`World`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Id(usize);
+
+/// The flags of a command.
+pub(super) struct Flags {
+    pub(super) standby: bool,
+    pub(super) looped: bool,
+    /// The buffer of a station that it founds.
+    pub(super) buffer: Duration,
+    pub(super) listener_buffer: BufferChoice,
+    pub(super) quorum: Option<u16>,
+    pub(super) control: Control,
+    pub(super) cache_bytes: u64,
+    pub(super) encoding: Encoding,
+    /// Other computers cannot reach the node API.
+    pub(super) hides_api: bool,
+}
+
+impl Default for Flags {
+    fn default() -> Flags {
+        Flags {
+            standby: true,
+            looped: false,
+            buffer: Duration::from_millis(500),
+            listener_buffer: BufferChoice::Station,
+            quorum: None,
+            control: Control::Key,
+            cache_bytes: 64 << 20,
+            encoding: Encoding::default(),
+            hides_api: false,
+        }
+    }
+}
+
+/// A participant, and what it has put out.
+pub(super) struct Host {
+    /// `None` once it has exited or was killed.
+    pub(super) participant: Option<Participant>,
+    pub(super) addr: SocketAddr,
+    pub(super) exit: Option<Result<(), AppError>>,
+    /// Its events, as they appear in the file.
+    pub(super) events: Vec<Value>,
+    /// Its console, with `-v`.
+    pub(super) lines: Vec<String>,
+    /// The last live line: title and leader.
+    pub(super) status: (String, String),
+    /// The frames that it has played; `None` is silence, concealment or a mix.
+    pub(super) heard: Vec<Option<Frame>>,
+    pub(super) is_stopping: bool,
+    inbox: VecDeque<Input>,
+    wakes_at: Instant,
+}
+
+enum Input {
+    Datagram(Channel, SocketAddr, Vec<u8>),
+    Fetched(Fetched),
+}
+
+/// See the module.
+pub(super) struct World {
+    pub(super) disk: Disk,
+    pub(super) now: Instant,
+    pub(super) random: Random,
+    hosts: Vec<Host>,
+}
+
+impl World {
+    pub(super) fn new() -> World {
+        World {
+            disk: Disk::default(),
+            now: Instant::default() + Duration::from_secs(1_000),
+            random: Random::new(1),
+            hosts: Vec::new(),
+        }
+    }
+
+    /// Starts a participant on a computer of its own.
+    pub(super) fn start(&mut self, name: &str, flags: &Flags, role: Role, sources: Sources) -> Id {
+        let addr = SocketAddr::from(([10, 0, 0, self.hosts.len() as u8 + 1], PORT));
+        let listens = !role.sends();
+        let node = node::Config {
+            node: NodeId(self.random.bits()),
+            name: name.into(),
+            station: StationId(self.random.bits() as u32),
+            sends: role.sends(),
+            standby: flags.standby,
+            priority: 0,
+            quorum: flags.quorum.unwrap_or(1),
+            http_port: if flags.hides_api { 0 } else { PORT },
+            seed: self.random.bits(),
+            buffer: flags.buffer,
+            first_frame: FrameIndex(0),
+        };
+        let player = player::Config {
+            buffer: flags.listener_buffer,
+            ..player::Config::default()
+        };
+        let config = MemberConfig {
+            engine: engine::Config {
+                node,
+                player: listens.then_some(player),
+                seed: self.random.bits(),
+                is_down: false,
+            },
+            cache_bytes: flags.cache_bytes,
+            control: flags.control,
+            quorum: flags.quorum,
+            seed: self.random.bits(),
+        };
+        let network = Network {
+            group: SocketAddr::from(([239, 255, 77, 77], 5004)),
+            addr,
+            page: addr,
+            interface: "virtual0".into(),
+            is_wireless: false,
+            is_loopback: false,
+            is_cut_off: false,
+            has_passphrase: false,
+            stranger: None,
+            must_choose: false,
+            refusals: Default::default(),
+        };
+        let member = Member::new(config, network, self.now);
+        let mut participant = Participant::new(member, role, sources, self.now, self.now);
+        if listens {
+            participant.speaker = Some(SpeakerState::default());
+            let volume = Volume {
+                percent: 100,
+                is_muted: false,
+            };
+            participant.member.engine.node.set_volume(volume, 100);
+        }
+        self.hosts.push(Host {
+            participant: Some(participant),
+            addr,
+            exit: None,
+            events: Vec::new(),
+            lines: Vec::new(),
+            status: Default::default(),
+            heard: Vec::new(),
+            is_stopping: false,
+            inbox: VecDeque::new(),
+            wakes_at: self.now,
+        });
+        Id(self.hosts.len() - 1)
+    }
+
+    /// Like `kill -9`.
+    pub(super) fn kill(&mut self, id: Id) {
+        self[id].participant = None;
+    }
+
+    /// Gives a participant a turn, as a waker does.
+    pub(super) fn wake(&mut self, id: Id) {
+        self[id].wakes_at = self.now;
+    }
+
+    pub(super) fn run(&mut self, seconds: f64) {
+        let until = self.now + Duration::from_secs_f64(seconds);
+        while self.now < until {
+            self.step(until);
+        }
+    }
+
+    /// Runs until `holds` does.
+    #[track_caller]
+    pub(super) fn until(&mut self, what: &str, mut holds: impl FnMut(&mut World) -> bool) {
+        let until = self.now + TIMEOUT;
+        while !holds(self) {
+            let consoles = self.hosts.iter().map(|host| &host.lines);
+            assert!(
+                self.now < until,
+                "waited in vain for {what}: {:#?}",
+                consoles.collect::<Vec<_>>()
+            );
+            self.step(until);
+        }
+    }
+
+    /// Makes a request from the address `from`, and runs until it is answered.
+    #[track_caller]
+    pub(super) fn ask_from(
+        &mut self,
+        from: SocketAddr,
+        id: Id,
+        kind: RequestKind,
+    ) -> Result<Value, RequestError> {
+        let (request, mut answered) = Request::new(kind, from, false);
+        let now = self.now;
+        self[id].member().handle_request(request, || true, now);
+        self.wake(id);
+        let mut answer = None;
+        self.until("an answer", |_| {
+            answer = answered.try_recv().ok();
+            answer.is_some()
+        });
+        answer.unwrap().into_json()
+    }
+
+    /// Gives a turn to every participant that has input or a deadline, and advances to the next such time.
+    fn step(&mut self, latest: Instant) {
+        let inboxes: Vec<_> = self
+            .hosts
+            .iter_mut()
+            .map(|host| std::mem::take(&mut host.inbox))
+            .collect();
+        for (at, inbox) in inboxes.into_iter().enumerate() {
+            if !inbox.is_empty() || self.hosts[at].wakes_at <= self.now {
+                self.turn(Id(at), inbox);
+            }
+        }
+        self.disk.work();
+        let running = self.hosts.iter().filter(|host| host.participant.is_some());
+        let wakes = running.map(|host| {
+            if host.inbox.is_empty() {
+                host.wakes_at
+            } else {
+                self.now
+            }
+        });
+        self.now = wakes.fold(latest, Instant::min).max(self.now + LATENCY);
+    }
+
+    fn turn(&mut self, id: Id, inbox: VecDeque<Input>) {
+        let Some(mut participant) = self[id].participant.take() else {
+            return;
+        };
+        let now = self.now;
+        for input in inbox {
+            match input {
+                Input::Datagram(channel, from, bytes) => {
+                    let datagram = Datagram {
+                        channel,
+                        from,
+                        arrived: now,
+                        bytes: &bytes,
+                    };
+                    participant.handle_datagram(&datagram, now);
+                }
+                Input::Fetched(fetched) => participant.member.handle_fetched(fetched, now),
+            }
+        }
+        if self[id].is_stopping {
+            participant.handle_stop(now);
+        }
+        participant.handle_sources(now);
+        participant.handle_timeout(now);
+        self.flush(id, &mut participant);
+        if participant.is_done() {
+            participant.handle_exit(now);
+            self.flush(id, &mut participant);
+            self[id].exit = Some(participant.into_outcome());
+        } else {
+            self[id].wakes_at = participant.poll_timeout(now);
+            self[id].participant = Some(participant);
+        }
+    }
+
+    fn flush(&mut self, id: Id, participant: &mut Participant) {
+        while let Some(output) = participant.poll_output() {
+            match output {
+                Output::Media(bytes) => self.deliver(id, None, Channel::Media, &bytes),
+                Output::Rtcp(bytes) => self.deliver(id, None, Channel::Rtcp, &bytes),
+                Output::Control { to, message } => {
+                    let channel = to.map_or(Channel::Control, |_| Channel::Unicast);
+                    self.deliver(id, to, channel, &message.to_bytes());
+                }
+                Output::Fetch(job) => {
+                    let fetched = Fetched {
+                        key: job.key,
+                        result: self.serve(id, job),
+                    };
+                    self[id].inbox.push_back(Input::Fetched(fetched));
+                }
+                Output::Answer(request, answer) => request.answer(answer),
+                Output::Play(player::Output::Play { index }) => {
+                    let player = participant.member.engine.selector.player().unwrap();
+                    self[id]
+                        .heard
+                        .push(player.payload(index).and_then(Frame::parse));
+                }
+                Output::Play(player::Output::Conceal { .. }) => self[id].heard.push(None),
+                Output::Interrupt => self[id].is_stopping = true,
+                Output::Notice(notice) => {
+                    if let Some(Line::Detail(text) | Line::Note(text) | Line::Warning(text)) =
+                        notice.line(Clock::new())
+                    {
+                        self[id].lines.push(text);
+                    }
+                    if let Some((name, mut fields)) = notice.event(Clock::new()) {
+                        fields["event"] = name.into();
+                        self[id].events.push(fields);
+                    }
+                }
+                Output::Tick => participant.show_status(|status| {
+                    self[id].status = (status.title.into(), status.leader.into());
+                }),
+                _ => {}
+            }
+        }
+    }
+
+    fn deliver(&mut self, sender: Id, to: Option<SocketAddr>, channel: Channel, bytes: &[u8]) {
+        let from = self[sender].addr;
+        for host in self
+            .hosts
+            .iter_mut()
+            .filter(|host| host.participant.is_some())
+        {
+            if to.is_none_or(|to| to == host.addr) {
+                host.inbox
+                    .push_back(Input::Datagram(channel, from, bytes.into()));
+            }
+        }
+    }
+
+    /// Answers a request to the node API, as the HTTP server would.
+    fn serve(&mut self, client: Id, job: Job) -> Result<Vec<u8>, FetchError> {
+        let Job {
+            addr, path, body, ..
+        } = job;
+        let (request, mut answered) = Request::new(route(&path, body), self[client].addr, false);
+        let server = self
+            .hosts
+            .iter_mut()
+            .find(|host| host.addr == addr && host.participant.is_some());
+        let Some(server) = server else {
+            return Err(FetchError::Failed {
+                addr,
+                path,
+                why: "connection refused".into(),
+            });
+        };
+        server.member().handle_request(request, || true, self.now);
+        server.wakes_at = self.now;
+        match answered.try_recv().unwrap() {
+            Answer::Content { bytes, .. } | Answer::Frames { bytes, .. } => Ok(bytes),
+            Answer::Refused(error) => Err(FetchError::Refused {
+                addr,
+                path,
+                status: error.http_status(),
+                why: error.to_string(),
+            }),
+            other => panic!("{path}: {other:?}"),
+        }
+    }
+}
+
+fn route(path: &str, body: Option<Vec<u8>>) -> RequestKind {
+    let parts: Vec<&str> = path.split(['/', '?', '=', '&']).collect();
+    match (&parts[1..], body) {
+        (["queue"], Some(body)) => RequestKind::Append(ProposalFormat::Current, body),
+        (["plan", digest, query @ ..], None) => RequestKind::Plan(
+            PlanRequest::parse(
+                PlanDigest(u32::from_str_radix(digest, 16).unwrap()),
+                query.get(1).copied(),
+            )
+            .unwrap(),
+        ),
+        (["tracks", track, "from", from, "once"], None) => RequestKind::Frames {
+            track: super::track_id(track),
+            from: from.parse().unwrap(),
+            is_exact: true,
+        },
+        _ => panic!("no route for {path}"),
+    }
+}
+
+impl Host {
+    pub(super) fn member(&mut self) -> &mut Member {
+        &mut self.participant.as_mut().expect("it has exited").member
+    }
+}
+
+impl Index<Id> for World {
+    type Output = Host;
+
+    fn index(&self, id: Id) -> &Host {
+        &self.hosts[id.0]
+    }
+}
+
+impl IndexMut<Id> for World {
+    fn index_mut(&mut self, id: Id) -> &mut Host {
+        &mut self.hosts[id.0]
+    }
+}

@@ -1,0 +1,216 @@
+//! The choice of the next song to encode, and the pace of each encoder.
+//!
+//! Songs are encoded up to half an hour ahead of playback, and slowly once enough is ready. Consecutive songs go to the same encoder,
+//! which joins them without a gap.
+
+use std::path::Path;
+
+use super::MusicSource;
+use crate::error::AppError;
+use crate::node::member::Member;
+use crate::sources::encoder::{Encoder, Next, Title};
+use crate::sources::radio::address_of;
+use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::supplier::Job;
+use lanradio_wire::TrackId;
+
+/// All lengths here are in frames.
+pub(super) const MINUTE: u64 = 60 * 50;
+/// A song is begun when less than this is ready before it.
+const READY: u64 = 30 * MINUTE;
+/// A song that was begun is encoded to its end, unless this much is ready.
+const MOST_READY: u64 = 90 * MINUTE;
+/// An address is requested no earlier, so that a radio stream is heard live.
+const TUNES_IN: u64 = MINUTE / 4;
+/// With this much ready, there is no hurry.
+const ENOUGH: u64 = 2 * MINUTE;
+/// This much of the song on air is hurried, so that it plays to its end if this computer dies.
+const WHOLE_SONG: u64 = 10 * MINUTE;
+/// A song that ends this soon is finished without waiting to learn what follows it.
+const AT_ONCE: u64 = 75;
+/// The most packets that are taken from an encoder in one turn: more than it makes between two turns.
+pub(super) const FULL_SPEED: u64 = 1_000;
+/// One encoder works on what comes next, and the others on what users have chosen meanwhile. A song that is due at once may
+/// exceed the limit up to twice, and so may one upload.
+const MAX_ENCODERS: usize = 4;
+
+/// An encoder, and what it is working on.
+pub(super) struct Working {
+    pub(super) encoder: Encoder,
+    /// The song that it was given, until the first packet of that song arrives.
+    pub(super) next: Option<EntryId>,
+    /// The song that its packets belong to, and their encoding id.
+    pub(super) current: Option<(EntryId, TrackId)>,
+    /// The encoding before that one.
+    pub(super) previous: Option<TrackId>,
+    /// Titles that came before the first packet.
+    pub(super) titles: Vec<Title>,
+    /// It has read its file, and waits to be told what comes next.
+    pub(super) is_read: bool,
+    pub(super) is_endless: bool,
+    is_fallback: bool,
+}
+
+impl Working {
+    pub(super) fn song(&self) -> Option<EntryId> {
+        self.next.or(self.current.map(|(song, _)| song))
+    }
+
+    pub(super) fn encoding(&self) -> Option<TrackId> {
+        self.current.map(|(_, encoding)| encoding)
+    }
+
+    fn resume(&mut self, next: Next) {
+        self.is_read = false;
+        self.encoder.go_on(next);
+    }
+}
+
+impl MusicSource {
+    pub(super) fn schedule(&mut self, member: &mut Member) -> Result<(), AppError> {
+        // An upload does not wait for the next song, because only a finished encoding can be safe.
+        for working in self.encoders.iter_mut().filter(|working| working.is_read) {
+            if working
+                .song()
+                .is_some_and(|song| self.uploads.name_of(song).is_some())
+            {
+                working.resume(Next::End);
+            }
+        }
+        self.schedule_list(member, false)?;
+        if self.encoding.has_fallback {
+            self.schedule_list(member, true)?;
+        }
+        let mut songs = self.encoders.iter().filter_map(Working::song);
+        if !songs.any(|song| self.uploads.is_awaited(song))
+            && let Some(song) = self.uploads.next_to_encode()
+            && let Some(file) = member.files.get(&song)
+        {
+            self.start_encoder(song, file, false)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn start_encoder(
+        &mut self,
+        song: EntryId,
+        file: &Path,
+        is_fallback: bool,
+    ) -> Result<(), AppError> {
+        self.encoders.push(Working {
+            encoder: self
+                .workers
+                .encode(song.into(), file.to_owned(), self.encoding)?,
+            next: Some(song),
+            current: None,
+            previous: None,
+            titles: Vec::new(),
+            is_read: false,
+            is_endless: false,
+            is_fallback,
+        });
+        Ok(())
+    }
+
+    /// How many packets to take from an encoder in this turn, if `easy` is the slow pace. `None` if nobody wants them any more.
+    pub(super) fn pace_of(&self, working: &Working, easy: u64, member: &Member) -> Option<u64> {
+        let node = &member.engine.node;
+        let (song, encoding) = match (working.next, working.current) {
+            (Some(next), _)
+                if member.files.contains_key(&next)
+                    && !node.supplies(next)
+                    && working.current.is_none() =>
+            {
+                return None;
+            }
+            (None, Some(current)) => current,
+            _ => return Some(FULL_SPEED),
+        };
+        let is_on_air = || {
+            node.current_song()
+                .is_some_and(|(on_air, _)| on_air.song() == Some(song))
+        };
+        Some(match node.ready_to(encoding, &member.library)? {
+            _ if self.is_urgent || self.uploads.is_awaited(song) => FULL_SPEED,
+            ..WHOLE_SONG if is_on_air() => FULL_SPEED,
+            MOST_READY.. => 0,
+            ENOUGH.. => easy,
+            _ => FULL_SPEED,
+        })
+    }
+
+    /// Assigns the next song of the queue, or of the `fallback`.
+    fn schedule_list(&mut self, member: &mut Member, fallback: bool) -> Result<(), AppError> {
+        let is_read = |id: TrackId| {
+            self.encoders
+                .iter()
+                .any(|working| working.is_read && working.encoding() == Some(id))
+        };
+        let job = member
+            .engine
+            .node
+            .next_to_encode(&member.library, fallback, is_read);
+        let job = job.filter(|job| {
+            self.encoders
+                .iter()
+                .all(|working| working.next != Some(job.entry))
+        });
+        let waiting = self
+            .encoders
+            .iter()
+            .position(|working| working.is_read && working.is_fallback == fallback);
+        let Some(Job { entry, ready }) = job else {
+            if let Some(at) = waiting {
+                self.finish(at, member);
+            }
+            return Ok(());
+        };
+        if ready >= READY && !self.is_urgent {
+            return Ok(());
+        }
+        let Some(file) = member.files.get(&entry) else {
+            // A pipe, or an upload whose file has made room for another, cannot be encoded again.
+            member.engine.node.withdraw_song(entry);
+            return Ok(());
+        };
+        let is_address = address_of(file).is_some();
+        let most = if ready < AT_ONCE {
+            2 * MAX_ENCODERS
+        } else {
+            MAX_ENCODERS
+        };
+        let may_start = self.encoders.len() < most;
+        match waiting.and_then(|at| self.encoders.get_mut(at)) {
+            // A file that is shorter than a frame has no packet until its encoder ends.
+            Some(working) if is_address || working.next.is_some() => working.resume(Next::End),
+            Some(working) => {
+                working.next = Some(entry);
+                working.resume(Next::File(entry.into(), file.clone()));
+            }
+            None if is_address && ready >= TUNES_IN && !self.is_urgent => {}
+            None if may_start => {
+                self.start_encoder(entry, file, fallback)?;
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// Ends an encoder that has read its file, or joins it to the start of the loop, unless the scan may yet find the next song.
+    fn finish(&mut self, at: usize, member: &Member) {
+        let (node, last) = (&member.engine.node, self.encoders[at].encoding());
+        let may_follow = self
+            .listing
+            .as_ref()
+            .is_some_and(|listing| listing.is_scanning() && listing.pipe.is_none());
+        if may_follow && last.and_then(|last| node.ready_to(last, &member.library)) >= Some(AT_ONCE)
+        {
+            return;
+        }
+        let lap = last.and_then(|last| node.lap_after(last));
+        let lap = lap.and_then(|(first, encoding)| {
+            Some(Next::Lap(encoding, member.files.get(&first)?.clone()))
+        });
+        self.encoders[at].resume(lap.unwrap_or(Next::End));
+    }
+}

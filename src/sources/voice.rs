@@ -1,0 +1,130 @@
+//! Encoding of an announcement's voice, from a recording or a microphone.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded, select};
+
+use super::encoder::{Encoding, name, open};
+use super::live::capture::{Capture, Captured, Input};
+use crate::error::AppError;
+use lanradio_media::resample::Resampler;
+use lanradio_media::voice::{self, VoiceEncoder};
+use lanradio_sys::thread;
+
+/// Pieces of microphone sound that may wait for the main thread.
+const CHANNEL_PIECES: usize = 1_000;
+/// A recorder that ends this shortly before the command was ended by the same Ctrl-C.
+const SAME_STOP: Duration = Duration::from_millis(500);
+
+/// What is said.
+#[derive(Clone, Debug)]
+pub enum Speech {
+    /// A recording; `-` is standard input.
+    File(PathBuf),
+    /// Whatever this input hears, until the command is stopped.
+    Microphone(String),
+}
+
+/// Some Opus packets, or why there are none.
+pub(crate) type Packets = Result<Vec<Vec<u8>>, String>;
+
+/// The packets of a voice. The channel closes after the last.
+pub(crate) struct Voice {
+    pub(crate) packets: Receiver<Packets>,
+    /// The microphone is open until this is dropped.
+    pub(crate) microphone: Option<Sender<()>>,
+    /// All packets come in one piece.
+    pub(crate) is_recording: bool,
+}
+
+impl Voice {
+    /// Encodes a recording on this thread, or starts to record on another. With `chimes`, a chime comes first.
+    ///
+    /// # Errors
+    /// If the recording cannot be played, or the input is not available.
+    pub(crate) fn open(
+        speech: &Speech,
+        chimes: bool,
+        encoding: Encoding,
+    ) -> Result<Voice, AppError> {
+        let (to, packets) = bounded(CHANNEL_PIECES);
+        match speech {
+            Speech::File(file) => {
+                let all = encode(file, &name(file), chimes, encoding).map_err(AppError::Files)?;
+                let _has_room = to.send(Ok(all));
+                Ok(Voice::recording(packets))
+            }
+            Speech::Microphone(device) => {
+                let encoder = VoiceEncoder::new(encoding.config, chimes)?;
+                let capture = Capture::start(&Input::Device(device.clone()), false)
+                    .map_err(AppError::Refused)?;
+                let (microphone, stopped) = bounded(0);
+                thread::spawn("voice", move || {
+                    _ = to.send(record(&capture, encoder, &stopped, &to))
+                })?;
+                Ok(Voice {
+                    packets,
+                    microphone: Some(microphone),
+                    is_recording: false,
+                })
+            }
+        }
+    }
+
+    /// A recording whose packets arrive in this channel.
+    pub(crate) fn recording(packets: Receiver<Packets>) -> Voice {
+        Voice {
+            packets,
+            microphone: None,
+            is_recording: true,
+        }
+    }
+}
+
+/// Encodes a whole recording. Errors call it `name`.
+pub(super) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) -> Packets {
+    let samples = open(file).and_then(|source| voice::read(source, encoding.levels));
+    let samples = samples.map_err(|why| format!("{name}: {why}"))?;
+    let encoded = VoiceEncoder::new(encoding.config, chimes)
+        .and_then(|mut encoder| Ok([encoder.push(&samples)?, encoder.finish()?]));
+    encoded
+        .map(|packets| packets.concat())
+        .map_err(|error| error.to_string())
+}
+
+/// Encodes what a microphone hears until it is `stopped`, and returns the last packets.
+fn record(
+    capture: &Capture,
+    mut encoder: VoiceEncoder,
+    stopped: &Receiver<()>,
+    to: &Sender<Packets>,
+) -> Packets {
+    let mut resampler = None;
+    loop {
+        let captured = select! {
+            recv(capture.captured) -> captured => captured.ok(),
+            recv(stopped) -> _ => None,
+        };
+        match (captured, &mut resampler) {
+            (Some(Captured::Opened(rate)), _) => resampler = Some(Resampler::new(rate)?),
+            (Some(Captured::Samples(samples, _)), Some(resampler)) => {
+                let [left, right]: [Vec<f32>; 2] =
+                    [0, 1].map(|side| samples.iter().skip(side).step_by(2).copied().collect());
+                let mut converted = Vec::new();
+                resampler.push([&left, &right], &mut converted);
+                let _stopped_next =
+                    to.send(encoder.push(&converted).map_err(|error| error.to_string()));
+            }
+            // Ctrl-C ends a recorder that is a program of its own, too, and maybe first.
+            (Some(Captured::Failed(why)), _)
+                if stopped
+                    .recv_timeout(SAME_STOP)
+                    .is_err_and(|error| error.is_timeout()) =>
+            {
+                return Err(why);
+            }
+            _ => return encoder.finish().map_err(|error| error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The web page with a full queue, served by a mock node.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use lanradio::control::news::{News, Queue};
+use lanradio::control::request::{Answer, NodeHandle, RequestKind};
+use lanradio::control::songs::{Song, SongState};
+use lanradio::control::web::{HttpServer, Limits};
+use lanradio::event_loop::EventLoop;
+use lanradio::monitor::status::Reason;
+use lanradio::wire::TrackId;
+use lanradio::wire::command::Change;
+use lanradio_sys::wait::Waiter;
+use serde_json::json;
+use testkit::{Studio, TIMEOUT};
+
+use super::browser::Browser;
+
+fn song(number: u128) -> Song {
+    Song {
+        id: TrackId(number.to_be_bytes()),
+        title: format!("Song {number}"),
+        artist: String::new(),
+        album: None,
+        cover: None,
+        duration_ms: Some(61_000),
+        state: match number {
+            ..20_000 => SongState::Played,
+            20_000 => SongState::Playing,
+            _ => SongState::Waiting,
+        },
+        unavailable: (number == 20_001).then_some(Reason::SenderGone),
+    }
+}
+
+#[test]
+fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
+    let queue = Arc::new(Queue {
+        songs: Vec::from_iter((0..100_000).map(song)).into(),
+        position_ms: Some(0),
+        paused: true,
+        unavailable: serde_json::from_value(json!({ "songs": 1, "sender_gone": 1 })).unwrap(),
+        ..Queue::default()
+    });
+    let waiter = Waiter::new().unwrap();
+    let (node, requests) = NodeHandle::new(waiter.waker());
+    node.news.write(News {
+        queue: Arc::clone(&queue),
+        rooms: Arc::default(),
+    });
+    let any = (Ipv4Addr::LOCALHOST, 0).into();
+    let server =
+        HttpServer::start(&EventLoop::start().unwrap(), any, node, Limits::default()).unwrap();
+    let studio = Studio::new();
+    let page = Browser::open(&studio.dir, &format!("http://{}", server.local_addr()));
+    let shows = |count: usize| {
+        page.wait(&format!(
+            "document.querySelectorAll('#songs li').length === {count}"
+        ))
+    };
+
+    shows(50);
+    assert_eq!(page.text("#title"), "Song 20000");
+    assert_eq!(page.text("#count"), "79,999");
+    assert_eq!(page.run("return told.queue.songs.length"), 1_001);
+    assert_eq!(
+        page.text("#unavailable"),
+        "1 song is unavailable: 1 whose sender is gone."
+    );
+    assert_eq!(
+        page.text("#songs .unavailable .wide"),
+        "Song 20001Unavailable: sender gone"
+    );
+    for count in [200, 800] {
+        page.run("document.querySelector('#more').click()");
+        shows(count);
+    }
+
+    let (changes, changed) = std::sync::mpsc::channel();
+    let node = move || {
+        for request in requests {
+            match &request.kind {
+                RequestKind::Queue(selection) => {
+                    let list = queue.to_json(selection, queue.at);
+                    request.answer(Answer::List(list));
+                }
+                RequestKind::Change { change, .. } => return changes.send(*change).unwrap(),
+                other => panic!("{other:?}"),
+            }
+        }
+    };
+    lanradio_sys::thread::spawn("node", node).unwrap();
+    page.enter("#find", "song 99998");
+    shows(1);
+    page.click("#songs .song");
+    assert_eq!(page.text("#songs .actions"), "Play nowPlay nextRemove");
+    page.click("#songs .actions button");
+    assert_eq!(
+        changed.recv_timeout(TIMEOUT),
+        Ok(Change::Play(song(99_998).id))
+    );
+}
