@@ -144,6 +144,11 @@ impl MusicSource {
         self.is_open
     }
 
+    /// Whether somebody has stopped the command or the station.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.is_stopped
+    }
+
     /// How many of the command's files are playable, as far as is known.
     pub(crate) fn playable(&self) -> usize {
         self.playable

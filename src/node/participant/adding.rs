@@ -129,6 +129,7 @@ impl Participant {
         };
         let what = match self.role {
             Role::Announce => "no room has heard the announcement",
+            _ if self.sources.music.is_stopped() => return Ok(()),
             _ => "no room is listening to the music that was added",
         };
         Err(AppError::Refused(match stranger {

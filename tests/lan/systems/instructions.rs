@@ -45,6 +45,7 @@ fn one_core_of_a_pi_zero_2_encodes_faster_than_it_plays_and_listens_with_a_tenth
         wait_sound(&lan.wav("heard"), 5);
         let listens = (millions(&lan) - before) / began.elapsed().as_secs_f64();
         drop(listener);
+        let _room = lan.start(1, "room", &["listen", "--no-standby", "-o", "null"]);
         counted(&lan, system, &["add", &mp3]).wait_for_code(0);
         let encodes = millions(&lan) / SONG_S;
         for (what, value, most) in [
