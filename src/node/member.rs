@@ -127,6 +127,8 @@ pub(crate) struct Member {
     /// The packets that were encoded here, and are dropped once the node has no use for them.
     pub(crate) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,
+    /// An own encoding whose beginning was dropped while it played, and a frame from which on it is held.
+    truncated: Option<(TrackId, u64)>,
     /// Where the next check of `files` against the queue continues.
     last_checked_file: Option<EntryId>,
     artwork: Artwork,
@@ -149,6 +151,7 @@ impl Member {
             files: BTreeMap::new(),
             encodings: BTreeSet::new(),
             network,
+            truncated: None,
             last_checked_file: None,
             artwork: Artwork::default(),
             copies: Copies::default(),

@@ -105,6 +105,7 @@ impl MusicSource {
         self.skipped += self.missing.probe(member, &*self.workers, now)?;
         self.queue_files(member)?;
         self.uploads.advance(member, now);
+        member.drop_truncated();
         self.take_encoded(member, now);
         self.retitle(member);
         self.schedule(member)?;

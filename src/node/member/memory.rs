@@ -47,12 +47,29 @@ impl Member {
         !self.library.is_full()
     }
 
+    /// Drops an own encoding whose beginning was forgotten as soon as its rest is off the air, so that its song is encoded afresh.
+    pub(crate) fn drop_truncated(&mut self) {
+        let (timeline, position) = (
+            &self.engine.node.plan().timeline,
+            self.engine.node.play_position(),
+        );
+        let is_on_air = |(encoding, first_held): (TrackId, u64)| {
+            let next = timeline
+                .spans_from(position)
+                .next()
+                .and_then(|span| span.packet_at(position));
+            next.is_some_and(|(asset, k)| asset == Asset::Audio(encoding) && k >= first_held)
+        };
+        if let Some((encoding, _)) = self.truncated.take_if(|truncated| !is_on_air(*truncated)) {
+            self.drop_encoding(encoding);
+        }
+    }
+
     /// Drops the packets and file names that are no longer needed.
     pub(super) fn free_memory(&mut self) {
         self.evict();
         self.forget_played();
         self.forget_files();
-        self.drop_truncated();
         if let Some(needed) = self.engine.node.needed_encodings() {
             self.library.drop_tracks(
                 self.encodings
@@ -61,41 +78,6 @@ impl Member {
                 0,
             );
             self.library.retain(|track| needed.contains(&track));
-        }
-    }
-
-    /// Drops own encodings whose beginning was forgotten, unless their rest is on air, so that their songs are encoded afresh.
-    fn drop_truncated(&mut self) {
-        let (plan, library) = (self.engine.node.plan(), &self.library);
-        let span = plan
-            .timeline
-            .spans_from(self.engine.node.play_position())
-            .next();
-        let next = span.and_then(|span| span.packet_at(self.engine.node.play_position()));
-        let is_on_air = |id| {
-            next.is_some_and(|(asset, k)| {
-                asset.id() == id && (k >= library.end(id) || library.held_from(id, k) > 0)
-            })
-        };
-        let has_file = |id| {
-            plan.queue()
-                .by_encoding(id)
-                .is_some_and(|song| self.files.contains_key(&song.id))
-        };
-        let is_truncated = |id: &TrackId| {
-            library.end(*id) > 0
-                && library.held_from(*id, 0) == 0
-                && !is_on_air(*id)
-                && has_file(*id)
-        };
-        for encoding in self
-            .encodings
-            .iter()
-            .copied()
-            .filter(is_truncated)
-            .collect::<Vec<_>>()
-        {
-            self.drop_encoding(encoding);
         }
     }
 
@@ -176,6 +158,15 @@ impl Member {
                 span.packet_at(position.minus(KEPT_FRAMES))
         {
             self.library.forget_before(encoding, played);
+            let has_file = span
+                .entry()
+                .is_some_and(|song| self.files.contains_key(&song));
+            if has_file
+                && self.encodings.contains(&encoding)
+                && self.library.held_from(encoding, 0) == 0
+            {
+                self.truncated = Some((encoding, played));
+            }
         }
     }
 }

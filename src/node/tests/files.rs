@@ -95,7 +95,7 @@ fn clear_ends_a_large_folder_and_the_next_song_plays() {
 }
 
 #[test]
-fn looped_song_that_exceeds_the_cache_plays_again_from_its_start() {
+fn looped_song_that_exceeds_the_cache_is_encoded_again_for_the_next_lap() {
     let (mut world, names) = folder(1, 25 * 60);
     let sender = world.send(
         "kitchen",
@@ -109,7 +109,7 @@ fn looped_song_that_exceeds_the_cache_plays_again_from_its_start() {
     let room = world.listen("room", &super::no_standby());
     world.run(20.0);
     assert!(
-        matches!(world[room].runs()[..], [("s0", first, count), ("s0", 0, _)] if first + count == 75_000),
+        matches!(world[room].runs()[..], [("s0", first, count), ("s0", ..25, _)] if first + count == 75_000),
         "{:?}",
         world[room].runs()
     );

@@ -284,6 +284,8 @@ impl World {
         participant.handle_sources(now);
         participant.handle_timeout(now);
         self.flush(id, &mut participant);
+        // No client watches the queue.
+        participant.member.engine.node.set_watched(false);
         if participant.is_done() {
             participant.handle_exit(now);
             self.flush(id, &mut participant);
