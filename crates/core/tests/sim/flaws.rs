@@ -6,6 +6,7 @@
 use lanradio_core::station::node::Flaw;
 
 use crate::directed;
+use crate::model;
 use crate::seeds;
 use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
@@ -26,7 +27,10 @@ fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
         let mut world = World::new(seed);
         world.flaw = flaw;
         make(&mut world);
-        world.run_to_the_end(20 * SECOND);
+        // The model runs its world itself; the other runs have only been prepared.
+        if !invariant.starts_with('Q') {
+            world.run_to_the_end(20 * SECOND);
+        }
         world
     };
     let shows_flaw = |seed: &u64| {
@@ -146,6 +150,36 @@ fn who_repairs_with_a_plan_that_may_be_over_contradicts_the_stream() {
 #[test]
 fn repairs_on_the_media_port_are_seen() {
     catches(Flaw::RepairsOnTheMediaPort, "R2", a_bad_network, 0);
+}
+
+#[test]
+fn a_merge_that_drops_the_losing_sides_edits_is_seen() {
+    catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 0);
+}
+
+#[test]
+fn dropping_unavailable_songs_is_seen() {
+    catches(Flaw::DropsUnavailableSongs, "Q6", model::run_in, 0);
+}
+
+#[test]
+fn a_restarted_sender_that_adds_its_songs_again_is_seen() {
+    catches(Flaw::RestartAddsAgain, "Q6", model::run_in, 0);
+}
+
+#[test]
+fn a_list_that_outlasts_clear_is_seen() {
+    catches(Flaw::ClearKeepsListing, "Q6", model::run_in, 0);
+}
+
+#[test]
+fn an_encoding_id_that_is_used_twice_is_seen() {
+    catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 0);
+}
+
+#[test]
+fn a_retried_command_that_is_carried_out_twice_is_seen() {
+    catches(Flaw::RepeatsRetries, "Q1", model::run_in, 0);
 }
 
 /// Those that are left are too few to lead: they cover as far as they may, and then nobody sends.

@@ -9,6 +9,7 @@
 //! * `scenarios`: named runs; `agreement`: those with a quorum
 //! * `repair`: what the network drops, and what of it is heard: a table
 //! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
+//! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
 //! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
 //! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
@@ -28,6 +29,7 @@ mod forged;
 mod interruptions;
 mod keyed;
 mod lists;
+mod model;
 mod next_station;
 mod repair;
 mod reporting;

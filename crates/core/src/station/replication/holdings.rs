@@ -223,7 +223,7 @@ impl Safety {
 pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> bool {
     let ready = plan.ready_end(position, ELIGIBLE_FRAMES, frames);
     let mut held = ready.since(position);
-    if held >= ELIGIBLE_FRAMES || plan.timeline.closed_end() != Some(ready) {
+    if held >= ELIGIBLE_FRAMES || plan.timeline.closed_end().is_none_or(|end| ready < end) {
         return held >= ELIGIBLE_FRAMES;
     }
     let queue = plan.queue();

@@ -174,8 +174,11 @@ impl World {
     fn begin_next(&mut self, number: usize, most_ready: u64) {
         while self.hosts[number].source.growing.is_none() {
             let host = &mut self.hosts[number];
-            let job = (host.engine.node).next_to_encode(&host.shelf, false, |_| false);
-            let Some(job) = job.filter(|job| job.ready < most_ready) else {
+            let job = [false, true].into_iter().find_map(|fallback| {
+                let job = (host.engine.node).next_to_encode(&host.shelf, fallback, |_| false);
+                job.filter(|job| job.ready < most_ready)
+            });
+            let Some(job) = job else {
                 return;
             };
             if host.source.is_away {
