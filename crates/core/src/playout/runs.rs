@@ -115,6 +115,11 @@ impl Runs {
         });
     }
 
+    /// Forgets the runs that start after frame `first`, which only a deposed leader knew.
+    pub(super) fn forget_after(&mut self, first: FrameIndex) {
+        self.0.truncate(self.count_to(first));
+    }
+
     fn insert(&mut self, new: Run) {
         self.0.retain(|run| match run.first.cmp(&new.first) {
             std::cmp::Ordering::Less => run.idle <= new.idle,

@@ -65,6 +65,15 @@ impl FrameHistory {
         (packets as u32, self.octets)
     }
 
+    /// Forgets the frames after `last`, which were on air only in another part of the network.
+    pub fn forget_after(&mut self, last: FrameIndex) {
+        if self.top > Some(last) {
+            let later = self.ring.iter_mut().filter(|place| **place > last.0 + 1);
+            later.for_each(|place| *place = 0);
+            self.top = Some(last);
+        }
+    }
+
     /// Whether frame `index` was on air, as far as that is remembered.
     pub fn contains(&self, index: FrameIndex) -> bool {
         self.ring[(index.0 % CAPACITY as u64) as usize] == index.0 + 1

@@ -283,7 +283,7 @@ impl Supplier {
         let mut songs: VecDeque<_> = songs.collect();
         let is_unknown =
             |(entry, _): &(SharedEntry, Place)| entry.owner == self.me && !queue.knows(entry.id);
-songs.extend(self.additions.drain(..).filter(is_unknown));
+        songs.extend(self.additions.drain(..).filter(is_unknown));
         songs.append(&mut self.undecided);
         let ids: BTreeSet<EntryId> = songs.iter().map(|(entry, _)| entry.id).collect();
         self.encodings.retain(|id, _| ids.contains(id));

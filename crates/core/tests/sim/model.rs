@@ -42,12 +42,12 @@ pub(crate) fn run_in(world: &mut World) {
     world.network.loss_permille = world.pick(&[0, 0, 20, 50]);
     world.network.duplicate_permille = world.pick(&[0, 10]);
     let songs = 3 + world.random(5) as usize;
-let feed = Feed {
+    let feed = Feed {
         looped: world.random(2) == 0,
         ready: Some(world.pick(&[500, 3_000])),
         origin: Some(10),
         second_us: 2_000,
-        ..Feed::of(&vec![SONG_FRAMES; 3 + world.random(5) as usize])
+        ..Feed::of(&vec![SONG_FRAMES; songs])
     };
     let sender = world.add_sender(&feed);
     let songs = world.hosts[sender].source.unlisted.iter();

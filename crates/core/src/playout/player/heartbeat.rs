@@ -4,6 +4,9 @@ use super::*;
 use crate::playout::probation::Held;
 use lanradio_wire::control::Heartbeat;
 
+/// How many frames a player can have decided beyond its leader's next one, because others covered them.
+const MAX_LEAD: u64 = 50;
+
 impl Player {
     pub(super) fn take_heartbeat(
         &mut self,
@@ -24,6 +27,15 @@ impl Player {
         if progress {
             self.heard_at = self.now;
         }
+        if self
+            .next()
+            .is_some_and(|next| next > beat.next.plus(MAX_LEAD))
+        {
+            self.rewind();
+        }
+        if let Some(run) = beat.run.filter(|_| known != Some(beat.term)) {
+            self.runs.forget_after(run.first);
+        }
         self.told_next = Some(beat.next);
         self.learn(beat, arrived);
         if known != Some(beat.term) {
@@ -37,6 +49,12 @@ impl Player {
             let _counted = self.reject(result);
         }
         Ok(())
+    }
+
+    /// This room has played on in a part of the network while the leader's part was paused, so the frame numbers come again.
+    fn rewind(&mut self) {
+        self.tune_in_anew();
+        (self.floor, self.hushed) = Default::default();
     }
 
     /// The first heartbeat tells where the station is: packets that waited for others to agree need not wait.

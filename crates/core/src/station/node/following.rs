@@ -135,11 +135,8 @@ impl Node {
     ) -> bool {
         let last = beat.next.0.checked_sub(1).map(FrameIndex);
         // What a leader says first is judged by nothing that it said before: its frames go on where others were heard.
-        let horizons = if self.has_heard_beats_of(beat.term) {
-            HORIZONS
-        } else {
-            1
-        };
+        let is_first = !self.has_heard_beats_of(beat.term);
+        let horizons = if is_first { 1 } else { HORIZONS };
         if let Some(last) = last.filter(|last| !self.can_be(*last, horizons, arrived))
             && !self.agrees_on_far(last)
         {
@@ -211,6 +208,13 @@ impl Node {
             .filter(|(index, _)| Some(*index) == last)
         {
             *plan = beat.plan; // the plan has changed since that packet
+        }
+        // Frames beyond what covers can explain come from a part of the network that played on while this leader's part was paused.
+        if let Some(highest) = following.highest
+            && (is_first
+                || self.session.history.top() > Some(highest.plus(2 * super::CUSHION_FRAMES)))
+        {
+            self.session.history.forget_after(highest);
         }
         self.session.roster.set_heirs(&succession.heirs);
         self.session.roster.handle_leader(beat, from, self.latest);

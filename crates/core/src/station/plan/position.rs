@@ -130,6 +130,11 @@ impl Plan {
         if let Some((id, frame)) = self.awaited(horizon) {
             return Some((OnAir::Song(id), frame));
         }
+        self.on_air_after_cuts(index)
+    }
+
+    /// As [`Plan::on_air_at`], but a song that has been cut short gives way to the one that follows it.
+    pub fn on_air_after_cuts(&self, index: FrameIndex) -> Option<(OnAir, u64)> {
         self.timeline.span_at(index)?;
         let spans = self.timeline.spans_from(index);
         let mut shown = index;

@@ -137,15 +137,18 @@ impl Planning<'_> {
             .ok_or(Refusal::NothingPlays)
     }
 
-    /// The song that plays at the horizon, or with which a pause or live sound ends.
+    /// The song that plays at the horizon, or with which a fade, a pause or live sound ends.
     fn coming_song(&self) -> Option<EntryId> {
         let awaited = match self.plan.timeline.is_live() {
             true => self.plan.queue().cued(),
             false => self.plan.awaited(self.air.next.plus(CUSHION_FRAMES)),
         };
-        awaited
-            .or_else(|| self.plan.music_at(self.horizon()))
-            .map(|(song, _)| song)
+        let horizon = self.horizon();
+        let shown = || self.plan.on_air_after_cuts(horizon)?.0.song();
+        let playing = || Some(self.plan.music_at(horizon)?.0);
+        (awaited.map(|(song, _)| song))
+            .or_else(shown)
+            .or_else(playing)
     }
 
     /// Stops what is playing: it is hushed up to the horizon, and cut there.
@@ -190,6 +193,7 @@ impl Planning<'_> {
         let next = queue
             .playable()
             .find(|next| next.id != song)
+            .or_else(|| queue.playable().next())
             .filter(is_cued);
         if let Some(next) = next.map(|next| next.id) {
             self.apply(Op::Pass(next)); // keeps unavailable entries ahead of the cursor

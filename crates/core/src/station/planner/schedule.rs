@@ -217,6 +217,7 @@ impl Planning<'_> {
     /// Lets the fallback give way to the queue, or step in for it.
     fn switch_fallback(&mut self) {
         while self.skip_lost(self.next_fallback()) {}
+        while self.plan.ends_in_fallback() && self.skip_lost(self.next_song()) {}
         let horizon = self.horizon();
         if self.plan.ends_in_fallback() && self.plan.can_queue_play(self.frames) {
             let first = self

@@ -37,7 +37,12 @@ impl Model<'_> {
     }
 
     /// Runs until `holds`. It is a violation if that takes too long.
-    pub(super) fn expect(&mut self, invariant: &'static str, what: &str, holds: impl Fn(&Model<'_>) -> bool) {
+    pub(super) fn expect(
+        &mut self,
+        invariant: &'static str,
+        what: &str,
+        holds: impl Fn(&Model<'_>) -> bool,
+    ) {
         let deadline = self.world.now_us + PATIENCE_US;
         while self.world.violations.is_empty() && !holds(self) {
             if self.world.now_us >= deadline {
@@ -62,22 +67,34 @@ impl Model<'_> {
         };
         self.expect(invariant, "the queue equals the reference", is_right);
         self.expect("Q2", "all nodes agree", |model| model.is_agreed());
-        self.expect(invariant, "the queue stays right", |model| is_right(model) && model.is_agreed());
+        self.expect(invariant, "the queue stays right", |model| {
+            is_right(model) && model.is_agreed()
+        });
         let snapshot = self.queue().snapshot();
         let differs = |host: &usize| self.node(*host).plan().queue().snapshot() != snapshot;
         let other = self.survivors().find(differs);
         if let Some(host) = other.filter(|_| self.world.violations.is_empty()) {
-            self.world.violate("Q2", format!("{host} has another queue with the same stamp"));
+            self.world.violate(
+                "Q2",
+                format!("{host} has another queue with the same stamp"),
+            );
         }
         self.reference = self.observed();
     }
 
     /// Whether the reference can tell the exact result of an edit. It knows nothing of shuffling, the fallback or unavailable songs.
     pub(super) fn is_predictable(&self, edit: Edit) -> bool {
-        let can_encode = |host: usize| self.world.hosts[host].up && !self.world.hosts[host].source.is_away;
-        let mut owners = self.queue().entries().map(|entry| self.world.host_of(entry.owner));
+        let can_encode =
+            |host: usize| self.world.hosts[host].up && !self.world.hosts[host].source.is_away;
+        let mut owners = self
+            .queue()
+            .entries()
+            .map(|entry| self.world.host_of(entry.owner));
         let is_available = owners.all(|host| host.is_some_and(can_encode));
-        !matches!(edit, Edit::Shuffle) && is_available && self.uncertain.is_empty() && self.reference.current.is_some()
+        !matches!(edit, Edit::Shuffle)
+            && is_available
+            && self.uncertain.is_empty()
+            && self.reference.current.is_some()
     }
 
     /// Q4: makes sure of two followers, and waits until the leader knows that all are eligible.
@@ -88,7 +105,10 @@ impl Model<'_> {
         self.expect("Q4", "the standbys are eligible", |model| {
             let leader = model.leader();
             let is_eligible = |host: usize| {
-                let peer = model.node(leader).roster().get(model.node(host).config().node);
+                let peer = model
+                    .node(leader)
+                    .roster()
+                    .get(model.node(host).config().node);
                 host == leader || peer.is_some_and(|peer| peer.standing.eligible)
             };
             model.is_agreed() && model.survivors().all(is_eligible)
@@ -97,7 +117,12 @@ impl Model<'_> {
 
     /// Q4: unless the music is paused, every listener plays the queue, or the fallback if the queue has nothing available.
     pub(super) fn expect_music(&mut self) {
-        let heard: Vec<usize> = self.world.hosts.iter().map(|host| host.heard.len()).collect();
+        let heard: Vec<usize> = self
+            .world
+            .hosts
+            .iter()
+            .map(|host| host.heard.len())
+            .collect();
         self.expect("Q4", "the music plays", |model| {
             let queue = model.queue();
             let song = model.node(model.leader()).current_song();
@@ -122,7 +147,8 @@ impl Model<'_> {
                 "{number} is at frame {position} of {} with {:?}, holds {} ahead, and heard {:?}",
                 plan.timeline.end(),
                 plan.queue().stamp(),
-                plan.ready_end(position, SONG_FRAMES, &host.shelf).since(position),
+                plan.ready_end(position, SONG_FRAMES, &host.shelf)
+                    .since(position),
                 host.heard.last(),
             );
             self.world.say(&line);
@@ -134,8 +160,16 @@ impl Model<'_> {
     }
 
     fn is_agreed(&self) -> bool {
-        let state = |host: usize| (self.node(host).followed_term(), self.node(host).plan().queue().stamp());
-        self.world.leaders().len() == 1 && self.survivors().all(|host| state(host) == state(self.leader()))
+        let state = |host: usize| {
+            (
+                self.node(host).followed_term(),
+                self.node(host).plan().queue().stamp(),
+            )
+        };
+        self.world.leaders().len() == 1
+            && self
+                .survivors()
+                .all(|host| state(host) == state(self.leader()))
     }
 
     /// The leader's queue, in the form of a reference.
@@ -153,7 +187,9 @@ impl Model<'_> {
 
     fn certain(&self, queue: &Reference) -> BTreeSet<EntryId> {
         let songs = queue.songs.iter().copied();
-        songs.filter(|song| !self.uncertain.contains(song)).collect()
+        songs
+            .filter(|song| !self.uncertain.contains(song))
+            .collect()
     }
 }
 

@@ -87,6 +87,8 @@ impl Model<'_> {
             self.run_up_to(SECOND / 4);
             edits.push(given);
         }
+        let apart = self.world.pick(&[0, 0, 0, 12 * SECOND]);
+        self.run_up_to(apart);
         self.world.strike(&Fault::Heal);
         if self.world.random(3) == 0 {
             self.run_up_to(SECOND / 2);
@@ -94,10 +96,15 @@ impl Model<'_> {
             self.crash(host, &edits);
         }
         self.settle("Q3", false);
+        self.expect_music();
     }
 
     fn restart_sender(&mut self) {
-        let list = |id: &EntryId| self.queue().get(*id).is_some_and(|entry| entry.list.is_some());
+        let list = |id: &EntryId| {
+            self.queue()
+                .get(*id)
+                .is_some_and(|entry| entry.list.is_some())
+        };
         // A list that is over is meant to be played again.
         if !self.reference.upcoming().iter().any(list) {
             return;
@@ -128,7 +135,9 @@ impl Model<'_> {
         self.world.count("missing files", missing as u64);
         self.world.hosts[self.sender].source.is_away = false;
         if self.world.hosts[self.sender].up {
-            self.expect("Q6", "the files are back", |model| model.queue().missing().count() == 0);
+            self.expect("Q6", "the files are back", |model| {
+                model.queue().missing().count() == 0
+            });
         }
         self.settle("Q6", false);
     }
@@ -149,7 +158,9 @@ impl Model<'_> {
         let given = self.give(host, Edit::Clear);
         self.await_outcome(&given);
         self.world.count("cleared lists", 1);
-        self.expect("Q6", "the list ends", |model| model.queue().state().adding.is_empty());
+        self.expect("Q6", "the list ends", |model| {
+            model.queue().state().adding.is_empty()
+        });
         self.settle("Q6", true);
         self.crash_follower(sender);
     }
@@ -158,7 +169,9 @@ impl Model<'_> {
     fn any_edit(&mut self, host: usize) -> Edit {
         let (songs, upcoming) = (self.reference.songs.clone(), self.reference.upcoming());
         let (song, ahead) = (self.any_song(&songs), self.any_song(&upcoming));
-        let before = self.any_song(&upcoming).filter(|before| Some(*before) != ahead);
+        let before = self
+            .any_song(&upcoming)
+            .filter(|before| Some(*before) != ahead);
         let is_playing = self.reference.current.is_some();
         match (self.world.random(16), song, ahead) {
             (0..=2, Some(song), _) => Edit::Remove(song),
@@ -167,7 +180,9 @@ impl Model<'_> {
             (7 | 8, ..) if is_playing => Edit::Next,
             (9 | 10, ..) => Edit::Toggle,
             (11, ..) => Edit::Shuffle,
-            (12, ..) if self.world.random(3) == 0 && self.is_predictable(Edit::Clear) => Edit::Clear,
+            (12, ..) if self.world.random(3) == 0 && self.is_predictable(Edit::Clear) => {
+                Edit::Clear
+            }
             _ => Edit::Add(self.world.new_song(host, 0, SONG_FRAMES).id, before),
         }
     }
@@ -187,10 +202,17 @@ impl Model<'_> {
         let change = match edit {
             Edit::Add(id, before) => {
                 self.add(host, id, before.map_or(Place::End, Place::Before));
-                return Given { host, edit, number: None };
+                return Given {
+                    host,
+                    edit,
+                    number: None,
+                };
             }
             Edit::Remove(song) => Change::Remove(song.into()),
-            Edit::Move(song, before) => Change::Move { song: song.into(), before: before.map(Into::into) },
+            Edit::Move(song, before) => Change::Move {
+                song: song.into(),
+                before: before.map(Into::into),
+            },
             Edit::Play(song) => Change::Play(song.into()),
             Edit::Next => Change::Next(self.reference.current.map(Into::into)),
             Edit::Toggle => Change::Toggle,
@@ -203,8 +225,17 @@ impl Model<'_> {
 
     fn add(&mut self, host: usize, id: EntryId, place: Place) {
         self.world.say(&format!("{host} adds a song"));
-        let turn = if self.feed.looped { Turn::Looped } else { Turn::Once };
-        let song = NewSong { id, turn, place, ..self.world.new_song(host, 0, SONG_FRAMES) };
+        let turn = if self.feed.looped {
+            Turn::Looped
+        } else {
+            Turn::Once
+        };
+        let song = NewSong {
+            id,
+            turn,
+            place,
+            ..self.world.new_song(host, 0, SONG_FRAMES)
+        };
         self.world.start_encoder(host, &self.feed);
         self.world.hosts[host].engine.node.add_song(&song);
         self.world.wake(host);
@@ -214,11 +245,15 @@ impl Model<'_> {
     fn await_outcome(&mut self, given: &Given) {
         let outcome = |model: &Model<'_>| model.world.outcomes.get(&given.number?).copied();
         if given.number.is_some() && self.world.hosts[given.host].up {
-            self.expect("Q1", "the command is answered", |model| outcome(model).is_some());
+            self.expect("Q1", "the command is answered", |model| {
+                outcome(model).is_some()
+            });
         }
         match outcome(self) {
             None | Some(Ok(())) => self.reference.apply(given.edit),
-            Some(Err(Refusal::NoAnswer)) => self.world.violate("Q1", "no leader has answered".into()),
+            Some(Err(Refusal::NoAnswer)) => {
+                self.world.violate("Q1", "no leader has answered".into())
+            }
             Some(Err(_)) => {}
         }
     }
@@ -227,9 +262,13 @@ impl Model<'_> {
     fn crash(&mut self, host: usize, edits: &[Given]) {
         self.world.strike(&Fault::Crash(host));
         for given in edits {
-            let is_answered = given.number.is_some_and(|number| self.world.outcomes.contains_key(&number));
+            let is_answered = given
+                .number
+                .is_some_and(|number| self.world.outcomes.contains_key(&number));
             let is_repeated = self.world.hosts[given.host].up && !is_answered;
-            let mut queues = self.survivors().map(|host| self.world.hosts[host].engine.node.plan().queue());
+            let mut queues = self
+                .survivors()
+                .map(|host| self.world.hosts[host].engine.node.plan().queue());
             let lost = match given.edit {
                 Edit::Add(song, _) if !queues.any(|queue| queue.knows(song)) => Some(song),
                 Edit::Remove(song) if !queues.any(|queue| queue.has_dropped(song)) => Some(song),

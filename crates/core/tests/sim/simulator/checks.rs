@@ -382,7 +382,10 @@ impl World {
     /// Whoever is said to hold a track holds all of it that is still to be played.
     fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
         let entry = self.hosts[number].engine.node.plan().queue().get(song);
-        let Some(entry) = entry else { return };
+        // A hello names no term, so until the parts of a network have merged, a watermark may refer to the other part's queue.
+        let Some(entry) = entry.filter(|_| self.leaders().len() < 2) else {
+            return;
+        };
         let holds = |host: &Host| {
             let (plan, now) = (host.engine.node.plan(), host.engine.node.play_position());
             let mut positions = plan
