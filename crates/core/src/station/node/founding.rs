@@ -132,6 +132,19 @@ impl Node {
         }
     }
 
+    /// A follower of another station was heard, but not its leader. If it can take over, a founder waits for that.
+    pub(super) fn await_heir(&mut self, hello: &Hello) {
+        if let Role::Founding {
+            until,
+            until_at_most,
+            ..
+        } = &mut self.role
+            && hello.standing.eligible
+        {
+            *until = (*until).max(*until_at_most);
+        }
+    }
+
     /// Another leader was heard: who stays?
     pub(super) fn handle_heartbeat(
         &mut self,

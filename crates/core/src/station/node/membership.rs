@@ -13,6 +13,7 @@ use crate::station::rejections::Doubt;
 use crate::station::replication::{Holdings, holds_next};
 use crate::station::roster::Heard;
 use lanradio_wire::control::{Heartbeat, Hello, Message};
+use lanradio_wire::election::MAX_HEIRS;
 use lanradio_wire::election::{Confirm, TakeoverReadiness};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId};
@@ -62,6 +63,7 @@ impl Node {
                 self.lead_if_alone();
             }
             self.answer(from, hello.node);
+            self.answer_for_idle_leader(from, hello);
             self.handle_founder_hello(hello);
         } else if hello.station == Some(self.config.station) && !self.answer_call(from, hello) {
             match self.session.roster.handle_hello(hello, from, self.latest) {
@@ -70,6 +72,8 @@ impl Node {
                 Heard::Full => self.refuse(Doubt::Crowd, Some(from)),
                 Heard::New | Heard::Again => {}
             }
+        } else {
+            self.await_heir(hello);
         }
     }
 
@@ -85,6 +89,19 @@ impl Node {
         // Whoever is not answered hears the next heartbeat to all, or asks again.
         if budget.spend(self.latest) {
             self.send_heartbeat(Some(to));
+        }
+    }
+
+    /// Nobody covers for an idle leader, so if it has just died, only its heirs can tell a founder that the station is still there.
+    fn answer_for_idle_leader(&mut self, to: SocketAddr, hello: &Hello) {
+        let is_idle = matches!(&self.role, Role::Following(following) if following.is_idle);
+        if hello.founding
+            && is_idle
+            && self.rank() < MAX_HEIRS
+            && self.rate_limits.answers.spend(self.latest)
+        {
+            let hello = self.hello(false, Some(self.config.station));
+            self.send_control(Some(to), Message::Hello(hello));
         }
     }
 

@@ -326,6 +326,11 @@ impl Node {
                 }));
             }
         }
+        // The watermarks of the others refer to the leader's queue.
+        if matches!(&self.role, Role::Following(following) if !session.sync.is_in_step(&session.plan, following.term))
+        {
+            return self.keep_departing();
+        }
         for SafeSong { entry, holders } in session.holdings.count(&session.plan, peers, position) {
             self.outputs.push_back(Output::Event(Event::Safe {
                 song: entry.id,

@@ -6,7 +6,7 @@
 
 use super::schedule::is_held;
 use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning, known_end};
-use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry};
+use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry, Turn};
 use crate::station::timeline::Span;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::asset::Asset;
@@ -91,11 +91,16 @@ impl Planning<'_> {
             self.apply(Op::Pass(entry.id)); // it is shorter than it seemed when it was cued
             return true;
         }
+        // The fallback gives way only to a song of which enough is here, so a shorter rest must be known to be all there is.
+        let awaits_more = entry.turn != Turn::Fallback
+            && self.plan.ends_in_fallback()
+            && !self.plan.can_queue_play(self.frames);
         let is_lost = entry.packets.is_some()
-            && !is_held(&entry, from, self.frames)
+            && (awaits_more || !is_held(&entry, from, self.frames))
             && !self.may_arrive(&entry, Asset::Audio(entry.encoding));
         if is_lost {
-            self.lose(&entry, self.frames.end(entry.encoding));
+            let held = from + self.frames.held_from(entry.encoding, from);
+            self.lose(&entry, held.min(self.frames.end(entry.encoding)));
         }
         is_lost
     }

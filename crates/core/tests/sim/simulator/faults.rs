@@ -89,6 +89,9 @@ impl World {
             Fault::Heal => {
                 let was_apart = self.parts.iter().any(|part| *part != self.parts[0]);
                 self.count("heals", was_apart.into());
+                if was_apart {
+                    self.checks.odd_since.clear(); // its times were those of the parts
+                }
                 self.healed = self.cuts.is_empty() && self.muffled.is_empty();
                 self.cuts.clear();
                 self.muffled.clear();

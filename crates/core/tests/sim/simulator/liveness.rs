@@ -167,6 +167,7 @@ impl World {
             let entry = odd.entry(key).or_insert((count, now));
             let bound = match (count, is_lossy) {
                 (0, false) => 1_300_000,
+                (1, false) if entry.0 == 0 => 1_300_000, // just elected
                 (2.., false) if self.healed && self.network.delay_us.1 < 5_000 => 350_000,
                 (_, false) => 1_050_000,
                 (_, true) if self.network.loss_permille <= 50 && self.network.bursts == 0 => {
