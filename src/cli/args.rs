@@ -279,9 +279,9 @@ pub struct ListenArgs {
     /// The longest buffer that --buffer auto may choose (default 2s).
     #[arg(long, env = "LANRADIO_MAX_BUFFER", value_name = "DURATION", value_parser = values::buffer_limit, hide_short_help = true)]
     pub max_buffer: Option<Duration>,
-    /// How uploads are encoded.
+    /// Whether all is made equally loud.
     #[command(flatten)]
-    pub encoder: EncoderArgs,
+    pub loudness: LoudnessArgs,
     /// What people control it by.
     #[command(flatten)]
     pub remotes: RemoteArgs,

@@ -130,15 +130,11 @@ pub(super) fn run(
         }
         Command::Listen(args) => {
             let room = room(&args.remotes, source("volume") > Source::Default);
-            listen::with_encoder(
+            listen::in_room(
                 &listen_config(args),
                 &target()?,
                 room,
-                &remotes(&args.remotes, &args.encoder.loudness),
-                EncoderConfig {
-                    bitrate_kbps: args.encoder.bitrate,
-                    complexity: args.encoder.complexity,
-                },
+                &remotes(&args.remotes, &args.loudness),
                 console,
             )
         }

@@ -14,7 +14,6 @@ pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{BufferChoice, Config};
-use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
 
 /// What to do about a device that is not there.
@@ -70,25 +69,6 @@ pub fn in_room(
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    with_encoder(
-        config,
-        target,
-        room,
-        remotes,
-        EncoderConfig::default(),
-        console,
-    )
-}
-
-/// The same with the encoder settings for uploads. [`ListenConfig`] is released, so it cannot gain a field for them.
-pub(crate) fn with_encoder(
-    config: &ListenConfig,
-    target: &Target,
-    room: Room,
-    remotes: &Remotes,
-    encoder: EncoderConfig,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
     config.output.check()?;
     let mut memory = room.memory(&config.output);
     let begun = Session::await_network(&config.common, target, Join::ALL, config.timeout, console)?;
@@ -130,9 +110,8 @@ pub(crate) fn with_encoder(
         node,
         role,
         Sources::for_uploads(Encoding {
-            config: encoder,
             levels: remotes.levels,
-            has_fallback: false,
+            ..Encoding::default()
         }),
         console,
     )?;

@@ -19,6 +19,7 @@ use std::time::Duration;
 
 use super::member::{Member, Output};
 use crate::error::AppError;
+use crate::sources::station_bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
@@ -102,6 +103,7 @@ pub(crate) struct Participant {
     /// The counters of the last ten seconds.
     recent: Recent,
     reported: Reported,
+    bitrate: StationBitrate,
     /// The latest time that was passed in.
     now: Instant,
 }
@@ -130,6 +132,7 @@ impl Participant {
             tuned_to: None,
             recent: Recent::default(),
             reported: Reported::default(),
+            bitrate: StationBitrate::default(),
             now,
         }
     }

@@ -10,6 +10,7 @@ pub mod live;
 pub(crate) mod music_source;
 pub mod radio;
 pub mod song_list;
+pub(crate) mod station_bitrate;
 pub mod upload;
 pub(crate) mod voice;
 pub(crate) mod workers;

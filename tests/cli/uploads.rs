@@ -10,7 +10,7 @@ use serde_json::Value;
 use testkit::sound::{tone, wav};
 use testkit::{Process, Studio, TIMEOUT};
 
-use crate::scene::api;
+use crate::scene::{api, studio_with, wait_played};
 
 /// Begins to send a file: its first `sent` bytes.
 fn begin(at: SocketAddr, request: &str, file: &[u8], sent: usize) -> TcpStream {
@@ -95,6 +95,20 @@ fn songs_that_are_sent_to_a_listener_play_there_and_in_their_place() {
     send(at, "PUT /second.wav?next", &song(770.0));
     assert_eq!(titles(&studio), ["first", "second", "third", "last"]);
     assert_eq!(spooled(&studio), 0);
+}
+
+#[test]
+fn song_that_is_sent_to_a_listener_gets_the_bitrate_of_the_station() {
+    let studio = studio_with(&[("a", 440)]);
+    let listener = listener(&studio);
+    let sender = studio.start("send a.wav --bitrate 32 --events -");
+    wait_played(&listener, 150);
+    let (_, lines) = send(api(&studio), "PUT /wish.wav", &song(550.0));
+    let copy = sender.wait_event_that("replica", |copy| {
+        copy["track"] == lines[0]["id"] && copy["complete"] == true
+    });
+    let kbps = copy["bytes"].as_u64().unwrap() * 8 / 30_000;
+    assert!((16..64).contains(&kbps), "{kbps} kbit/s");
 }
 
 #[test]

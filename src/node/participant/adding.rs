@@ -9,8 +9,8 @@ use lanradio_core::station::queue;
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
-/// By this time after its start, a node has heard every room of its station.
-const KNOWS_ROOMS: Duration = Duration::from_secs(4);
+/// By this time after its start, a node has heard every room of its station: each announces its volume at least every 6 s.
+const KNOWS_ROOMS: Duration = Duration::from_secs(7);
 
 /// Where added songs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ impl Audience {
 }
 
 impl Participant {
-    /// Tells the source where the command's songs go. A position needs the queue.
+    /// Tells the source where the command's songs go. Any place but the end needs the queue of the station that they go into.
     pub(super) fn place_songs(&mut self) {
         let node = &self.member.engine.node;
         let place = if let Role::Add(place) = self.role {
@@ -61,8 +61,8 @@ impl Participant {
             node.term().is_some() || node.followed_term().is_some() && plan.has_whole_queue();
         self.sources.music.set_place(|| match place {
             Place::End => Some(queue::Place::End),
-            Place::Next => Some(queue::Place::Next),
             _ if !has_queue => None,
+            Place::Next => Some(queue::Place::Next),
             Place::Before(song) => Some(
                 queue
                     .resolve(song)

@@ -24,6 +24,9 @@ impl Participant {
         loop {
             match self.member.poll_output() {
                 Some(Output::Upload(upload)) => {
+                    if let Some(kbps) = self.bitrate.kbps() {
+                        self.sources.music.encoding.config.bitrate_kbps = kbps;
+                    }
                     self.sources.handle_upload(*upload, &mut self.member);
                     continue;
                 }
@@ -74,6 +77,7 @@ impl Participant {
             }
             &Decision::Leader { term, reason } => {
                 if let Some(station) = station.filter(|_| reason == "first") {
+                    self.bitrate = Default::default();
                     let term = Some(term);
                     self.member.notify(Notice::OnAir { station, term });
                 }
@@ -81,10 +85,12 @@ impl Participant {
                 self.has_heard = true;
             }
             Decision::OffAir { reason } => self.hear_end(reason.as_str()),
-            Decision::Reset
-            | Decision::Preroll { .. }
-            | Decision::Play { .. }
-            | Decision::Conceal { .. } => {}
+            Decision::Play { index } => {
+                if let Some(packet) = player.and_then(|player| player.payload(*index)) {
+                    self.bitrate.handle_packet(packet);
+                }
+            }
+            Decision::Reset | Decision::Preroll { .. } | Decision::Conceal { .. } => {}
         }
         self.member.emit(Output::Play(decision));
     }

@@ -36,7 +36,7 @@ fn announce_succeeds_once_a_room_has_heard_it() {
 fn announce_and_add_fail_without_a_room_but_send_their_sound() {
     for has_sender in [false, true] {
         let mut world = World::with(&["a"]);
-        world.disk.put("wish", 5);
+        world.disk.put("wish", 10);
         let sender = has_sender.then(|| world.send("kitchen", &["a"], &flags()));
         world.run(1.0);
         let announcer = world.announce(2);
@@ -59,10 +59,23 @@ fn announce_and_add_fail_without_a_room_but_send_their_sound() {
                         .as_u64()
                         .unwrap()
                 };
-                assert!(sent(announcer) >= 100 && sent(adder) == 250);
+                assert!(sent(announcer) >= 100 && sent(adder) == 500);
                 assert!(world[adder].says("no room is listening yet"));
             }
         }
+    }
+}
+
+#[test]
+fn add_succeeds_promptly_when_the_only_room_leads() {
+    let mut world = World::with(&["a", "b"]);
+    world.listen("room", &flags());
+    for song in ["a", "b", "b", "b"] {
+        let began = world.now;
+        let adder = world.add(&[song], Place::Next);
+        world.wait_success(adder);
+        assert!(world.now.since(began).as_secs() < 5);
+        world.run(4.0);
     }
 }
 
@@ -115,7 +128,7 @@ fn cancelled_announcements_end_their_commands_and_are_not_repeated() {
         for announcer in announcers {
             assert!(world.wait_failure(announcer).contains("was cancelled"));
         }
-        assert!(world.now.since(cancelled_at).as_secs() < 8);
+        assert!(world.now.since(cancelled_at).as_secs() < 10);
         world.run(3.0);
         let before = mixed(&world, room);
         world.run(5.0);

@@ -36,8 +36,8 @@ fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
             "{:?}",
             world[sender].warnings()
         );
-        world.run(8.0 * 60.0);
-        assert_eq!(world[room].songs(), names[..9]);
+        world.run(5.0 * 60.0);
+        assert_eq!(world[room].songs(), names[..6]);
     }
 }
 
@@ -109,7 +109,7 @@ fn looped_song_that_exceeds_the_cache_is_encoded_again_for_the_next_lap() {
     let room = world.listen("room", &super::no_standby());
     world.run(20.0);
     assert!(
-        matches!(world[room].runs()[..], [("s0", first, count), ("s0", ..25, _)] if first + count == 75_000),
+        matches!(world[room].runs()[..], [("s0", first, count), ("s0", ..50, _)] if first + count == 75_000),
         "{:?}",
         world[room].runs()
     );

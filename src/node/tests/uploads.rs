@@ -128,6 +128,22 @@ fn upload_of_two_days_is_encoded_as_needed_blocks_nothing_and_stops_when_removed
 }
 
 #[test]
+fn upload_at_the_end_of_a_long_playlist_of_its_node_is_safe_at_once() {
+    let songs: Vec<_> = (0..20).map(|n| n.to_string()).collect();
+    let mut world = World::new();
+    songs.iter().for_each(|song| world.disk.put(song, 300));
+    world.listen("room", &flags());
+    let sender = world.send("kitchen", &songs, &flags());
+    world.run(10.0);
+    let began = world.now;
+    assert_eq!(
+        world.upload(sender, "wish", Some(200), END).lines[1],
+        json!({ "safe_on": 1 })
+    );
+    assert!(world.now.since(began).as_secs() < 5);
+}
+
+#[test]
 fn unplayable_upload_is_refused_and_founds_no_station() {
     let mut world = World::new();
     let room = world.listen("room", &flags());

@@ -109,8 +109,8 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
             let other = found.left_out.into_iter().next().unwrap_or_default();
             meant(&other).and(Err(MusicError::NoMusic(other)))
         }
-        MAX_FILES.. => Err(MusicError::TooMany),
-        _ => Ok(found),
+        1..=MAX_FILES => Ok(found),
+        _ => Err(MusicError::TooMany),
     }
 }
 
@@ -187,7 +187,7 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, MusicError> {
             // A link to nowhere or in a circle, or a folder of somebody else's.
             Ok(_) | Err(_) => {}
         }
-        if files.len() >= MAX_FILES {
+        if files.len() > MAX_FILES {
             return Err(MusicError::TooMany);
         }
     }
