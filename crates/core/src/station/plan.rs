@@ -260,7 +260,19 @@ impl Plan {
         let mut entries: Vec<_> = self.queue.encoded().collect();
         if self.is_released() {
             entries.sort_by_key(|entry| entry.added); // that leader keeps the fallback among the other songs
+            return entries;
         }
+        // Nobody can hold all of a growing song. It goes last if it would hide a finished one of its owner, such as an upload.
+        let mut owners = BTreeSet::new();
+        let mut hiding = BTreeSet::new();
+        for entry in entries.iter().rev() {
+            if entry.finished().is_some() {
+                owners.insert(entry.owner);
+            } else if owners.contains(&entry.owner) {
+                hiding.insert(entry.id);
+            }
+        }
+        entries.sort_by_key(|entry| hiding.contains(&entry.id));
         entries
     }
 }

@@ -68,7 +68,11 @@ impl Node {
         } else if hello.station == Some(self.config.station) && !self.answer_call(from, hello) {
             match self.session.roster.handle_hello(hello, from, self.latest) {
                 // Who is new must be able to take over soon, and a standing that has changed matters at once if there are few.
-                Heard::New if matches!(self.role, Role::Leading(_)) => self.order_heirs(),
+                Heard::New if matches!(self.role, Role::Leading(_)) => {
+                    self.order_heirs();
+                    // `add` and `announce` wait to learn whether there is a room.
+                    self.announce_volume();
+                }
                 Heard::Full => self.refuse(Doubt::Crowd, Some(from)),
                 Heard::New | Heard::Again => {}
             }
