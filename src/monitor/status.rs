@@ -74,7 +74,7 @@ pub enum Reason {
     SenderGone,
     /// That computer cannot read the file.
     FileMissing,
-    /// The song has no file, and no computer has a copy.
+    /// The leader cannot copy the encoded song from any computer.
     NoCopy,
     /// A reason of a later release.
     #[serde(other)]

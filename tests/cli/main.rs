@@ -10,6 +10,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
+mod cancelling;
 mod covers;
 mod encoding;
 mod environment;

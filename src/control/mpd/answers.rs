@@ -1,7 +1,7 @@
 //! Responses to MPD commands.
 
-use super::lines::{Lines, Seconds, file, whole_seconds};
-use super::orders::places;
+use super::lines::{Lines, Response, Seconds, file, whole_seconds};
+use super::orders::{known, places};
 use super::songs;
 use super::view::View;
 use crate::control::mpd::protocol::{Ack, Command, OneLine, Order};
@@ -10,15 +10,15 @@ use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 
 /// The answer to a command, once it is done. Most of those that change something have none.
-pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Lines, Ack> {
+pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Response, Ack> {
     let (mut lines, all) = (Lines::default(), &view.queue().songs);
     match command {
         Command::Say(text) => lines.0 += text,
         Command::Commands => Command::names().for_each(|name| lines.put("command", name)),
         Command::Status => status(&mut lines, view, now),
-        Command::CurrentSong => put_entries(&mut lines, view, view.current()),
-        Command::Queue(songs) => put_entries(&mut lines, view, places(view, songs)?),
-        Command::Find(query) => put_entries(&mut lines, view, songs::find(view, query)),
+        Command::CurrentSong => return Ok(entries(view, view.current())),
+        Command::Queue(songs) => return Ok(entries(view, places(view, songs)?)),
+        Command::Find(query) => return Ok(entries(view, songs::find(view, query))),
         Command::Changes {
             since,
             within,
@@ -32,12 +32,12 @@ pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Lin
                     lines.put("cpos", at);
                     lines.put("Id", view.entries[at].id);
                 }),
-                false => put_entries(&mut lines, view, changed),
+                false => return Ok(entries(view, changed)),
             }
         }
         Command::Songs(query) => {
             let found = songs::find(view, query).into_iter();
-            found.for_each(|at| lines.put_song(&all[at]));
+            return Ok(Response::of_songs(all, found.map(|at| (at, None))));
         }
         Command::Files => all.iter().for_each(|song| lines.put("file", file(song))),
         Command::Values { tags, filter } => songs::put_values(&mut lines, view, tags, filter),
@@ -50,22 +50,19 @@ pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Lin
             tells_id: true,
             ..
         }) => {
-            let added = all.iter().position(|song| file(song) == *name);
-            added
+            known(view, name)
                 .into_iter()
                 .for_each(|at| lines.put("Id", view.entries[at].id));
         }
         // The other ones change something, or are no lines.
         _ => {}
     }
-    Ok(lines)
+    Ok(lines.0.into_bytes().into())
 }
 
-fn put_entries(lines: &mut Lines, view: &View, places: impl IntoIterator<Item = usize>) {
-    let songs = &view.queue().songs;
-    for at in places {
-        lines.put_entry(at, &songs[at], view.entries[at]);
-    }
+fn entries(view: &View, places: impl IntoIterator<Item = usize>) -> Response {
+    let listed = places.into_iter().map(|at| (at, Some(view.entries[at])));
+    Response::of_songs(&view.queue().songs, listed)
 }
 
 fn put_volume(lines: &mut Lines, view: &View) {
@@ -140,7 +137,7 @@ mod tests {
     fn said(view: &View, line: &str) -> String {
         let command = Command::read(line).1.unwrap();
         let now = view.queue().at + Duration::from_millis(234);
-        answer(view, &command, now).unwrap().0
+        String::from_utf8(answer(view, &command, now).unwrap().flatten().collect()).unwrap()
     }
 
     const B: &str = "62626262626262626262626262626262.opus";

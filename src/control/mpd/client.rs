@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use super::Station;
 use super::answers;
-use super::lines::Lines;
+use super::lines::{Lines, Response};
 use super::orders::{self, Wish};
 use super::view::Changes;
 use crate::control::error::ErrorClass;
@@ -204,7 +204,15 @@ impl Client {
                 Err(ack) => Err(ack),
             };
             match answer {
-                Ok(lines) => self.unsent.extend(lines),
+                Ok(pieces) => {
+                    for piece in pieces {
+                        self.unsent.extend(piece);
+                        if self.unsent.len() > HELD_BACK {
+                            self.send().await?;
+                            yield_now().await;
+                        }
+                    }
+                }
                 Err(ack) => {
                     self.say(&ack.line(index, name));
                     return Ok(true);
@@ -213,9 +221,6 @@ impl Client {
             if tells_each {
                 self.say("list_OK\n");
             }
-            if self.unsent.len() > HELD_BACK {
-                self.send().await?;
-            }
             // A list may be long, and others are served by this thread, too.
             yield_now().await;
         }
@@ -223,16 +228,16 @@ impl Client {
         Ok(true)
     }
 
-    async fn answer(&mut self, command: Command) -> Result<Vec<u8>, Ack> {
+    async fn answer(&mut self, command: Command) -> Result<Response, Ack> {
         let station = Rc::clone(&self.station);
         match &command {
-            Command::Password(password) => return self.log_in(password),
+            Command::Password(password) => return self.log_in(password).map(Response::from),
             Command::Say(_) | Command::Commands | Command::PictureBytes(_) => {}
             _ => drop(self.node()?),
         }
         match command {
             Command::Picture { file, from, is_old } => {
-                return self.picture(&file, from, is_old).await;
+                return self.picture(&file, from, is_old).await.map(Response::from);
             }
             Command::PictureBytes(bytes) => self.picture_bytes = bytes.clamp(64, MAX_COVER_BYTES),
             _ => {}
@@ -253,8 +258,7 @@ impl Client {
             station.view.borrow_mut().update(news);
         }
         let now = station.clock.now();
-        let lines = answers::answer(&station.view.borrow(), &command, now)?;
-        Ok(lines.0.into_bytes())
+        answers::answer(&station.view.borrow(), &command, now)
     }
 
     /// An open station takes any password.

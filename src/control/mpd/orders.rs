@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use super::lines::file;
+use super::lines::song_of;
 use super::view::View;
 use crate::control::error::RequestError;
 use crate::control::mpd::protocol::{Ack, AckCode, Command, Order, Place, Songs};
@@ -157,8 +157,8 @@ fn one(view: &View, song: &Songs) -> Result<usize, Ack> {
 
 /// Where the song is that is called so.
 pub(super) fn known(view: &View, name: &str) -> Result<usize, Ack> {
-    let mut songs = view.queue().songs.iter();
-    songs.position(|song| file(song) == name).ok_or_else(|| {
+    let (mut songs, id) = (view.queue().songs.iter(), song_of(name));
+    songs.position(|song| Some(song.id) == id).ok_or_else(|| {
         let text = "no such song; add new songs with lanradio add FILE";
         Ack::new(AckCode::NotThere, text)
     })

@@ -9,6 +9,8 @@ use super::*;
 use crate::control::error::RequestError;
 use crate::control::news::Queue;
 use crate::control::request::{Answer, RequestKind};
+use crate::control::songs::Songs;
+use crate::control::songs::tests::{song, states};
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
@@ -187,6 +189,30 @@ fn commands_are_asked_of_the_node_one_after_the_other() {
         "Previous".into(),
     ];
     assert_eq!(asked, expected);
+}
+
+#[test]
+fn a_full_queue_is_listed_and_an_absurd_seek_is_refused() {
+    let scene = Scene::new();
+    scene.write(Queue {
+        songs: Songs::new(states(100_000, 3), song),
+        ..Queue::default()
+    });
+    let mut client = scene.client();
+    assert!(
+        client
+            .ask("status\n")
+            .contains(&"playlistlength: 100000".into())
+    );
+    client.say("playlistinfo\n");
+    let lines = std::iter::repeat_with(|| client.line()).take_while(|line| line != "OK");
+    let positions = lines.filter_map(|line| line.strip_prefix("Pos: ")?.parse::<usize>().ok());
+    assert!(positions.eq(0..100_000));
+    assert_eq!(
+        client.ask("seekcur 1e18\n"),
+        ["ACK [2@0] {seekcur} 1e18 is not a time in seconds"]
+    );
+    assert_eq!(scene.asked.try_iter().count(), 0);
 }
 
 #[test]
