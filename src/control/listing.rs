@@ -119,7 +119,11 @@ fn songs(node: &Node, artwork: Artwork) -> Songs {
     let (plan, position) = (node.plan(), node.play_position());
     let (queue, on_air) = (plan.queue(), node.current_song().map(|(what, _)| what));
     let current = on_air.and_then(OnAir::song);
-    let scheduled: BTreeSet<EntryId> = plan.scheduled(position).map(|entry| entry.id).collect();
+    // After a skip, the timeline still has the end of the previous song.
+    let scheduled = plan
+        .songs_from(position)
+        .skip_while(|song| on_air.is_some_and(|what| what != song.what));
+    let scheduled: BTreeSet<EntryId> = scheduled.filter_map(|song| song.what.song()).collect();
     let fallback = current
         .and_then(|id| queue.get(id))
         .filter(|entry| entry.turn == Turn::Fallback);

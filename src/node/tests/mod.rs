@@ -6,6 +6,7 @@ mod disk;
 mod events;
 mod files;
 mod joining;
+mod listing;
 mod status;
 mod uploads;
 mod world;
