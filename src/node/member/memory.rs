@@ -71,12 +71,9 @@ impl Member {
         self.forget_played();
         self.forget_files();
         if let Some(needed) = self.engine.node.needed_encodings() {
-            self.library.drop_tracks(
-                self.encodings
-                    .extract_if(.., |encoding| !needed.contains(encoding))
-                    .collect::<Vec<_>>(),
-                0,
-            );
+            self.library
+                .drop_tracks(self.encodings.difference(&needed).copied(), 0);
+            self.encodings.retain(|encoding| needed.contains(encoding));
             self.library.retain(|track| needed.contains(&track));
         }
     }

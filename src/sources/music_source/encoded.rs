@@ -185,9 +185,8 @@ impl MusicSource {
                     }));
             }
             (Encoded::Packet(packet), Some(encoding)) => {
-                if library.push_to(encoding, &packet).is_some() {
-                    node.handle_packets();
-                }
+                library.push_to(encoding, &packet);
+                node.handle_packets();
             }
             (Encoded::Apart(_, joints), Some(encoding)) => {
                 if let Some(previous) = working.previous {

@@ -227,6 +227,7 @@ impl Uploaded {
         }
         let holders = node.holders_of(self.id);
         let is_settled = match *stage {
+            _ if !node.plan().is_to_come(self.id, node.play_position()) => true,
             Stage::Encoding { queued_at } if entry.finished().is_some() => {
                 *stage = Stage::Copying {
                     queued_at,
