@@ -31,6 +31,12 @@ const CHUNK_BYTES: usize = 64 << 10;
 /// The longest text of a refusal that is passed on, in bytes.
 const MAX_REFUSAL_BYTES: u64 = 1_024;
 
+/// The body of a refusal.
+#[derive(serde::Deserialize)]
+struct ErrorBody {
+    error: String,
+}
+
 /// One request.
 #[derive(Clone, Debug)]
 pub struct Job {
@@ -286,13 +292,12 @@ fn exchange(
         let mut said = String::new();
         let reader = response.body_mut().as_reader();
         let _partial = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut said);
-        let told: Option<serde_json::Value> = serde_json::from_str(&said).ok();
-        let why = told.and_then(|told| Some(told.get("error")?.as_str()?.to_owned()));
+        let why = serde_json::from_str(&said).map(|body: ErrorBody| body.error);
         return Err(FetchError::Refused {
             addr: job.addr,
             path: job.path.clone(),
             status,
-            why: why.unwrap_or_else(|| "no reason given".into()),
+            why: why.unwrap_or_else(|_| "no reason given".into()),
         });
     }
     let tag = response

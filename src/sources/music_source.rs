@@ -109,9 +109,11 @@ impl MusicSource {
         self.take_encoded(member, now);
         self.retitle(member);
         self.schedule(member)?;
-        // The station waits for the rest of the list, and briefly for files that may return.
-        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
-            || self.missing.may_return() && !self.is_stopped;
+        // The station waits for the rest of the list, and briefly for files that may return. A loop never ends, and would fall silent.
+        let waits = self.missing.may_return()
+            && !self.is_stopped
+            && !member.engine.node.plan().queue().is_looped();
+        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning) || waits;
         member.engine.node.set_listing(is_listing);
         self.is_open = is_listing
             || self.is_scanning()

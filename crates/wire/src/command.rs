@@ -116,7 +116,9 @@ pub enum Refusal {
     #[error("this song is not in the queue any more")]
     NoSuchSong,
     /// Only its title is left.
-    #[error("no computer has a copy of this song any more; add it again")]
+    #[error(
+        "no computer has a copy of this song; restart its sender if that is gone, or else add the song again"
+    )]
     NotHeld,
     /// The computer that is meant has no loudspeaker that plays.
     #[error("that computer is not a listening room; `lanradio volume` lists the rooms")]

@@ -42,6 +42,17 @@ fn songs_of_a_folder_that_is_away_are_unavailable_until_it_returns() {
 }
 
 #[test]
+fn loop_skips_its_missing_end_without_a_pause() {
+    let (mut world, names) = folder(4, 2);
+    let room = world.listen("room", &flags());
+    world.send("kitchen", &names, &looped());
+    world.disk.delete("s2");
+    world.disk.delete("s3");
+    world.run(8.0);
+    assert_eq!(world[room].songs(), ["s0", "s1", "s0", "s1"]);
+}
+
+#[test]
 fn playlist_with_nothing_encoded_waits_briefly_for_its_folder() {
     let (mut world, names) = folder(3, 2);
     let room = world.listen("room", &flags());
