@@ -7,7 +7,7 @@ use super::roles::Role;
 use super::{Event, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
-use crate::station::queue::{EntryId, Proposal};
+use crate::station::queue::{EntryId, MAX_PROPOSED, Op, Proposal};
 use crate::station::released;
 use crate::station::replication::Peers;
 use crate::station::supplier::{EncoderEvent, Job, NewSong, Notice, Situation, Supplier};
@@ -142,7 +142,8 @@ impl Node {
             && let Some(proposal) = self.poll_proposal()
             && let Role::Leading(leader) = &mut self.role
         {
-            self.timers.is_due |= !proposal.ops.is_empty(); // more may be waiting
+            let weight: usize = proposal.ops.iter().map(Op::weight).sum();
+            self.timers.is_due |= weight >= MAX_PROPOSED; // more may be waiting
             let _is_repeated_if_refused = leader.planner.handle_proposal(proposal);
         }
     }
