@@ -79,7 +79,7 @@ pub struct Supplier {
     resets: BTreeMap<EntryId, bool>,
     /// The entries whose first encoding id may already name some packets.
     used: BTreeSet<EntryId>,
-    /// Its songs that have been played under a leader of the first release, which would repeat them in a loop.
+    /// The songs that have been played although the queue shows them as upcoming. A leader of the first release would repeat them in a loop.
     played: BTreeSet<EntryId>,
     resuming: Resuming,
     proposing: proposing::Proposing,
@@ -303,6 +303,15 @@ impl Supplier {
         (self.removals, self.resets, self.played, self.settled) = Default::default();
         self.resuming.enter_station(now);
         self.proposing.enter_station();
+    }
+
+    /// The leader has played its whole queue. This node's copy may not show that, because the node was away.
+    pub fn handle_played_out(&mut self, plan: &Plan) {
+        let queue = plan.queue();
+        let played = queue
+            .entries()
+            .filter(|entry| queue.unavailable(entry).is_none());
+        self.played.extend(played.map(|entry| entry.id));
     }
 
     /// A user has stopped the station, so its songs are not to be played anywhere.

@@ -77,6 +77,9 @@ impl Node {
     /// The followed station is over. If this node has songs that were not played, it founds the next one.
     pub(super) fn handle_station_end(&mut self, reason: EndReason) {
         let played_at = self.latest + self.station_buffer().unwrap_or_default();
+        if reason == EndReason::Ended {
+            self.supplier.handle_played_out(&self.session.plan);
+        }
         self.become_waiting_after_end(reason, played_at);
         if reason == EndReason::Stopped {
             self.supplier.handle_stop();
