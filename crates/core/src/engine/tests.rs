@@ -8,6 +8,8 @@ use super::*;
 use crate::playout::store::Via;
 use crate::station::multicast_health::{OutageKind, Told};
 use crate::station::node::Fetch;
+use crate::station::queue::{EntryId, Finished, Label, Place, Turn};
+use crate::station::supplier::{EncoderEvent, NewSong};
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::frames::Replica;
 use lanradio_wire::ids::Numbering;
@@ -97,7 +99,6 @@ impl Room {
                 http_port: 8_080,
                 seed: id,
                 buffer: Duration::from_millis(500),
-                looped: false,
                 first_frame: FrameIndex(0),
             };
             let config = Config {
@@ -131,9 +132,22 @@ impl Room {
     fn add_song(&mut self) {
         let sender = &mut self.computers[0];
         (0..FRAMES).for_each(|k| sender.shelf.store(SONG, k, &[0xfc, k as u8]));
-        sender.engine.node.add_track(SONG, "song", "band");
-        sender.engine.node.track_finished(SONG, FRAMES, None);
-        sender.engine.node.source_finished();
+        let (node, id) = (&mut sender.engine.node, EntryId(SONG.0));
+        node.add_song(&NewSong {
+            id,
+            source: None,
+            is_listed: true,
+            turn: Turn::Once,
+            place: Place::End,
+            label: Label::new("song", "band"),
+        });
+        assert_eq!(node.begin_encoding(id), Some(SONG));
+        let finished = Finished {
+            frames: FRAMES,
+            hash: [0; 32],
+        };
+        node.handle_encoder(SONG, EncoderEvent::Finished(finished));
+        node.set_listing(false);
     }
 
     fn run_for(&mut self, ms: u64) {
@@ -183,10 +197,14 @@ impl Room {
                 }
                 self.send(number, channel, &bytes);
             }
-            node::Output::Fetch(Fetch::Plan { digest, .. }) => {
-                let plan = self.computers[other].engine.node.plan_bytes(digest);
+            node::Output::Fetch(Fetch::Plan { request, .. }) => {
+                let plan = self.computers[other]
+                    .engine
+                    .node
+                    .plan_bytes(request, self.now);
                 let node = &mut self.computers[number].engine.node;
-                node.handle_plan(digest, &plan.unwrap(), self.now).unwrap();
+                node.handle_plan(request.digest, &plan.unwrap(), self.now)
+                    .unwrap();
             }
             node::Output::Fetch(Fetch::Frames { track, first, .. }) => {
                 let copied = self.computers[other].shelf.0.range((track, first)..);
@@ -226,7 +244,7 @@ impl Room {
     fn hears_frame(&mut self, index: FrameIndex, term: Term, plan: PlanDigest, flags: Flags) {
         let node = &self.computers[0].engine.node;
         let numbering = Numbering::of(node.config().station);
-        let slot = node.programme().slot(index).unwrap();
+        let slot = node.plan().timeline.slot(index).unwrap();
         let header = (term.short(), plan, flags);
         let packet = MediaPacket::place(&numbering, index, slot, false, header, &[0xfc, 77]);
         self.send(0, Channel::Media, &packet.to_bytes());

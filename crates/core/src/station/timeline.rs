@@ -5,6 +5,9 @@
 //!
 //! The caller must not change frames within the horizon, because standbys may already have sent them.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};

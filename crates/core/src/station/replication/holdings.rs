@@ -276,3 +276,27 @@ fn holdings<'a>(
         (entry, is_whole)
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_holders_are_reported_at_once_then_rarely_and_again_after_there_were_none() {
+        let mut safety = Safety::default();
+        for (ms, holders, is_reported) in [
+            (0, 0, false),
+            (200, 1, true),
+            (400, 3, false),
+            (3_199, 2, false),
+            (3_200, 2, true),
+            (9_000, 1, false),
+            (9_200, 2, false),
+            (9_400, 0, false),
+            (9_600, 1, true),
+        ] {
+            let now = Instant::from_micros(1_000_000 + ms * 1_000);
+            assert_eq!(safety.update(holders, now), is_reported, "{ms}");
+        }
+    }
+}

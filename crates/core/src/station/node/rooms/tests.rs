@@ -52,7 +52,6 @@ impl House {
             http_port: 0,
             seed: 1,
             buffer: Duration::from_millis(500),
-            looped: false,
             first_frame: FrameIndex(0),
         };
         let mut node = Node::new(config, NOW);
@@ -104,7 +103,7 @@ impl House {
     fn send(&mut self, from: usize, command: RoomCommand) {
         let node = &mut self.nodes[from];
         assert!(node.handle_volume(command.number, command.room, command.change, NOW));
-        node.keep_commands();
+        node.tick_commands();
         self.deliver();
     }
 

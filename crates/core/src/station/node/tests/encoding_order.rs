@@ -1,34 +1,30 @@
 //! Tests of what a sender encodes, and when.
 
 use super::*;
-use crate::station::hints::Hints;
-use crate::station::playlist::ListedTrack;
+use crate::station::queue::Unavailable;
+use crate::station::supplier::Job;
 use lanradio_wire::command::{Change, Refusal};
 
 /// A node that has listed four tracks, and encoded nothing.
-fn listed(looped: bool) -> Bench {
-    let mut bench = Bench::new(Config { looped, ..config() }, START);
+fn listed(turn: Turn) -> Bench {
+    let mut bench = Bench::new(config(), START);
+    bench.turn = turn;
     for n in 0..4 {
         bench.list(n);
     }
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench
 }
 
 impl Bench {
-    fn list(&mut self, n: u8) {
-        let title = format!("title {n}");
-        self.node.list_track(None, track(n), &title, "artist");
-    }
-
     fn encode(&mut self, n: u8, frames: u64) {
-        self.node.track_begun(track(n));
+        self.begin(n);
         self.finish(n, frames);
     }
 
     fn next(&self) -> Option<(u8, u64)> {
         let next = self.node.next_to_encode(&self.shelf, false, |_| false);
-        next.map(|(track, ready)| (track.0[0], ready))
+        next.map(|job| (job.entry.0[0], job.ready))
     }
 
     fn command(&mut self, change: Change) {
@@ -43,22 +39,22 @@ fn change_number() -> u64 {
     NUMBER.fetch_add(1, Ordering::Relaxed)
 }
 
-fn plays(bench: &Bench) -> Vec<u8> {
-    let mut tracks: Vec<u8> = bench.media().iter().map(|sent| sent.track).collect();
-    tracks.dedup();
-    tracks
-}
-
 #[test]
 fn tracks_are_encoded_in_the_order_in_which_they_play() {
-    let mut bench = listed(false);
+    let mut bench = listed(Turn::Once);
     assert_eq!(bench.next(), Some((0, 0)));
-    bench.node.track_begun(track(0));
+    bench.begin(0);
     bench.grow(0, 100);
     assert_eq!(bench.next(), None, "what follows it is one sound with it");
     let read = |_| true;
     let next = bench.node.next_to_encode(&bench.shelf, false, read);
-    assert_eq!(next, Some((track(1), 100)));
+    assert_eq!(
+        next,
+        Some(Job {
+            entry: song(1),
+            ready: 100
+        })
+    );
     bench.finish(0, 200);
     assert_eq!(bench.next(), Some((1, 200)));
     bench.run_until(at_ms(1_010));
@@ -76,49 +72,49 @@ fn tracks_are_encoded_in_the_order_in_which_they_play() {
     }
     assert_eq!(bench.next(), None);
     bench.run_until(at_ms(20_000));
-    assert_eq!((plays(&bench), bench.is_done()), (vec![0, 1, 2], true));
+    assert_eq!((bench.songs_sent(), bench.is_done()), (vec![0, 1, 2], true));
 }
 
 #[test]
 fn a_song_that_is_wanted_is_encoded_first_and_waited_for() {
-    let mut bench = listed(false);
+    let mut bench = listed(Turn::Once);
     bench.encode(0, 500);
     bench.run_until(at_ms(1_000));
     bench.command(Change::Play(track(2)));
     assert_eq!(bench.next().map(|(track, _)| track), Some(2));
     bench.run_until(at_ms(3_000));
-    assert_eq!(plays(&bench), [0]);
+    assert_eq!(bench.songs_sent(), [0]);
     bench.encode(2, 100);
     bench.run_until(at_ms(4_000));
-    assert_eq!(plays(&bench), [0, 2]);
+    assert_eq!(bench.songs_sent(), [0, 2]);
     assert_eq!(bench.next().map(|(track, _)| track), Some(3));
 }
 
 #[test]
 fn people_skip_songs_that_are_not_encoded_yet() {
-    let mut bench = listed(false);
+    let mut bench = listed(Turn::Once);
     bench.encode(0, 500);
     bench.run_until(at_ms(1_000));
     for n in [1, 2] {
         bench.command(Change::Next(None));
-        assert_eq!(bench.node.current_song(), Some((track(n), 0)));
+        assert_eq!(bench.node.current_song(), Some((OnAir::Song(song(n)), 0)));
     }
     bench.command(Change::Pause);
-    assert_eq!(bench.node.current_song(), Some((track(2), 0)));
+    assert_eq!(bench.node.current_song(), Some((OnAir::Song(song(2)), 0)));
     bench.encode(2, 100);
     bench.command(Change::Resume);
     bench.run_until(at_ms(4_000));
-    assert_eq!(plays(&bench), [0, 2]);
+    assert_eq!(bench.songs_sent(), [0, 2]);
 }
 
 #[test]
 fn what_was_dropped_is_encoded_anew_before_its_next_turn() {
-    for looped in [false, true] {
-        let mut bench = listed(looped);
+    for turn in [Turn::Once, Turn::Looped] {
+        let (mut bench, looped) = (listed(turn), turn == Turn::Looped);
         (0..4).for_each(|n| bench.encode(n, 100));
         bench.run_until(at_ms(4_500));
         let dispensable = |bench: &Bench, is_file: bool| {
-            let tracks = bench.node.dispensable(&bench.shelf, |_| is_file);
+            let tracks = bench.node.dispensable(|_| is_file);
             tracks.iter().map(|track| track.0[0]).collect::<Vec<_>>()
         };
         // What is over can still be asked for by those who have missed some of it.
@@ -128,8 +124,9 @@ fn what_was_dropped_is_encoded_anew_before_its_next_turn() {
         bench.run_until(at_ms(40_000));
         let first = dispensable(&bench, true);
         assert_eq!(first, if looped { vec![] } else { vec![0, 1, 2, 3] });
-        bench.node.track_dropped(track(1));
+        bench.node.handle_encoder(track(1), EncoderEvent::Dropped);
         bench.shelf.0.remove(&track(1));
+        bench.wake(bench.now);
         if looped {
             assert_eq!(
                 dispensable(&bench, true),
@@ -145,15 +142,16 @@ fn what_was_dropped_is_encoded_anew_before_its_next_turn() {
             assert_eq!(bench.next().map(|(track, _)| track), Some(1));
         }
         bench.encode(1, 120);
+        assert_ne!(bench.encoding(1), track(1), "other packets have another id");
         bench.run_until(at_ms(90_000));
-        let tracks = plays(&bench);
+        let tracks = bench.songs_sent();
         let again = tracks.iter().rposition(|track| *track == 1).unwrap();
         assert!(again > 3, "{tracks:?}");
     }
 }
 
 #[test]
-fn what_nobody_has_encoded_goes_with_its_sender() {
+fn songs_that_nobody_has_encoded_are_unavailable_while_their_sender_is_gone() {
     let mut bench = Bench::with_tracks(config(), &[3_000]);
     bench.run_until(at_ms(500));
     let owner = NodeId(7);
@@ -162,67 +160,56 @@ fn what_nobody_has_encoded_goes_with_its_sender() {
     bench
         .node
         .handle_control(addr(7), &Message::Hello(hello), now, now);
-    let tracks = (1..4).map(|n| ListedTrack {
-        id: track(n),
-        owner,
-        title: format!("title {n}"),
-        artist: String::new(),
-        frames: None,
-        digest: None,
-        hints: Hints {
-            is_unencoded: n > 1,
-            ..Hints::default()
-        },
+    let entries = [1, 2, 3].map(|n| {
+        let mut entry = encoded_entry(owner, n, None);
+        entry.packets.take_if(|_| n > 1);
+        entry
     });
-    let submission = Submission {
-        owner,
-        tracks: tracks.collect(),
-        open: false,
-        leaves: false,
-        replaces: false,
-    };
     bench
-        .node
-        .handle_submission(&submission.to_bytes(), now)
+        .is_offered(ProposalFormat::Current, &entries, false)
         .unwrap();
-    let listed = |bench: &Bench| bench.node.programme().list().tracks().len();
-    assert_eq!(listed(&bench), 4);
+    let reasons = |bench: &Bench| {
+        let queue = bench.node.plan().queue();
+        Vec::from_iter(queue.entries().map(|entry| queue.unavailable(entry)))
+    };
+    assert_eq!(reasons(&bench), [None; 4]);
     bench.run_until(at_ms(20_000));
+    let gone = Some(Unavailable::SenderGone);
     assert_eq!(
-        listed(&bench),
-        2,
-        "of the one that was begun there may be a copy"
+        reasons(&bench),
+        [None, Some(Unavailable::NoCopy), gone, gone]
     );
-    let warnings = bench.events().into_iter().filter_map(|event| match event {
-        Event::Warning(text) => Some(text),
-        _ => None,
-    });
-    let lost: Vec<String> = warnings.filter(|text| text.contains("lost")).collect();
-    assert!(lost[0].contains("and another song are lost"), "{lost:?}");
+    let warnings = bench.warnings();
     assert!(
-        lost[1..] == [lost[1].clone()] && lost[1].contains("title 1"),
-        "{lost:?}"
+        warnings.len() == 2
+            && warnings[0].starts_with("2 songs are unavailable")
+            && warnings[1].starts_with("\"title 1\" is lost"),
+        "{warnings:?}"
     );
+    let hello = hello_of(owner, Some(STATION), TakeoverReadiness::default());
+    (bench.node).handle_control(addr(7), &Message::Hello(hello), bench.now, bench.now);
+    bench.run_until(at_ms(20_100));
+    assert_eq!(reasons(&bench)[2..], [None; 2]);
 }
 
 #[test]
-fn what_a_follower_has_begun_to_encode_is_not_begun_again() {
-    let mut bench = listed(false);
-    let unheard = bench.node.programme().list().clone();
-    bench.node.track_begun(track(0));
+fn a_song_is_not_begun_again_before_the_queue_shows_its_encoding() {
+    let mut bench = listed(Turn::Once);
+    bench.run_until(ON_AIR);
+    bench.begin(0);
     bench.grow(0, 10);
-    // The leader's list is a moment behind.
-    bench.node.session.programme.change_list(|list| {
-        *list = unheard;
-        true
-    });
+    let entry = bench.node.plan().queue().get(song(0));
+    assert!(
+        entry.is_none_or(|entry| entry.packets.is_none()),
+        "the queue is a moment behind"
+    );
     assert_eq!(bench.next(), None);
 }
 
 #[test]
 fn what_was_played_of_a_long_song_is_not_ready_any_more() {
-    let mut bench = listed(false);
-    bench.node.track_begun(track(0));
+    let mut bench = listed(Turn::Once);
+    bench.begin(0);
     bench.grow(0, 1_000);
     bench.run_until(at_ms(10_010));
     assert_eq!(bench.node.ready_to(track(0), &bench.shelf), Some(499));
@@ -230,33 +217,37 @@ fn what_was_played_of_a_long_song_is_not_ready_any_more() {
 
 #[test]
 fn a_seek_waits_for_the_encoder_unless_that_takes_long() {
-    let mut bench = listed(false);
-    let length = Hints {
-        expected_frames: 100_000,
-        ..Hints::default()
-    };
-    bench.node.label_track(track(0), &length);
-    bench.node.track_begun(track(0));
+    let mut bench = Bench::new(config(), START);
+    bench.list_as(
+        0,
+        Label {
+            expected_frames: 100_000,
+            ..Label::new("long", "")
+        },
+    );
+    bench.begin(0);
     bench.grow(0, 500);
     bench.run_until(at_ms(1_000));
-    let far = bench.node.carry_out(Change::Seek(90_000), &bench.shelf);
-    assert_eq!(far, Err(Refusal::NotReady));
+    bench.command(Change::Seek(90_000));
+    let is_refusal = |event: &Event| {
+        matches!(
+            event,
+            Event::Commanded {
+                outcome: Err(Refusal::NotReady),
+                ..
+            }
+        )
+    };
+    assert!(bench.events().iter().any(is_refusal));
     bench.command(Change::Seek(2_000));
     bench.run_until(at_ms(3_000));
-    assert_eq!(bench.node.current_song(), Some((track(0), 2_000)));
+    assert_eq!(
+        bench.node.current_song(),
+        Some((OnAir::Song(song(0)), 2_000))
+    );
     assert_eq!(bench.node.ready_to(track(0), &bench.shelf), Some(0));
     bench.grow(0, 3_000);
     bench.run_until(at_ms(4_000));
     let (_, played) = bench.node.current_song().unwrap();
     assert!((2_040..2_060).contains(&played), "{played}");
-}
-
-#[test]
-fn a_lap_is_enough_until_its_last_song_is_begun() {
-    let mut bench = listed(false);
-    for n in 0..4 {
-        assert!(bench.node.has_listed(1_000, &bench.shelf));
-        bench.encode(n, 100);
-    }
-    assert!(!bench.node.has_listed(1_000, &bench.shelf));
 }

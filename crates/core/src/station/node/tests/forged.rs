@@ -67,9 +67,12 @@ impl Pair {
                     Output::Control { message, .. } => {
                         (self.leader.node).handle_control(addr(2), &message, now, now);
                     }
-                    Output::Fetch(Fetch::Plan { digest, .. }) => {
-                        if let Some(plan) = self.leader.node.plan_bytes(digest) {
-                            self.heir.node.handle_plan(digest, &plan, now).unwrap();
+                    Output::Fetch(Fetch::Plan { request, .. }) => {
+                        if let Some(plan) = self.leader.node.plan_bytes(request, now) {
+                            self.heir
+                                .node
+                                .handle_plan(request.digest, &plan, now)
+                                .unwrap();
                         }
                     }
                     _ => {}

@@ -488,8 +488,8 @@ fn leaving_before_the_founding_leaves_no_trace() {
 
 #[test]
 fn a_source_without_a_frame_never_goes_on_air() {
-    for looped in [false, true] {
-        let mut bench = Bench::with_tracks(Config { looped, ..config() }, &[0, 0]);
+    for turn in [Turn::Once, Turn::Looped] {
+        let mut bench = Bench::new(config(), START).supplied_with(turn, &[0, 0]);
         bench.run_until(at_ms(1_000));
         assert_eq!(bench.events(), [Event::Done]);
         assert!(bench.is_done());

@@ -7,21 +7,25 @@ mod forged;
 mod founding;
 mod guests;
 mod multicast_outage;
+mod proposals;
 mod repairing;
 mod reporting;
 mod sources;
-mod track_submission;
 mod transmit;
 
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::station::programme::Programme;
+use crate::station::queue::{
+    Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, ProposalError, Queue, Turn,
+};
+use crate::station::released;
+use crate::station::supplier::{EncoderEvent, NewSong};
 use lanradio_wire::control::{Heartbeat, Hello, State};
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::{NodeId, Numbering, PlanDigest, Slot};
 use lanradio_wire::media::Flags;
-use lanradio_wire::{FrameIndex, Term};
+use lanradio_wire::{FrameIndex, Term, TrackId};
 
 const NODE: NodeId = NodeId(0x5555_5555_0000_0001);
 const STATION: StationId = StationId(0x1234_5678);
@@ -42,7 +46,6 @@ fn config() -> Config {
         http_port: 0,
         seed: 1,
         buffer: Duration::from_millis(500),
-        looped: false,
         first_frame: FrameIndex(0),
     }
 }
@@ -53,6 +56,35 @@ fn at_ms(ms: u64) -> Instant {
 
 fn track(n: u8) -> TrackId {
     TrackId([n; 16])
+}
+
+/// The entry whose first encoding is `track(n)`.
+fn song(n: u8) -> EntryId {
+    EntryId([n; 16])
+}
+
+fn finished(frames: u64) -> Finished {
+    Finished {
+        frames,
+        hash: [7; 32],
+    }
+}
+
+/// Song `n` of another node, which is being encoded until its length is known.
+fn encoded_entry(owner: NodeId, n: u8, frames: Option<u64>) -> Entry {
+    let packets = Packets {
+        finished: frames.map(finished),
+        ..Packets::begun_by(owner)
+    };
+    Entry {
+        packets: Some(Box::new(packets)),
+        ..Entry::new(
+            song(n),
+            owner,
+            Turn::Once,
+            &Label::new(&format!("title {n}"), ""),
+        )
+    }
 }
 
 /// A node that founds nothing says hello.
@@ -112,6 +144,10 @@ struct Bench {
     shelf: Shelf,
     now: Instant,
     log: Vec<(Instant, Output)>,
+    /// How often the songs that are added from here on play.
+    turn: Turn,
+    /// The latest encoding of each song that this node has begun.
+    encodings: BTreeMap<u8, TrackId>,
 }
 
 impl Bench {
@@ -122,6 +158,8 @@ impl Bench {
             shelf: Shelf::default(),
             now: start,
             log: Vec::new(),
+            turn: Turn::Once,
+            encodings: BTreeMap::new(),
         };
         bench.drain();
         bench
@@ -133,22 +171,56 @@ impl Bench {
     }
 
     fn with_tracks_at(start: Instant, config: Config, frames: &[u64]) -> Bench {
-        let mut bench = Bench::new(config, start);
-        for (n, &frames) in (0..).zip(frames) {
-            bench.add(n);
-            bench.finish(n, frames);
-        }
-        bench.node.source_finished();
-        bench
+        Bench::new(config, start).supplied_with(Turn::Once, frames)
     }
 
+    /// A node with a loop of these finished tracks.
+    fn with_loop(config: Config, frames: &[u64]) -> Bench {
+        Bench::new(config, START).supplied_with(Turn::Looped, frames)
+    }
+
+    fn supplied_with(mut self, turn: Turn, frames: &[u64]) -> Bench {
+        self.turn = turn;
+        for (n, &frames) in (0..).zip(frames) {
+            self.add(n);
+            self.finish(n, frames);
+        }
+        self.node.set_listing(false);
+        self
+    }
+
+    /// Adds a song, and begins to encode it.
     fn add(&mut self, n: u8) {
-        self.node
-            .add_track(track(n), &format!("title {n}"), "artist");
+        self.list(n);
+        self.begin(n);
+    }
+
+    fn list(&mut self, n: u8) {
+        self.list_as(n, Label::new(&format!("title {n}"), "artist"));
+    }
+
+    fn list_as(&mut self, n: u8, label: Label) {
+        self.node.add_song(&NewSong {
+            id: song(n),
+            source: None,
+            is_listed: true,
+            turn: self.turn,
+            place: Place::End,
+            label,
+        });
+    }
+
+    fn begin(&mut self, n: u8) {
+        let encoding = self.node.begin_encoding(song(n)).unwrap();
+        self.encodings.insert(n, encoding);
+    }
+
+    fn encoding(&self, n: u8) -> TrackId {
+        self.encodings.get(&n).copied().unwrap_or(track(n))
     }
 
     fn stock(&mut self, n: u8, frames: u64) {
-        let shelf = self.shelf.0.entry(track(n)).or_default();
+        let shelf = self.shelf.0.entry(self.encoding(n)).or_default();
         for k in shelf.len() as u32..frames as u32 {
             let [a, b, c, d] = k.to_be_bytes();
             shelf.push([n, a, b, c, d]);
@@ -157,12 +229,69 @@ impl Bench {
 
     fn grow(&mut self, n: u8, frames: u64) {
         self.stock(n, frames);
-        self.node.track_grew();
+        self.node.handle_packets();
     }
 
     fn finish(&mut self, n: u8, frames: u64) {
         self.stock(n, frames);
-        self.node.track_finished(track(n), frames, None);
+        let event = EncoderEvent::Finished(finished(frames));
+        self.node.handle_encoder(self.encoding(n), event);
+    }
+
+    /// Gets the plan that `leader` holds.
+    fn fetch_plan(&mut self, leader: &mut Bench, now: Instant) {
+        let (session, digest) = (&self.node.session, leader.node.plan().digest());
+        let request = session.sync.request(&session.plan, digest);
+        let plan = leader.node.plan_bytes(request, leader.now).unwrap();
+        self.node.handle_plan(digest, &plan, now).unwrap();
+    }
+
+    /// This leader hears from another node that these are its songs. The node will add more while one of them is growing.
+    fn is_offered(
+        &mut self,
+        format: ProposalFormat,
+        entries: &[Entry],
+        leaves: bool,
+    ) -> Result<(), ProposalError> {
+        let queue = self.node.plan().queue();
+        let op = |entry: &Entry| match queue.get(entry.id) {
+            None => Op::Add(vec![entry.clone().into()], Place::End),
+            Some(_) if format == ProposalFormat::Current && entry.frames() == Some(0) => {
+                Op::Remove(entry.id)
+            }
+            Some(_) => Op::Update(entry.clone().into()),
+        };
+        let is_growing = |entry: &Entry| entry.packets.is_some() && entry.frames().is_none();
+        let proposal = Proposal {
+            node: entries[0].owner,
+            number: None,
+            ops: entries.iter().map(op).collect(),
+            is_adding: entries.iter().any(is_growing),
+            leaves,
+            replaces: false,
+        };
+        let bytes = match format {
+            ProposalFormat::Current => proposal.to_bytes(),
+            ProposalFormat::Released => released::submission_of(&proposal, &Queue::default()),
+        };
+        let result = self.node.handle_proposal(format, &bytes, self.now);
+        self.wake(self.now);
+        result
+    }
+
+    /// The songs that were on air, in order.
+    fn songs_sent(&self) -> Vec<u8> {
+        let mut songs: Vec<u8> = self.media().iter().map(|sent| sent.track).collect();
+        songs.dedup();
+        songs
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        let warnings = self.events().into_iter().filter_map(|event| match event {
+            Event::Warning(text) => Some(text),
+            _ => None,
+        });
+        warnings.collect()
     }
 
     /// One wake at `now`, in time or not.

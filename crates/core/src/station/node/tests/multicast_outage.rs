@@ -40,6 +40,11 @@ const NOTHING: Air = Air {
 #[derive(Default)]
 struct Copy(BTreeSet<u64>);
 
+fn has_no_plan(node: &Node) -> bool {
+    let (timeline, queue) = (&node.plan().timeline, node.plan().queue());
+    timeline.runs().is_empty() && timeline.spans().is_empty() && queue.is_empty()
+}
+
 impl Frames for Copy {
     fn packet(&self, _: TrackId, k: u64) -> Option<&[u8]> {
         self.0.contains(&k).then_some(&[0; 5])
@@ -143,10 +148,10 @@ impl Pair {
             Output::Control { message, .. } => {
                 (self.leader.node).handle_control(addr(2), message, now, now);
             }
-            Output::Fetch(Fetch::Plan { digest, .. }) => {
-                let plan = self.leader.node.plan_bytes(*digest);
+            Output::Fetch(Fetch::Plan { request, .. }) => {
+                let plan = self.leader.node.plan_bytes(*request, now);
                 if let Some(plan) = plan.filter(|_| self.air.unicast) {
-                    self.node.handle_plan(*digest, &plan, now).unwrap();
+                    self.node.handle_plan(request.digest, &plan, now).unwrap();
                 }
             }
             Output::Fetch(Fetch::Frames { first, .. }) if self.air.unicast => {
@@ -557,13 +562,13 @@ fn who_is_no_standby_copies_while_it_is_deaf_what_it_plays_soon_and_forgets_it_a
     }
     assert!(most <= 1_500 + 800, "{most} frames ahead");
     assert!(pair.fetches(since).len() < 10, "not frame by frame");
-    assert!(!pair.node.programme().list().tracks().is_empty());
+    assert!(!pair.node.plan().queue().is_empty());
     pair.air = ALL;
     pair.node.set_deaf(false);
     pair.node.set_fetching(false);
     let since = pair.sent.len();
     pair.run_ms(5_000);
-    assert_eq!(pair.node.programme().size(), (0, 0), "forgotten");
+    assert!(has_no_plan(&pair.node), "forgotten");
     assert_eq!(pair.fetches(since), [0u64; 0]);
     assert_eq!(pair.node.followed_term(), pair.leader.node.term());
 }
@@ -572,15 +577,15 @@ fn who_is_no_standby_copies_while_it_is_deaf_what_it_plays_soon_and_forgets_it_a
 fn who_is_no_standby_has_the_plan_and_no_frames_while_somebody_looks_at_the_queue() {
     let mut pair = Pair::new(false);
     pair.run_ms(1_000);
-    assert_eq!(pair.node.programme().size(), (0, 0));
+    assert!(has_no_plan(&pair.node));
     let since = pair.sent.len();
     pair.node.set_watched(true);
     pair.run_ms(1_000);
-    assert!(!pair.node.programme().list().tracks().is_empty());
+    assert!(!pair.node.plan().queue().is_empty());
     assert_eq!(pair.fetches(since), [0u64; 0]);
     pair.node.set_watched(false);
     pair.run_ms(1_000);
-    assert_eq!(pair.node.programme().size(), (0, 0), "forgotten");
+    assert!(has_no_plan(&pair.node), "forgotten");
 }
 
 #[test]

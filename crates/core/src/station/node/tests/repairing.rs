@@ -138,10 +138,8 @@ fn the_last_frames_of_a_programme_that_is_over_are_answered() {
 
 #[test]
 fn who_followed_a_programme_that_is_over_answers_for_its_last_frames_too() {
-    let (leader, mut bench) = follower(true);
-    let digest = leader.node.programme().digest();
-    let plan = leader.node.plan_bytes(digest).unwrap();
-    bench.node.handle_plan(digest, &plan, at_ms(1_000)).unwrap();
+    let (mut leader, mut bench) = follower(true);
+    bench.fetch_plan(&mut leader, at_ms(1_000));
     bench.stock(0, 1_000);
     let last = leader.beats().pop().unwrap().1;
     let over = Heartbeat {
@@ -311,10 +309,8 @@ fn while_nobody_leads_and_where_the_leader_does_not_answer_the_heir_is_asked() {
 
 #[test]
 fn who_has_the_frame_itself_asks_nobody() {
-    let (leader, mut bench) = follower(true);
-    let digest = leader.node.programme().digest();
-    let plan = leader.node.plan_bytes(digest).unwrap();
-    bench.node.handle_plan(digest, &plan, at_ms(1_000)).unwrap();
+    let (mut leader, mut bench) = follower(true);
+    bench.fetch_plan(&mut leader, at_ms(1_000));
     bench.stock(0, 1_000);
     misses(&mut bench, 48, 50, at_ms(1_020));
     assert_eq!(bench.nacks(), []);
@@ -327,10 +323,8 @@ fn who_has_the_frame_itself_asks_nobody() {
 
 #[test]
 fn a_frame_beyond_the_cover_horizon_is_not_taken_from_the_own_copy() {
-    let (leader, mut bench) = follower(true);
-    let digest = leader.node.programme().digest();
-    let plan = leader.node.plan_bytes(digest).unwrap();
-    bench.node.handle_plan(digest, &plan, at_ms(1_000)).unwrap();
+    let (mut leader, mut bench) = follower(true);
+    bench.fetch_plan(&mut leader, at_ms(1_000));
     bench.stock(0, 1_000);
     let base = leader.beats().pop().unwrap().1.next.0 - 1;
     let missing = [base + CUSHION_FRAMES, base + CUSHION_FRAMES + 1].map(|index| Missing {

@@ -1,7 +1,7 @@
 //! Tests of what is on air when the source is slow, late, suspended or endless.
 
 use super::*;
-use crate::station::programme::KEPT_FRAMES;
+use crate::station::timeline::KEPT_FRAMES;
 
 #[test]
 fn the_newest_frame_is_held_back_until_it_is_known_not_to_be_the_last() {
@@ -11,7 +11,7 @@ fn the_newest_frame_is_held_back_until_it_is_known_not_to_be_the_last() {
     bench.run_until(at_ms(695));
     assert_eq!(bench.indices().len(), 35);
     bench.finish(0, 61);
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(1_200));
     let sent = bench.media();
     assert_eq!(
@@ -44,7 +44,7 @@ fn a_starving_source_ends_the_run_a_horizon_ahead_and_a_new_one_goes_on_with_the
     bench.grow(0, 111);
     bench.run_until(at_ms(3_100));
     bench.finish(0, 111);
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(10_000));
     let sent = bench.media();
     assert_eq!(bench.indices(), (0..111).collect::<Vec<_>>());
@@ -66,7 +66,7 @@ fn a_held_back_frame_plays_when_the_end_comes_while_idle() {
     bench.grow(0, 61);
     bench.run_until(at_ms(5_000));
     bench.finish(0, 61);
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(10_000));
     let sent = bench.media();
     assert_eq!(
@@ -88,7 +88,7 @@ fn a_source_that_ends_while_idle_ends_the_programme() {
         (30, Some(State::Idle))
     );
     bench.finish(1, 0);
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(10_000));
     assert_eq!(bench.indices().len(), 30);
     assert!(bench.is_done());
@@ -108,7 +108,7 @@ fn a_source_that_slept_as_well_plays_on_from_where_it_was() {
     bench.grow(1, 2);
     bench.wake(at_ms(60_000));
     bench.finish(1, 10);
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(100_000));
     assert_eq!(bench.indices(), (0..310).collect::<Vec<_>>());
     assert_eq!((bench.node.skipped(), has_idled(&bench)), (0, 0));
@@ -150,13 +150,7 @@ fn what_a_leader_with_heirs_slept_through_before_a_track_that_is_missing_comes_n
 fn a_loop_has_no_seam_and_bounded_memory() {
     for tracks in [&[1][..], &[7, 0, 3], &[600]] {
         let lap: u64 = tracks.iter().sum();
-        let mut bench = Bench::with_tracks(
-            Config {
-                looped: true,
-                ..config()
-            },
-            tracks,
-        );
+        let mut bench = Bench::with_loop(config(), tracks);
         let mut n = 0;
         for second in 1..=1_000 * lap / 50 + 1 {
             bench.run_until(at_ms(1_000 * second - 1));
@@ -175,12 +169,13 @@ fn a_loop_has_no_seam_and_bounded_memory() {
                 n += 1;
             }
             bench.log.clear();
-            let (runs, entries) = bench.node.programme().size();
+            let timeline = &bench.node.plan().timeline;
+            let (runs, entries) = (timeline.runs().len(), timeline.spans().len());
             assert!(
                 runs == 1 && entries as u64 <= KEPT_FRAMES + 53,
                 "{runs} runs, {entries} entries"
             );
-            let planned = bench.node.programme().planned_end().unwrap();
+            let planned = timeline.closed_end().unwrap();
             assert!(
                 planned.since(bench.node.next()) >= CUSHION_FRAMES,
                 "announced a horizon before it is needed"
@@ -192,13 +187,7 @@ fn a_loop_has_no_seam_and_bounded_memory() {
 
 #[test]
 fn a_loop_goes_on_on_its_timeline_after_ten_hours_of_sleep() {
-    let mut bench = Bench::with_tracks(
-        Config {
-            looped: true,
-            ..config()
-        },
-        &[3],
-    );
+    let mut bench = Bench::with_loop(config(), &[3]);
     bench.run_until(at_ms(980));
     bench.wake(at_ms(36_000_000));
     let sent = bench.media();
@@ -211,5 +200,5 @@ fn a_loop_goes_on_on_its_timeline_after_ten_hours_of_sleep() {
         (sent.len(), bench.node.state()),
         (50 + 25, Some(State::Playing))
     );
-    assert!(bench.node.programme().size().1 as u64 <= KEPT_FRAMES + 53);
+    assert!(bench.node.plan().timeline.spans().len() as u64 <= KEPT_FRAMES + 53);
 }

@@ -1,6 +1,7 @@
 //! Tests of the timing and content of the leader's packets.
 
 use super::*;
+use lanradio_wire::control::MAX_TEXT_BYTES;
 use lanradio_wire::ids::RtpTimestamp;
 use lanradio_wire::rtcp;
 
@@ -242,7 +243,7 @@ fn the_plan_has_a_new_name_whenever_it_changes_and_only_then() {
     bench.add(1);
     bench.finish(1, 100);
     bench.run_until(at_ms(3_000));
-    bench.node.source_finished();
+    bench.node.set_listing(false);
     bench.run_until(at_ms(5_900));
     let sent = bench.media();
     let mut plans = sent.iter().map(|sent| sent.plan).collect::<Vec<_>>();
@@ -397,8 +398,19 @@ fn sender_reports_come_with_the_first_frame_and_every_5_s() {
 }
 
 #[test]
-fn a_missing_frame_is_skipped_and_told_once() {
+fn a_song_ends_early_if_its_rest_is_missing_beyond_the_horizon() {
     let mut bench = Bench::with_tracks(config(), &[100]);
+    bench.shelf.0.get_mut(&track(0)).unwrap().truncate(90);
+    bench.run_until(at_ms(10_000));
+    assert_eq!((bench.indices().len(), bench.node.skipped()), (90, 0));
+    assert_eq!(bench.warnings().len(), 1);
+    assert!(bench.is_done());
+}
+
+#[test]
+fn a_missing_frame_within_the_horizon_is_skipped_and_reported_once() {
+    let mut bench = Bench::with_tracks(config(), &[100]);
+    bench.run_until(at_ms(1_600));
     bench.shelf.0.get_mut(&track(0)).unwrap().truncate(90);
     bench.run_until(at_ms(10_000));
     assert_eq!((bench.indices().len(), bench.node.skipped()), (90, 10));
@@ -438,8 +450,10 @@ fn texts_are_cut_to_what_a_heartbeat_holds() {
         },
         START,
     );
-    bench.node.add_track(track(0), &long, &long);
-    bench.node.add_track(track(1), &long, &long);
+    for n in [0, 1] {
+        bench.list_as(n, Label::new(&long, &long));
+        bench.begin(n);
+    }
     bench.finish(0, 30);
     bench.finish(1, 30);
     bench.run_until(ON_AIR);

@@ -1,0 +1,449 @@
+//! Tests of tracks that one node supplies and another plays.
+
+use super::*;
+use crate::station::queue::MAX_PLAYED;
+use lanradio_wire::cover::{COVER, Cover};
+use lanradio_wire::election::Succession;
+
+const FORMATS: [ProposalFormat; 2] = [ProposalFormat::Current, ProposalFormat::Released];
+
+/// The heartbeat that `leader` sent last, as from a node whose API can be reached.
+fn last_beat(leader: &Bench) -> Heartbeat {
+    let (_, mut beat) = leader.beats().pop().unwrap();
+    beat.succession.http_port = 8_080;
+    beat
+}
+
+/// `joiner` hears `leader` and gets its plan.
+fn joins(joiner: &mut Bench, leader: &mut Bench) {
+    let beat = last_beat(leader);
+    joiner.hear(&beat);
+    joiner.fetch_plan(leader, joiner.now);
+    joiner.wake(joiner.now + Duration::from_millis(1));
+}
+
+fn proposals(bench: &Bench) -> Vec<Vec<u8>> {
+    let proposed = bench.log.iter().filter_map(|(_, output)| match output {
+        Output::Propose { bytes, .. } => Some(bytes.clone()),
+        _ => None,
+    });
+    proposed.collect()
+}
+
+/// `leader` hears that `joiner` is there.
+fn meets(leader: &mut Bench, joiner: &Bench) {
+    let config = joiner.node.config();
+    let hello = Message::Hello(hello_of(
+        config.node,
+        Some(leader.node.config().station),
+        Default::default(),
+    ));
+    let now = leader.now;
+    leader.node.handle_control(addr(8), &hello, now, now);
+}
+
+fn leader() -> Bench {
+    let config = Config {
+        node: NodeId(1 << 32),
+        station: StationId(7),
+        ..config()
+    };
+    let mut leader = Bench::with_tracks(config, &[100]);
+    leader.run_until(at_ms(100));
+    leader
+}
+
+#[test]
+fn a_sender_that_joins_stays_until_its_tracks_were_planned_and_played() {
+    let mut leader = leader();
+    let mut joiner = Bench::new(config(), at_ms(100));
+    joiner.add(5);
+    joiner.finish(5, 60);
+    joiner.node.set_listing(false);
+    joins(&mut joiner, &mut leader);
+    assert!(!joiner.node.has_followed_to_own_end(), "not even known");
+    let bytes = proposals(&joiner).pop().unwrap();
+    let now = leader.now;
+    let refused = leader
+        .node
+        .handle_proposal(ProposalFormat::Current, &bytes, now);
+    assert_eq!(refused, Err(ProposalError::Stranger), "no hello yet");
+    meets(&mut leader, &joiner);
+    // It can come twice.
+    for _ in 0..2 {
+        leader
+            .node
+            .handle_proposal(ProposalFormat::Current, &bytes, leader.now)
+            .unwrap();
+    }
+    leader.stock(5, 60);
+    leader.run_until(at_ms(200));
+    let before = proposals(&joiner).len();
+    joins(&mut joiner, &mut leader);
+    joiner.wake(joiner.now + Duration::from_secs(1));
+    assert_eq!(proposals(&joiner).len(), before, "it is known");
+    assert!(!joiner.node.has_followed_to_own_end(), "not played");
+    leader.run_until(at_ms(3_150));
+    joins(&mut joiner, &mut leader);
+    assert!(!joiner.node.has_followed_to_own_end(), "not to its end");
+    leader.run_until(at_ms(10_000));
+    let sent = leader.media();
+    assert_eq!((sent.len(), sent[100].track, sent[159].k), (160, 5, 59));
+}
+
+#[test]
+fn a_leader_that_is_deposed_does_not_propose_what_it_has_played() {
+    // The last ones that were played are remembered.
+    let mut tracks = vec![1; MAX_PLAYED + 1];
+    tracks.extend([700, 100, 2_000]);
+    let mut bench = Bench::with_tracks(config(), &tracks);
+    bench.run_until(at_ms(17_000));
+    assert_eq!(bench.node.plan().queue().get(song(0)), None, "forgotten");
+    let mut beat = last_beat(&bench);
+    let mine = beat.term;
+    beat.term = Term {
+        counter: 2,
+        leader: NodeId(9 << 32),
+    };
+    beat.succession = Succession {
+        over: Some(mine),
+        http_port: 8_080,
+        ..beat.succession
+    };
+    bench.hear(&beat);
+    assert_eq!(bench.node.followed_term(), Some(beat.term));
+    bench.wake(bench.now + Duration::from_millis(1));
+    assert!(proposals(&bench).is_empty());
+    assert!(!bench.node.has_followed_to_own_end());
+}
+
+/// A node from which others can copy.
+fn reachable() -> Config {
+    Config {
+        http_port: 8_080,
+        ..config()
+    }
+}
+
+/// 700 ms pass, in which `joiner` hears `leader`.
+fn run(leader: &mut Bench, joiner: &mut Bench) {
+    for _ in 0..7 {
+        leader.run_until(leader.now + Duration::from_millis(100));
+        joiner.wake(joiner.now + Duration::from_millis(99));
+        joins(joiner, leader);
+    }
+}
+
+#[test]
+fn a_sender_that_joins_and_is_asked_to_leave_does_so_when_its_tracks_are_safe() {
+    let mut leader = leader();
+    let mut joiner = Bench::new(reachable(), at_ms(100));
+    joiner.add(5);
+    joiner.grow(5, 30);
+    joins(&mut joiner, &mut leader);
+    joiner.node.handle_leave(joiner.now);
+    run(&mut leader, &mut joiner);
+    assert!(
+        joiner.node.is_leaving() && !joiner.is_done(),
+        "still encoded"
+    );
+    joiner.finish(5, 60);
+    joiner.node.set_listing(false);
+    run(&mut leader, &mut joiner);
+    let bytes = proposals(&joiner).pop().unwrap();
+    meets(&mut leader, &joiner);
+    leader
+        .node
+        .handle_proposal(ProposalFormat::Current, &bytes, leader.now)
+        .unwrap();
+    let music = joiner.node.unsafe_music(&joiner.shelf);
+    assert!(!joiner.is_done() && music == Duration::from_millis(1_200));
+    leader.stock(5, 60);
+    run(&mut leader, &mut joiner);
+    let safe = joiner.events().into_iter().find_map(|event| match event {
+        Event::Safe { song, nodes, .. } => Some((song, nodes)),
+        _ => None,
+    });
+    assert_eq!(safe, Some((song(5), 1)));
+    assert!(joiner.is_done());
+}
+
+#[test]
+fn a_sender_that_joins_and_is_asked_to_leave_twice_leaves_at_once() {
+    let mut leader = leader();
+    let mut joiner = Bench::new(reachable(), at_ms(100));
+    joiner.add(5);
+    joins(&mut joiner, &mut leader);
+    joiner.node.handle_leave(joiner.now);
+    assert!(joiner.node.is_leaving());
+    joiner.node.handle_leave(joiner.now);
+    joiner.wake(joiner.now + Duration::from_millis(1));
+    assert!(joiner.is_done());
+}
+
+/// "I am here", of a node that follows the station of these tests.
+fn hello(node: NodeId) -> Message {
+    Message::Hello(hello_of(node, Some(StationId(7)), Default::default()))
+}
+
+#[test]
+fn nobody_ends_the_track_of_another() {
+    for format in FORMATS {
+        let (me, other, third) = (NodeId(1 << 32), NodeId(5 << 32), NodeId(6 << 32));
+        let config = Config {
+            node: me,
+            station: StationId(7),
+            ..config()
+        };
+        let mut leader = Bench::new(config, START);
+        leader.add(0);
+        leader.grow(0, 200);
+        leader.run_until(at_ms(1_000));
+        let now = leader.now;
+        for node in [other, third] {
+            leader.node.handle_control(addr(5), &hello(node), now, now);
+        }
+        leader
+            .is_offered(format, &[encoded_entry(other, 5, None)], false)
+            .unwrap();
+        let before = leader.node.plan().queue().snapshot();
+        for (forger, n) in [(third, 0), (me, 0), (third, 5), (me, 5)] {
+            let result = leader.is_offered(format, &[encoded_entry(forger, n, Some(1))], false);
+            // A restarted sender may ask for the entry of another node, so the planner decides about that.
+            let is_malformed = forger == me || format == ProposalFormat::Released;
+            assert_eq!(
+                matches!(result, Err(ProposalError::Malformed(_))),
+                is_malformed
+            );
+        }
+        assert_eq!(leader.node.plan().queue().snapshot(), before);
+        let rejected = if format == ProposalFormat::Released {
+            4
+        } else {
+            2
+        };
+        assert_eq!(leader.node.rejected()["submission_malformed"], rejected);
+        leader.finish(0, 200);
+        leader.node.set_listing(false);
+        leader.stock(5, 60);
+        leader
+            .is_offered(format, &[encoded_entry(other, 5, Some(60))], false)
+            .unwrap();
+        leader.run_until(at_ms(10_000));
+        assert_eq!(leader.indices(), (0..260).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
+    let owner = NodeId(5 << 32);
+    let standing = TakeoverReadiness {
+        http_port: 5_011,
+        ..Default::default()
+    };
+    let hello = Message::Hello(hello_of(owner, Some(StationId(7)), standing));
+    let mut leader = leader();
+    let (now, from) = (leader.now, "[fe80::5%3]:5010".parse().unwrap());
+    leader.node.handle_control(from, &hello, now, now);
+    let theirs = [encoded_entry(owner, 5, Some(60))];
+    leader
+        .is_offered(ProposalFormat::Current, &theirs, false)
+        .unwrap();
+    leader.run_until(now + Duration::from_secs(1));
+    let asked = leader.log.iter().find_map(|(_, output)| match output {
+        Output::Fetch(Fetch::Frames { from, .. }) => Some(from.to_string()),
+        _ => None,
+    });
+    assert_eq!(asked.as_deref(), Some("[fe80::5%3]:5011"));
+}
+
+#[test]
+fn a_cover_is_copied_when_its_song_could_begin_and_if_nobody_has_it_the_music_goes_on() {
+    for format in FORMATS {
+        let owner = NodeId(5 << 32);
+        let standing = TakeoverReadiness {
+            http_port: 5_011,
+            ..Default::default()
+        };
+        let hello = Message::Hello(hello_of(owner, Some(StationId(7)), standing));
+        let mut leader = leader();
+        let now = leader.now;
+        leader.node.handle_control(addr(5), &hello, now, now);
+        let cover = Cover::of(b"picture").unwrap();
+        let mut theirs = encoded_entry(owner, 5, Some(900));
+        theirs.label.cover = Some(cover);
+        leader.is_offered(format, &[theirs], false).unwrap();
+        let asked = |leader: &mut Bench, came| {
+            leader.node.handle_frames(came, leader.now);
+            leader.run_until(leader.now + Duration::from_millis(110));
+            let asked = leader
+                .log
+                .iter()
+                .rev()
+                .find_map(|(_, output)| match output {
+                    Output::Fetch(Fetch::Frames { track, first, .. }) => Some((*track, *first)),
+                    _ => None,
+                });
+            asked.unwrap()
+        };
+        assert_eq!(asked(&mut leader, false), (track(5), 0));
+        leader.stock(5, 249);
+        assert_eq!(asked(&mut leader, true), (track(5), 249));
+        leader.stock(5, 500);
+        for _ in 0..3 {
+            assert_eq!(asked(&mut leader, true), (cover.id, COVER));
+            leader.node.handle_frames(false, leader.now);
+        }
+        assert_eq!(asked(&mut leader, false), (track(5), 500));
+        leader.stock(5, 700);
+        assert_eq!(asked(&mut leader, true), (track(5), 700));
+    }
+}
+
+#[test]
+fn a_track_is_not_shorter_than_what_was_sent_of_it() {
+    for format in FORMATS {
+        let owner = NodeId(5 << 32);
+        let mut leader = leader();
+        let now = leader.now;
+        // Its owner is here as long as it says so.
+        leader.node.handle_control(addr(5), &hello(owner), now, now);
+        leader
+            .is_offered(format, &[encoded_entry(owner, 5, None)], false)
+            .unwrap();
+        leader.stock(5, 600);
+        for ms in (100..8_000).step_by(500) {
+            let now = leader.now;
+            leader.node.handle_control(addr(5), &hello(owner), now, now);
+            leader.run_until(at_ms(ms));
+        }
+        let sent = leader.indices().len();
+        assert!(sent > 300, "{sent}");
+        let entries = [
+            encoded_entry(owner, 5, Some(10)),
+            encoded_entry(owner, 6, Some(60)),
+        ];
+        leader.stock(6, 60);
+        leader.is_offered(format, &entries, false).unwrap();
+        leader.run_until(at_ms(20_000));
+        let indices = leader.indices();
+        assert_eq!(indices, (0..indices.len() as u64).collect::<Vec<_>>());
+        let media = leader.media();
+        let of_next: Vec<_> = media.iter().filter(|sent| sent.track == 6).collect();
+        assert!(of_next.iter().map(|sent| u64::from(sent.k)).eq(0..60));
+        assert!(leader.is_done());
+    }
+}
+
+#[test]
+fn joints_that_nobody_has_are_given_up_when_a_sender_waits_to_leave() {
+    for format in FORMATS {
+        let owner = NodeId(5 << 32);
+        let mut leader = leader();
+        let now = leader.now;
+        leader.node.handle_control(addr(5), &hello(owner), now, now);
+        let mut entries = [5, 6].map(|n| encoded_entry(owner, n, Some(60)));
+        entries[1].packets.as_mut().unwrap().follows = Some(track(5));
+        entries[0].packets.as_mut().unwrap().has_ending = true;
+        leader.stock(5, 60);
+        leader.stock(6, 60);
+        leader.is_offered(format, &entries, false).unwrap();
+        leader.run_until(at_ms(600));
+        assert_eq!(
+            leader.node.session.held_to,
+            Some(track(5)),
+            "the rest may come"
+        );
+        leader.is_offered(format, &entries, true).unwrap();
+        leader.run_until(at_ms(1_100));
+        assert_eq!(leader.node.session.held_to, Some(track(6)));
+    }
+}
+
+#[test]
+fn a_track_that_turns_out_empty_takes_nothing_with_it() {
+    for format in FORMATS {
+        let owner = NodeId(5 << 32);
+        let mut leader = leader();
+        let now = leader.now;
+        leader.node.handle_control(addr(5), &hello(owner), now, now);
+        leader
+            .is_offered(format, &[encoded_entry(owner, 5, None)], false)
+            .unwrap();
+        leader.stock(5, 600);
+        leader.run_until(at_ms(500));
+        leader
+            .is_offered(format, &[encoded_entry(owner, 5, Some(0))], false)
+            .unwrap();
+        leader.run_until(at_ms(10_000));
+        assert_eq!(leader.indices(), (0..100).collect::<Vec<_>>());
+    }
+}
+
+/// A sender with a file of 60 frames that hears a station whose API it cannot reach, until `leader` is over.
+fn unheeded(leader: &mut Bench) -> Bench {
+    let mut joiner = Bench::new(reachable(), at_ms(100));
+    joiner.add(5);
+    joiner.finish(5, 60);
+    joiner.node.set_listing(false);
+    while !matches!(leader.node.state(), Some(State::Over(_))) {
+        let (_, beat) = leader.beats().pop().unwrap();
+        joiner.hear(&beat);
+        leader.run_until(leader.now + Duration::from_millis(100));
+        joiner.run_until(leader.now);
+    }
+    assert!(joiner.node.followed_term().is_some() && joiner.media().is_empty());
+    joiner
+}
+
+#[test]
+fn a_sender_that_was_not_heeded_says_so_and_founds_a_station_when_that_one_is_over() {
+    let config = Config {
+        node: NodeId(1 << 32),
+        station: StationId(7),
+        ..config()
+    };
+    let mut leader = Bench::with_tracks(config, &[200]);
+    leader.run_until(at_ms(100));
+    let mut joiner = unheeded(&mut leader);
+    joiner.hear(&leader.beats().pop().unwrap().1);
+    assert!(joiner.node.is_founding());
+    joiner.run_until(joiner.now + Duration::from_secs(10));
+    assert_ne!(joiner.node.config().station, StationId(7));
+    let sent: Vec<_> = joiner
+        .media()
+        .iter()
+        .map(|sent| (sent.track, sent.k))
+        .collect();
+    assert_eq!(sent, (0..60).map(|k| (5, k)).collect::<Vec<_>>());
+    let said = joiner.warnings();
+    assert!(
+        said.len() == 1 && said[0].contains("this computer cannot reach"),
+        "{said:?}"
+    );
+    assert!(joiner.is_done());
+}
+
+#[test]
+fn a_sender_that_was_not_heeded_founds_nothing_when_the_programme_was_stopped() {
+    let mut leader = leader();
+    let mut joiner = unheeded(&mut leader);
+    let (_, mut beat) = leader.beats().pop().unwrap();
+    beat.state = State::Over(EndReason::Stopped);
+    joiner.hear(&beat);
+    assert!(!joiner.node.is_founding() && joiner.node.followed_term().is_none());
+}
+
+#[test]
+fn a_leader_that_was_away_until_its_songs_had_been_played_does_not_play_them_again() {
+    let mut bench = Bench::with_tracks(config(), &[200, 100]);
+    bench.run_until(at_ms(1_000));
+    let mut beat = last_beat(&bench);
+    beat.term = Term {
+        counter: 2,
+        leader: NodeId(9 << 32),
+    };
+    beat.state = State::Over(EndReason::Ended);
+    bench.hear(&beat);
+    assert!(!bench.node.is_founding() && bench.node.term().is_none());
+}
