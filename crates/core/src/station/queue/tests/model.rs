@@ -12,6 +12,8 @@ struct Model {
     /// The number of entries that have been played.
     played: usize,
     added: u32,
+    /// A removal counts even if it comes before the addition.
+    removed: BTreeSet<u32>,
 }
 
 impl Model {
@@ -29,7 +31,8 @@ impl Model {
         let at = at.unwrap_or(self.order.len()).max(self.played);
         let new = self.added..self.added + count;
         self.added = new.end;
-        self.order.splice(at..at, new.clone());
+        self.order
+            .splice(at..at, new.clone().filter(|n| !self.removed.contains(n)));
         Op::Add(
             new.map(|n| entry(n, ME, Turn::Once).into()).collect(),
             place,
@@ -37,6 +40,7 @@ impl Model {
     }
 
     fn remove(&mut self, n: u32) -> Op {
+        self.removed.insert(n);
         if let Some(at) = self.position(n) {
             self.order.remove(at);
             self.played -= usize::from(at < self.played);

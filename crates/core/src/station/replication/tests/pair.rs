@@ -86,7 +86,7 @@ impl Pair {
             }
         }
         pair.nodes[0].set_listing(false);
-        pair.run_for(Duration::from_secs(1));
+        pair.run_to(now + Duration::from_secs(1));
         pair.encode();
         pair.restart_standby();
         pair.run_for(Duration::from_secs(5));
@@ -136,15 +136,26 @@ impl Pair {
         self.bytes - bytes
     }
 
-    /// Lets the encoders catch up, and plays until the last edit is heard.
+    /// Lets the encoders catch up, and plays until the last edit is heard. It stops at a whole second, so that every edit waits equally
+    /// long for the next heartbeat.
     pub(crate) fn settle(&mut self) {
         self.encode();
-        self.run_for(Duration::from_secs(2));
+        let seconds = self.now.since(Instant::from_micros(0)).as_secs();
+        self.run_to(Instant::from_micros((seconds + 2) * 1_000_000));
     }
 
     pub(crate) fn run_for(&mut self, duration: Duration) {
-        let end = self.now + duration;
-        self.run_until(|pair| pair.now >= end);
+        self.run_to(self.now + duration);
+    }
+
+    fn run_to(&mut self, end: Instant) {
+        self.run_until(|pair| {
+            pair.nodes
+                .iter()
+                .filter_map(Node::poll_timeout)
+                .all(|at| at > end)
+        });
+        self.now = end;
     }
 
     fn run_until(&mut self, is_done: impl Fn(&Pair) -> bool) {
