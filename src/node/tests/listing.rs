@@ -8,7 +8,9 @@ use super::{Flags, World, flags, looped};
 use crate::control::news::NewsBoard;
 use crate::control::publisher::Publisher;
 use crate::control::request::RequestKind;
+use crate::control::songs::Selection;
 use crate::monitor::metrics;
+use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::command::Change;
 
@@ -129,4 +131,25 @@ fn watched_queue_is_listed_again_only_when_it_changes() {
     let last = world.song(sender, "c");
     world.change(sender, Change::Remove(last));
     assert_eq!((first.songs.len(), publish(&mut world).songs.len()), (3, 2));
+}
+
+#[test]
+fn full_queue_is_read_in_parts_and_whole() {
+    let names: Vec<String> = (0..MAX_ENTRIES).map(|number| number.to_string()).collect();
+    let songs: Vec<&str> = names.iter().map(String::as_str).collect();
+    let mut world = World::with(&songs);
+    let sender = world.send("office", &songs, &looped());
+    world.until("a full queue", |world| {
+        world[sender].member().engine.node.plan().queue().len() == MAX_ENTRIES
+    });
+    let last = Selection {
+        offset: MAX_ENTRIES - 2,
+        ..Selection::default()
+    };
+    let queue = world.ask(sender, RequestKind::Queue(last)).unwrap();
+    assert_eq!(titles(&queue["songs"]), ["99998", "99999"]);
+    assert_eq!(queue["total"], MAX_ENTRIES);
+    let status = world.status(sender);
+    assert_eq!(titles(&status["queue"]).last(), Some(&"99999"));
+    assert_eq!(status["waiting"], queue["waiting"]);
 }
