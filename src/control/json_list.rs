@@ -66,7 +66,7 @@ mod tests {
     #[test]
     fn pieces_are_bounded_and_add_up_to_the_document() {
         for count in [0, 1, PIECE_ITEMS, 3 * PIECE_ITEMS + 1] {
-            let kept = |n: usize| (n % 300 == 0 || n > 600).then_some(n);
+            let kept = |n: usize| (n.is_multiple_of(300) || n > 600).then_some(n);
             let list = JsonList::new(&json!({ "a": {} }), "list", (0..count).map(kept));
             let pieces: Vec<_> = list.collect();
             assert_eq!(pieces.len(), 2 + count.div_ceil(PIECE_ITEMS));

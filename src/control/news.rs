@@ -128,16 +128,16 @@ impl Queue {
     }
 }
 
-/// All that there is to know. What has not changed since the news before is the same `Arc`.
+/// The published state. A part that has not changed keeps its `Arc`.
 #[derive(Clone, Debug)]
 pub struct News {
-    /// What plays and comes; empty while nothing is on air.
+    /// The queue; empty while nothing is on air.
     pub queue: Arc<Queue>,
-    /// Who is there, and how loud it is.
+    /// The computers and their volumes.
     pub rooms: Arc<Rooms>,
 }
 
-/// Where news are written and watched. Clones are the same place.
+/// The channel from the node to its subscribers. Clones share it.
 #[derive(Clone, Debug)]
 pub struct NewsBoard {
     latest: watch::Sender<Option<News>>,
@@ -145,13 +145,13 @@ pub struct NewsBoard {
 }
 
 impl NewsBoard {
-    /// `waker` says when somebody begins to watch.
+    /// `waker` fires when a client subscribes.
     pub fn new(waker: Waker) -> NewsBoard {
         let latest = watch::Sender::new(None);
         NewsBoard { latest, waker }
     }
 
-    /// Watches from now on; the first news are all that there is.
+    /// Subscribes. The first update is the current state.
     pub fn watch(&self) -> Watcher {
         let mut latest = self.latest.subscribe();
         latest.mark_changed();
@@ -159,36 +159,36 @@ impl NewsBoard {
         Watcher { latest }
     }
 
-    /// What was written last; none if nobody watches, or somebody waits for the first news.
+    /// The latest update; none without subscribers, or before the first one is published.
     pub fn latest(&self) -> Option<News> {
         if self.is_watched() {
             return self.latest.borrow().clone();
         }
-        // Whoever comes next is not to read what is old by then.
+        // The next subscriber must not get a stale state.
         self.latest
             .send_if_modified(|latest| latest.take().is_some());
         None
     }
 
-    /// Whether somebody wants to know.
+    /// Whether there are subscribers.
     pub fn is_watched(&self) -> bool {
         self.latest.receiver_count() > 0
     }
 
-    /// Tells all who watch.
+    /// Publishes an update.
     pub fn write(&self, news: News) {
         self.latest.send_replace(Some(news));
     }
 }
 
-/// Somebody who wants to know.
+/// A subscription.
 #[derive(Debug)]
 pub struct Watcher {
     latest: watch::Receiver<Option<News>>,
 }
 
 impl Watcher {
-    /// The newest news, as soon as there are some that this one has not read; none when the node is gone.
+    /// Waits for an unread update and returns the latest; none when the node is gone.
     pub async fn next(&mut self) -> Option<News> {
         loop {
             self.latest.changed().await.ok()?;

@@ -32,19 +32,19 @@ const PLAN_WITHIN: Duration = Duration::from_secs(2);
 /// Rooms that are changed at a time: well below the node's limit on pending commands.
 const ROOMS_AT_A_TIME: usize = 16;
 
-/// The way to the thread that owns the node. Clones lead to the same one.
+/// A handle for sending requests to the node's thread.
 #[derive(Clone, Debug)]
 pub struct NodeHandle {
     requests: Sender<Request>,
     waker: Waker,
-    /// For whoever wants to know of all that changes.
+    /// Change notifications.
     pub news: NewsBoard,
     /// What this computer is called, in lower case, by those who do not use its address.
     pub names: Arc<[String]>,
     passphrase: Option<Passphrase>,
     /// People get in without the passphrase, too.
     admits_guests: bool,
-    /// Whoever asks by this handle has shown the key.
+    /// The client of this handle has authenticated.
     has_key: bool,
 }
 
@@ -222,7 +222,7 @@ pub enum RequestKind {
         /// The most upcoming songs to list.
         limit: Option<usize>,
     },
-    /// `GET /programme`: what plays and what comes, as JSON.
+    /// `GET /programme`: the scheduled and waiting songs.
     Programme,
     /// `GET /plan/{digest}`: the plan of this name, as nodes exchange it.
     Plan(PlanRequest),
@@ -243,13 +243,13 @@ pub enum RequestKind {
     Queue(Selection),
     /// The ids of the announcements that are playing or waiting.
     Announcements,
-    /// `GET /api/v1/rooms`: who is there, and how loud it is.
+    /// `GET /api/v1/rooms`: the computers and their volumes.
     Rooms,
     /// `GET /api/v1/songs/{id}/cover`: the picture of a song.
     Cover(TrackId),
     /// `POST /api/v1/{command}`: changes the queue.
     Change {
-        /// By which the command is known if it is sent again.
+        /// Identifies the command across retries.
         number: u64,
         /// What is to be done.
         change: Change,
@@ -282,18 +282,18 @@ pub enum RequestKind {
     Metrics,
     /// `POST /dismiss?name=NAME`: this listener is not missed any more; without a name, none is.
     Dismiss(Option<String>),
-    /// `POST /stop`: ends the programme for everybody.
+    /// `POST /stop`: ends the music in every room.
     Stop,
 }
 
 /// A request that waits for its answer.
 #[derive(Debug)]
 pub struct Request {
-    /// What is wanted.
+    /// The request itself.
     pub kind: RequestKind,
-    /// By whom.
+    /// The client's address.
     pub from: SocketAddr,
-    /// It has shown the key: where it is does not matter.
+    /// The client has authenticated, so its address does not matter.
     pub has_key: bool,
     answer: oneshot::Sender<Answer>,
 }
@@ -317,20 +317,20 @@ impl Request {
         )
     }
 
-    /// Answers it. (If the client has gone, nobody hears it.)
+    /// Sends the answer, unless the client has gone.
     pub fn answer(self, answer: Answer) {
         drop(self.answer.send(answer));
     }
 }
 
-/// What a node says.
+/// A node's answer to a request.
 #[derive(Debug)]
 pub enum Answer {
-    /// Here it is.
+    /// A short document.
     Content {
         /// Its media type.
         kind: &'static str,
-        /// It.
+        /// The body.
         bytes: Vec<u8>,
     },
     /// A JSON document that may be long.

@@ -727,7 +727,7 @@ fn who_watches_is_told_what_changes() {
     let rooms = Rooms { rooms: vec![room] };
     node.news.write(News {
         queue,
-        rooms: Arc::new(rooms.into()),
+        rooms: Arc::new(rooms),
     });
     let second = read_until("kitchen");
     assert!(!second.contains("event: queue"), "{second}");
