@@ -4,6 +4,7 @@
 //! pass.
 
 use lanradio_core::station::node::Flaw;
+use lanradio_wire::command::Change;
 
 use crate::directed;
 use crate::model;
@@ -38,7 +39,8 @@ fn catches(flaw: Flaw, invariant: &str, make: Make, pinned: u64) {
         (broken.violations.iter()).any(|violation| violation.invariant == invariant)
     };
     let Some(seed) = std::iter::once(pinned).chain(0..TRIES).find(shows_flaw) else {
-        panic!("{flaw:?} breaks {invariant} with none of the first {TRIES} seeds");
+        let told = run(pinned, Some(flaw)).told();
+        panic!("{flaw:?} breaks {invariant} with none of the first {TRIES} seeds:\n{told}");
     };
     if seed != pinned {
         println!("{flaw:?}: pin seed {seed} instead of {pinned}");
@@ -74,7 +76,7 @@ fn without_a_pre_vote_two_deaf_nodes_depose_a_leader() {
 
 #[test]
 fn who_votes_twice_is_seen() {
-    catches(Flaw::VoteTwice, "S1", a_crowded_election, 4);
+    catches(Flaw::VoteTwice, "S1", a_crowded_election, 0);
 }
 
 #[test]
@@ -114,7 +116,7 @@ fn when_any_other_term_deposes_a_nodes_term_falls() {
 
 #[test]
 fn when_the_higher_term_is_right_a_lone_node_deposes() {
-    catches(Flaw::HigherTermWins, "L5", seeds::prepare, 161);
+    catches(Flaw::HigherTermWins, "L5", a_lone_leader_returns, 0);
 }
 
 #[test]
@@ -154,32 +156,43 @@ fn repairs_on_the_media_port_are_seen() {
 
 #[test]
 fn a_merge_that_drops_the_losing_sides_edits_is_seen() {
-    catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 0);
+    catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 8);
 }
 
 #[test]
 fn dropping_unavailable_songs_is_seen() {
-    catches(Flaw::DropsUnavailableSongs, "Q6", model::run_in, 0);
+    catches(Flaw::DropsUnavailableSongs, "Q6", model::run_in, 1);
 }
 
 #[test]
 fn a_restarted_sender_that_adds_its_songs_again_is_seen() {
-    catches(Flaw::RestartAddsAgain, "Q6", model::run_in, 0);
+    catches(Flaw::RestartAddsAgain, "Q6", model::run_in, 1);
 }
 
 #[test]
 fn a_list_that_outlasts_clear_is_seen() {
-    catches(Flaw::ClearKeepsListing, "Q6", model::run_in, 0);
+    catches(Flaw::ClearKeepsListing, "Q6", model::run_in, 4);
 }
 
 #[test]
 fn an_encoding_id_that_is_used_twice_is_seen() {
-    catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 0);
+    catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 184);
 }
 
 #[test]
 fn a_retried_command_that_is_carried_out_twice_is_seen() {
-    catches(Flaw::RepeatsRetries, "Q1", model::run_in, 0);
+    catches(Flaw::RepeatsRetries, "Q1", model::run_in, 105);
+}
+
+/// Trace 4: a listener is cut off, leads itself in a higher term, and comes back.
+fn a_lone_leader_returns(world: &mut World) {
+    world.add_sender(&Feed::of(&[900]));
+    (0..2).for_each(|_| _ = world.add_listener(true));
+    world.run_for(3 * SECOND);
+    world.strike(&Fault::Partition(vec![0, 0, 1]));
+    world.run_for(SECOND);
+    world.command(2, Change::Pause); // a command makes it lead
+    world.fault_in(3 * SECOND, Fault::Heal);
 }
 
 /// Those that are left are too few to lead: they cover as far as they may, and then nobody sends.
@@ -243,6 +256,9 @@ fn two_plans_of_one_version(world: &mut World) {
     world.fault_in(6 * SECOND + offset, Fault::Heal);
     world.fault_in(12 * SECOND + 300_000, Fault::Muffle(1, 3));
     world.fault_in(12 * SECOND + 300_000, Fault::Muffle(2, 3));
+    // A new term makes a follower ask for the plan, whatever its name. That request fails.
+    world.run_for(6 * SECOND + offset);
+    world.plan_answer = Some(None);
 }
 
 /// The source stops for a moment; what comes then is too late for the run that was on air, and an heir that has not heard of

@@ -2,10 +2,21 @@
 
 use super::*;
 use crate::playout::probation::Held;
-use lanradio_wire::control::Heartbeat;
+use lanradio_wire::Slot;
+use lanradio_wire::control::{Heartbeat, RunInfo};
 
-/// How many frames a player can have decided beyond its leader's next one, because others covered them.
+/// How many frames a player can have received beyond its leader's next one, because others covered them.
 const MAX_LEAD: u64 = 50;
+
+/// Whether the leader's next frame is long overdue, so that it is about to skip ahead.
+fn is_catching_up(beat: &Heartbeat) -> bool {
+    let run = beat.run.filter(|_| beat.state == State::Playing);
+    let is_overdue = |run: RunInfo| {
+        Slot(run.starts_at.0 + beat.next.plus(MAX_LEAD / 2).since(run.first)).due_us()
+            < beat.sent_at_us
+    };
+    matches!(beat.state, State::Over(_)) || run.is_some_and(is_overdue)
+}
 
 impl Player {
     pub(super) fn take_heartbeat(
@@ -27,10 +38,8 @@ impl Player {
         if progress {
             self.heard_at = self.now;
         }
-        if self
-            .next()
-            .is_some_and(|next| next > beat.next.plus(MAX_LEAD))
-        {
+        let is_newest = known != Some(beat.term) || self.told_next <= Some(beat.next);
+        if is_newest && self.high > Some(beat.next.plus(MAX_LEAD)) && !is_catching_up(beat) {
             self.rewind();
         }
         if let Some(run) = beat.run.filter(|_| known != Some(beat.term)) {

@@ -73,14 +73,13 @@ use super::supplier::Supplier;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
-pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
+pub use interface::{Config, Event, Fetch, Output, Playing, ProposalFormat, StreamPacket, Verdict};
 use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{StationId, clip};
-pub use planning::ProposalFormat;
 use rate_limits::RateLimits;
 pub use rate_limits::{
     MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,

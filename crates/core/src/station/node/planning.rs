@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::roles::Role;
-use super::{Event, Frames, Node, Output};
+use super::{Event, Frames, Node, Output, ProposalFormat};
 use crate::station::flaws::Flaw;
 use crate::station::planner::{self, Air, Notice, PLANNED_FRAMES, Planning};
 use crate::station::queue::{MAX_ENTRIES, Op, Proposal, ProposalError};
@@ -20,25 +20,6 @@ use lanradio_wire::{FRAME, FrameIndex, Slot};
 const HUSHES: u32 = 3;
 /// The interval between those copies.
 const HUSH_AGAIN: Duration = Duration::from_millis(10);
-
-/// The format of a proposal on the node API.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProposalFormat {
-    /// `POST /queue`.
-    Current,
-    /// `POST /programme`, the submission of the released nodes.
-    Released,
-}
-
-impl ProposalFormat {
-    /// The path to post to.
-    pub fn path(self) -> &'static str {
-        match self {
-            ProposalFormat::Current => "/queue",
-            ProposalFormat::Released => "/programme",
-        }
-    }
-}
 
 impl Node {
     /// Another node proposes operations. They are applied in the next turn.

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use super::planning::ProposalFormat;
 use super::roles::Role;
-use super::{Event, Frames, Node, Output};
+use super::{Event, Frames, Node, Output, ProposalFormat};
 use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, MAX_PROPOSED, Op, Proposal};

@@ -400,7 +400,9 @@ impl Pair {
                     self.tally.hopeless += u64::from(self.is_hopeless(index));
                     index
                 }
-                Heard::OffAir | Heard::Hushed(_) => panic!("{:?}: {heard:?}", self.setup),
+                Heard::OffAir | Heard::Rewound | Heard::Hushed(_) => {
+                    panic!("{:?}: {heard:?}", self.setup)
+                }
             };
             self.tally.decided += 1;
             let follows = self.before.is_none_or(|before| index == before.plus(1));

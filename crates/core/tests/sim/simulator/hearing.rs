@@ -17,7 +17,9 @@ impl World {
         let heard = self.hosts[number].heard.clone();
         for heard in heard {
             let index = match heard {
-                Heard::OffAir => {
+                // Only a partition can leave a listener ahead of its leader.
+                Heard::Rewound if self.counts.get("heals") <= Some(&0) => continue,
+                Heard::OffAir | Heard::Rewound => {
                     (last, before) = (None, None);
                     continue;
                 }

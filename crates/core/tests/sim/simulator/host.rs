@@ -166,6 +166,8 @@ pub(crate) enum Heard {
     Concealed(FrameIndex),
     /// It was played in silence.
     Hushed(FrameIndex),
+    /// Playing begins again, with a frame that was decided before.
+    Rewound,
     /// Nothing is played any more.
     OffAir,
 }
@@ -293,6 +295,12 @@ impl Host {
                 );
             }
             Decision::Conceal { index, .. } => self.heard.push(Heard::Concealed(*index)),
+            Decision::TunedIn { first } => {
+                let is_later = |heard: &Heard| matches!(heard, Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) if index >= first);
+                if self.heard.last().is_some_and(is_later) {
+                    self.heard.push(Heard::Rewound);
+                }
+            }
             Decision::Leader { .. } => self.leaders_heard += 1,
             Decision::OffAir { reason } => {
                 self.off_air = Some(reason.as_str().to_owned());
