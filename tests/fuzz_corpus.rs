@@ -33,9 +33,12 @@ use lanradio::wire::rtcp;
 use lanradio::wire::{
     FrameIndex, NodeId, PlanDigest, RtpTimestamp, Slot, StationId, Term, TrackId,
 };
-use lanradio_core::station::hints::Hints;
-use lanradio_core::station::node::Submission;
-use lanradio_core::station::playlist::ListedTrack;
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::queue::{
+    self, Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, Queue, Stamp,
+};
+use lanradio_core::station::released;
+use lanradio_core::station::replication::{PlanRequest, Want};
 use station::{Bytes, Part, World, true_name};
 
 fn corpus(target: &str) -> PathBuf {
@@ -441,33 +444,66 @@ fn node_seeds() -> Vec<Vec<u8>> {
     seeds
 }
 
-fn submission(frames: Option<u64>, title: &str, owner: u64) -> Vec<u8> {
-    let track = ListedTrack {
-        id: TrackId([9; 16]),
-        owner: NodeId(owner),
-        title: title.into(),
-        artist: String::new(),
-        frames,
-        digest: Some([7; 32]),
-        hints: Hints::default(),
+fn proposal(frames: Option<u64>, title: &str, owner: u64) -> Proposal {
+    let owner = NodeId(owner);
+    let packets = Packets {
+        finished: frames.map(|frames| Finished {
+            frames,
+            hash: [7; 32],
+        }),
+        ..Packets::begun_by(owner)
     };
-    let submission = Submission {
-        owner: NodeId(1 << 32),
-        tracks: vec![track],
-        open: frames.is_none(),
+    let entry = Entry {
+        packets: Some(Box::new(packets)),
+        ..Entry::new(
+            EntryId([9; 16]),
+            owner,
+            queue::Turn::Once,
+            &Label::new(title, ""),
+        )
+    };
+    Proposal {
+        node: NodeId(1 << 32),
+        number: Some(1),
+        ops: vec![
+            Op::Add(vec![entry.clone().into()], Place::Next),
+            Op::Update(entry.into()),
+        ],
+        is_adding: frames.is_none(),
         leaves: false,
         replaces: false,
-    };
-    postcard::to_stdvec(&submission).expect("plain data")
+    }
+}
+
+/// A leader's plan as a released plan, a snapshot, a state and operations, and each of them cut off.
+fn plan_seeds() -> Vec<Vec<u8>> {
+    let mut world = World::new(Part::Leader);
+    let before = world.subject.node.plan().queue().stamp();
+    let added = proposal(Some(100), "song", 1 << 32).to_bytes();
+    let taken = world
+        .subject
+        .node
+        .handle_proposal(ProposalFormat::Current, &added, world.now);
+    taken.expect("a proposal of its partner");
+    world.advance(20);
+    let wants = [
+        Want::Since(Stamp::default()),
+        Want::State,
+        Want::Since(before),
+        Want::Released,
+    ];
+    let node = &mut world.subject.node;
+    let digest = node.plan().digest();
+    let plans = wants.map(|want| {
+        node.plan_bytes(PlanRequest { digest, want }, world.now)
+            .expect("its own plan")
+    });
+    let cut_off = plans.each_ref().map(|plan| plan[..plan.len() / 4].to_vec());
+    [plans, cut_off].concat()
 }
 
 fn http_seeds() -> Vec<Vec<u8>> {
     let kind = |kind: u8, bytes: Vec<u8>| [vec![kind], bytes].concat();
-    let world = World::new(Part::Leader);
-    let digest = world.subject.node.programme().digest();
-    let plan = world.subject.node.plan_bytes(digest).expect("its own plan");
-    let mut backward = plan.clone();
-    *backward.last_mut().expect("some bytes") ^= 1;
     let mut block = Vec::new();
     Block {
         track: TrackId([1; 16]),
@@ -477,20 +513,28 @@ fn http_seeds() -> Vec<Vec<u8>> {
     .write(&mut block);
     let mut damaged = block.clone();
     *damaged.last_mut().expect("some bytes") ^= 1;
-    vec![
-        kind(0, submission(Some(100), "song", 1 << 32)),
-        kind(0, submission(None, "growing", 1 << 32)),
-        kind(0, submission(Some(100), "of another", 2 << 32)),
-        kind(0, submission(Some(1 << 40), "endless", 1 << 32)),
+    let proposals = [
+        proposal(Some(100), "song", 1 << 32),
+        proposal(None, "growing", 1 << 32),
+        proposal(Some(100), "of another", 2 << 32),
+        proposal(Some(1 << 40), "endless", 1 << 32),
+    ];
+    let mut seeds = vec![
         kind(0, vec![0xff; 20]),
-        kind(1, plan.clone()),
-        kind(1, plan[..plan.len() / 2].to_vec()),
-        kind(1, backward),
         kind(1, vec![]),
         kind(2, block.clone()),
         kind(2, [block.clone(), damaged].concat()),
         kind(2, block[..30].to_vec()),
-    ]
+    ];
+    for proposal in proposals {
+        seeds.push(kind(
+            0,
+            released::submission_of(&proposal, &Queue::default()),
+        ));
+        seeds.push(kind(3, proposal.to_bytes()));
+    }
+    seeds.extend(plan_seeds().into_iter().map(|plan| kind(1, plan)));
+    seeds
 }
 
 /// What clients send, cut after so many bytes.
@@ -527,6 +571,7 @@ fn write_the_corpus() {
         ("rtcp", rtcp_seeds()),
         ("node", node_seeds()),
         ("http", http_seeds()),
+        ("plan", plan_seeds()),
         ("mpd", mpd_seeds()),
     ] {
         fs::create_dir_all(corpus(target)).expect("a folder");
@@ -683,15 +728,19 @@ fn node_corpus_reaches_every_part_and_every_doubt() {
 
 #[test]
 fn http_corpus_reaches_submissions_plans_and_blocks_that_are_taken_and_that_are_not() {
+    let is_taken = |format, bytes: &[u8]| {
+        let mut world = World::new(Part::Leader);
+        let result = world.subject.node.handle_proposal(format, bytes, world.now);
+        result.is_ok()
+    };
     let mut said = BTreeSet::new();
     for input in read("http") {
         let (kind, bytes) = input.split_first().expect("a kind");
         said.insert(match kind {
-            0 => {
-                let mut world = World::new(Part::Leader);
-                let taken = world.subject.node.handle_submission(bytes, world.now);
-                taken.map_or("submission refused", |()| "submission taken")
-            }
+            0 if is_taken(ProposalFormat::Released, bytes) => "submission taken",
+            0 => "submission refused",
+            3 if is_taken(ProposalFormat::Current, bytes) => "proposal taken",
+            3 => "proposal refused",
             1 if World::new(Part::Heir).plan(bytes) => "plan taken",
             1 if true_name(bytes).is_some() => "plan not asked for",
             1 => "plan refused",
@@ -703,11 +752,21 @@ fn http_corpus_reaches_submissions_plans_and_blocks_that_are_taken_and_that_are_
         "block_truncated",
         "plan refused",
         "plan taken",
+        "proposal refused",
+        "proposal taken",
         "submission refused",
         "submission taken",
     ] {
         assert!(said.contains(what), "{what}: {said:?}");
     }
+}
+
+#[test]
+fn plan_corpus_has_accepted_and_rejected_plans_of_both_formats() {
+    let kinds = read("plan")
+        .into_iter()
+        .map(|plan| (plan.starts_with(&[0xff; 10]), true_name(&plan).is_some()));
+    assert_eq!(BTreeSet::from_iter(kinds).len(), 4);
 }
 
 #[test]

@@ -1,11 +1,12 @@
-//! Fuzz target for HTTP bodies: submissions to a leader, and plans and frame blocks for its successor.
+//! Fuzz target for HTTP bodies: proposals to a leader in both formats, and plans and frame blocks for its successor.
 //!
 //! Each is accepted or rejected. The node then plays, covers and leads with what it accepted, and its lists and memory stay bounded.
 #![no_main]
 
 mod station;
 
-use lanradio_core::station::playlist::MAX_TRACKS;
+use lanradio_core::station::node::ProposalFormat;
+use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_media::library::Library;
 use lanradio_wire::block::Block;
 use libfuzzer_sys::fuzz_target;
@@ -16,25 +17,26 @@ const BUDGET: u64 = 100_000;
 
 fuzz_target!(|input: &[u8]| {
     let mut bytes = Bytes(input);
-    match bytes.byte().unwrap_or_default() % 3 {
-        0 => submission(bytes.0),
+    match bytes.byte().unwrap_or_default() % 4 {
+        0 => proposal(ProposalFormat::Released, bytes.0),
         1 => plan(bytes.0),
-        _ => blocks(bytes.0),
+        2 => blocks(bytes.0),
+        _ => proposal(ProposalFormat::Current, bytes.0),
     }
 });
 
-fn submission(bytes: &[u8]) {
+fn proposal(format: ProposalFormat, bytes: &[u8]) {
     let mut world = World::new(Part::Leader);
     for _ in 0..2 {
         let before = world.subject.node.rejected().values().sum::<u64>();
-        let taken = world.subject.node.handle_submission(bytes, world.now);
+        let taken = world.subject.node.handle_proposal(format, bytes, world.now);
         let after = world.subject.node.rejected().values().sum::<u64>();
         assert_eq!(taken.is_err(), after > before, "refused and not counted");
         for _ in 0..10 {
             world.advance(20);
         }
     }
-    assert!(world.subject.node.programme().list().tracks().len() <= MAX_TRACKS);
+    assert!(world.subject.node.plan().queue().len() <= MAX_ENTRIES);
     // The lists of others are played to their ends, too, as far as anything of them comes.
     world.stand_still(40_000);
     for _ in 0..10 {

@@ -1,11 +1,16 @@
-//! Fuzz target for serialised plans.
+//! Fuzz target for the responses to a request for a plan, in the current and the released format.
 //!
-//! A plan is parsed or rejected, and a parsed plan answers every query.
+//! A response is installed or rejected. An installed plan answers every query, and a node can take over with it and serve it.
 #![no_main]
 
+mod station;
+
 use lanradio_core::station::Frames;
-use lanradio_core::station::programme::{PlanError, Programme};
-use lanradio_wire::{FrameIndex, PlanDigest, TrackId};
+use lanradio_core::station::plan::{Plan, append_song};
+use lanradio_core::station::queue::{Op, Stamp};
+use lanradio_core::station::replication::{PlanRequest, PlanServer, PlanSync, Response, Want};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId, Term, TrackId};
 use libfuzzer_sys::fuzz_target;
 
 /// Whatever a plan names is here.
@@ -25,23 +30,69 @@ impl Frames for All {
     }
 }
 
-fuzz_target!(|bytes: &[u8]| {
-    // Only the true name is accepted: it is told in the refusal.
-    let name = match Programme::from_bytes(bytes, PlanDigest(u32::MAX)) {
-        Err(PlanError::Digest { got, .. }) => PlanDigest(got),
-        _ => return,
+fuzz_target!(|bytes: &[u8]| install(bytes));
+
+fn install(bytes: &[u8]) {
+    let Some(name) = station::true_name(bytes) else {
+        return;
     };
-    let Ok(mut plan) = Programme::from_bytes(bytes, name) else {
-        panic!("the true name is refused");
+    let (mut plan, mut sync) = (Plan::default(), PlanSync::default());
+    let term = Term {
+        counter: 1,
+        leader: NodeId(1),
     };
+    let situation = (NodeId(2), term, FrameIndex(0));
+    // The second time, it is a duplicate.
+    for _ in 0..2 {
+        let response = Response::from_bytes(bytes, name).expect("the true name is accepted");
+        if sync
+            .handle_response(&mut plan, response, situation)
+            .is_err()
+        {
+            return;
+        }
+    }
+    query(&plan);
+    lead(&mut plan, &mut sync, situation);
+}
+
+fn query(plan: &Plan) {
+    let (timeline, queue) = (&plan.timeline, plan.queue());
     for index in [0, 1, 1 << 20, FrameIndex::LIMIT - 1].map(FrameIndex) {
-        let _ = (plan.place(index), plan.slot(index), plan.track_after(index));
-        assert!(plan.tracks_from(index).count() <= plan.size().1);
+        let _ = (
+            timeline.recipe(index),
+            timeline.slot(index),
+            plan.current(index, index),
+        );
+        assert!(plan.songs_from(index).count() <= timeline.spans().len());
     }
-    plan.prune(FrameIndex(1 << 20));
-    // As a leader does it: the last track is closed before another one comes.
-    if plan.is_open() {
-        plan.close(1);
+    assert!(queue.playable().count() + queue.playable_fallback().count() <= queue.len());
+    assert!(queue.count_unavailable().total() <= queue.len());
+    let _ = (plan.is_exhausted(), plan.released_bytes());
+}
+
+fn lead(plan: &mut Plan, sync: &mut PlanSync, situation: (NodeId, Term, FrameIndex)) {
+    sync.take_over(plan, 1, situation);
+    plan.timeline.prune(FrameIndex(1 << 20));
+    if plan.timeline.closed_end().is_none() {
+        plan.timeline.close(1);
     }
-    let _ = plan.append_next(&All);
-});
+    if let Some((entry, from)) = plan
+        .queue()
+        .next()
+        .map(|(entry, from)| (entry.clone(), from))
+    {
+        plan.edit_timeline(|timeline, queue| append_song(timeline, queue, (&entry, from), &All));
+        plan.apply(1, Op::Pass(entry.id));
+    }
+    plan.widen();
+    plan.publish();
+    for want in [Want::Released, Want::State, Want::Since(Stamp::default())] {
+        let request = PlanRequest {
+            digest: plan.digest(),
+            want,
+        };
+        let response = PlanServer::default().respond(plan, request, Instant::from_micros(0));
+        assert!(response.is_some(), "a leader serves its own plan");
+    }
+}

@@ -9,9 +9,12 @@ use std::time::Duration;
 
 use lanradio_core::engine::{self, Datagram, Engine};
 use lanradio_core::playout::player;
-use lanradio_core::station::node::{Config, Fetch, Frames, Output};
-use lanradio_core::station::programme::Programme;
+use lanradio_core::station::node::{Config, Fetch, Frames, Output, ProposalFormat};
+use lanradio_core::station::queue::{EntryId, Finished, Label, Place, Turn};
+use lanradio_core::station::released::PlanError;
+use lanradio_core::station::replication::Response;
 use lanradio_core::station::roster::MAX_NODES;
+use lanradio_core::station::supplier::{EncoderEvent, NewSong};
 use lanradio_wire::command::{Change, Command, Hush, Repeat};
 use lanradio_wire::control::{EndReason, Heartbeat, Hello, Message, State};
 use lanradio_wire::election::{
@@ -115,7 +118,6 @@ fn config(node: u64, sends: bool) -> Config {
         http_port: 8_080,
         seed: node,
         buffer: Duration::from_millis(500),
-        looped: false,
         first_frame: FrameIndex(0),
     }
 }
@@ -190,9 +192,22 @@ impl World {
             Part::Leader => &mut world.subject.node,
             _ => &mut world.partner.node,
         };
-        leader.add_track(TRACK, "song", "band");
-        leader.track_finished(TRACK, FRAMES, None);
-        leader.source_finished();
+        let id = EntryId(TRACK.0);
+        leader.add_song(&NewSong {
+            id,
+            source: None,
+            is_listed: true,
+            turn: Turn::Once,
+            place: Place::End,
+            label: Label::new("song", "band"),
+        });
+        assert_eq!(leader.begin_encoding(id), Some(TRACK));
+        let finished = Finished {
+            frames: FRAMES,
+            hash: [0; 32],
+        };
+        leader.handle_encoder(TRACK, EncoderEvent::Finished(finished));
+        leader.set_listing(false);
         if part == Part::Waiting {
             return world;
         }
@@ -240,7 +255,9 @@ impl World {
                 let raw = bytes.some()?;
                 let digest = PlanDigest(u32::from_le_bytes([bytes.byte()?, 0, 0, 0]));
                 let _ = self.subject.node.handle_plan(digest, raw, self.now);
-                let _ = self.subject.node.handle_submission(raw, self.now);
+                for format in [ProposalFormat::Current, ProposalFormat::Released] {
+                    let _ = self.subject.node.handle_proposal(format, raw, self.now);
+                }
             }
         }
         self.take_outputs();
@@ -334,7 +351,7 @@ impl World {
         let term = self.forged_term(bytes)?.short();
         let (flags, plan) = (Flags(bytes.byte()? & 15), bytes.byte()?);
         let plan = match plan {
-            0..128 => self.partner.node.programme().digest(),
+            0..128 => self.partner.node.plan().digest(),
             other => PlanDigest(u32::from(other)),
         };
         let numbering = Numbering::of(STATION);
@@ -490,9 +507,9 @@ impl World {
                     }
                     self.subject_reads(channel(to), 1, &message.to_bytes());
                 }
-                Output::Fetch(Fetch::Plan { digest, .. }) => {
-                    if let Some(plan) = self.subject.node.plan_bytes(digest) {
-                        let _ = self.partner.node.handle_plan(digest, &plan, now);
+                Output::Fetch(Fetch::Plan { request, .. }) => {
+                    if let Some(plan) = self.subject.node.plan_bytes(request, now) {
+                        let _ = self.partner.node.handle_plan(request.digest, &plan, now);
                     }
                 }
                 _ => {}
@@ -555,9 +572,9 @@ impl World {
                         read(&mut self.partner, &mut self.shelf, sent, now);
                     }
                 }
-                Output::Fetch(Fetch::Plan { digest, .. }) => {
-                    if let Some(plan) = self.partner.node.plan_bytes(digest) {
-                        let _ = self.subject.node.handle_plan(digest, &plan, now);
+                Output::Fetch(Fetch::Plan { request, .. }) => {
+                    if let Some(plan) = self.partner.node.plan_bytes(request, now) {
+                        let _ = self.subject.node.handle_plan(request.digest, &plan, now);
                     }
                 }
                 Output::Fetch(Fetch::Frames { .. }) => {
@@ -618,13 +635,14 @@ fn channel(to: Option<SocketAddr>) -> Channel {
     to.map_or(Channel::Control, |_| Channel::Unicast)
 }
 
-/// The name under which a plan would be accepted, if it is one at all.
+/// The name under which a response would be accepted, if it is a plan at all.
 pub(crate) fn true_name(plan: &[u8]) -> Option<PlanDigest> {
-    use lanradio_core::station::programme::PlanError;
-    match Programme::from_bytes(plan, PlanDigest(u32::MAX)) {
-        Err(PlanError::Digest { got, .. }) => Some(PlanDigest(got)),
-        _ => None,
-    }
+    let name = match Response::from_bytes(plan, PlanDigest(0)) {
+        Err(PlanError::Digest { got, .. }) => PlanDigest(got),
+        _ => PlanDigest(0),
+    };
+    // A heartbeat can name only 24 bits.
+    (name.0 >> 24 == 0 && Response::from_bytes(plan, name).is_ok()).then_some(name)
 }
 
 fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
