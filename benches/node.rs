@@ -19,6 +19,9 @@ use lanradio::wire::election::{Confirm, TakeoverReadiness};
 use lanradio::wire::media::MediaPacket;
 use lanradio::wire::{PlanDigest, TrackId};
 use lanradio_core::station::node::{Fetch, Node, Output};
+use lanradio_core::station::queue::{EntryId, Finished, Label, Place, Stamp, Turn};
+use lanradio_core::station::replication::{PlanRequest, Want};
+use lanradio_core::station::supplier::{EncoderEvent, NewSong};
 use simulator::host::{Host, Shelf, config, payload};
 use simulator::world::{Feed, World};
 
@@ -41,9 +44,22 @@ fn leader() -> Node {
         },
         Instant::from_micros(0),
     );
-    node.add_track(TRACK, "a track", "");
-    node.track_finished(TRACK, FRAMES, None);
-    node.source_finished();
+    let id = EntryId(TRACK.0);
+    node.add_song(&NewSong {
+        id,
+        source: None,
+        is_listed: true,
+        turn: Turn::Once,
+        place: Place::End,
+        label: Label::new("a track", ""),
+    });
+    node.begin_encoding(id).unwrap();
+    let finished = Finished {
+        frames: FRAMES,
+        hash: [0; 32],
+    };
+    node.handle_encoder(TRACK, EncoderEvent::Finished(finished));
+    node.set_listing(false);
     node
 }
 
@@ -96,9 +112,13 @@ fn lead(mut node: Node, shelf: &Shelf) -> Said {
                         for answer in [&hello, &confirm] {
                             node.handle_control(Host::addr(1), answer, now, now);
                         }
+                        let request = PlanRequest {
+                            digest: beat.plan,
+                            want: Want::Since(Stamp::default()),
+                        };
                         said.plans
                             .entry(beat.plan)
-                            .or_insert_with(|| node.plan_bytes(beat.plan).unwrap());
+                            .or_insert_with(|| node.plan_bytes(request, now).unwrap());
                     }
                     said.packets.push((now, false, bytes));
                 }
@@ -120,7 +140,8 @@ fn follow(mut node: Node, said: &Said, shelf: &Shelf) -> Node {
         }
         node.handle_timeout(now, shelf);
         while let Some(output) = node.poll_output() {
-            if let Output::Fetch(Fetch::Plan { digest, .. }) = output {
+            if let Output::Fetch(Fetch::Plan { request, .. }) = output {
+                let digest = request.digest;
                 let result = node.handle_plan(digest, &said.plans[&digest], now);
                 result.unwrap();
             }

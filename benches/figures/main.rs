@@ -1,9 +1,9 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast hour skip device queue
+//!     cargo bench --bench figures -- snapcast hour skip device queue edits
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
-//! A scene runs the optimised program and records its figures with `testkit::figure`. `page` renders all figures in the file that
+//! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
 //! `FIGURES_OUT` names. Without arguments nothing runs, so that `cargo bench` means the criterion benchmarks.
 
 #![allow(
@@ -14,6 +14,7 @@
 #![allow(clippy::unwrap_used, reason = "a scene that cannot measure panics")]
 
 mod device;
+mod edits;
 mod hour;
 mod music;
 mod page;
@@ -27,12 +28,13 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 5] = [
+const SCENES: [(&str, Scene); 6] = [
     ("snapcast", snapcast::scene),
     ("hour", hour::scene),
     ("skip", skip::scene),
     ("device", device::scene),
     ("queue", queue::scene),
+    ("edits", edits::scene),
 ];
 
 fn main() -> ExitCode {

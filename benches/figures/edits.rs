@@ -1,0 +1,183 @@
+//! What a queue of 1,000, 10,000 and 100,000 songs costs the protocol core: time and bytes per edit, idle CPU, and memory.
+//!
+//! A leader and a standby run in this process, in virtual time, and a user of the standby makes the edits. This takes a few seconds.
+
+#[path = "../../crates/core/src/station/replication/tests/pair.rs"]
+mod pair;
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use lanradio_core::station;
+use pair::{Edit, Pair, ROUND};
+use testkit::figure::{Figure, Goal, Topic};
+
+const SIZES: [usize; 3] = [1_000, 10_000, 100_000];
+const ROUNDS: usize = 50;
+/// The entries in all standbys whose memory is measured together, so that a short queue fills many pages too.
+const WEIGHED: usize = 200_000;
+/// How many times as long the longest queue may take as the shortest, because it fits no cache.
+const SLOWER: f64 = 3.0;
+/// How many times as many bytes it may need, because its operations have longer numbers.
+const LARGER: f64 = 1.03;
+
+/// The values of one figure for each of the [`SIZES`].
+type Values = [Vec<f64>; 3];
+
+pub(crate) fn scene() -> Vec<Figure> {
+    let mut pairs = SIZES.map(Pair::new);
+    let memory = memory(&mut pairs);
+    let idle = measure(&mut pairs, ROUNDS, |pair| {
+        pair.run_for(Duration::from_secs(1))
+    });
+    let mut figures = single_edits(&mut pairs);
+    let both = "Both nodes together.";
+    figures.push(figure(
+        "CPU time for a second of playing",
+        "µs",
+        idle,
+        Some(SLOWER),
+        both,
+    ));
+    figures.push(Figure {
+        goal: Some(Goal::AtMost(500.0)),
+        ..figure(
+            "Memory per song on a standby",
+            "B",
+            memory,
+            None,
+            "Resident size, with 55 bytes of title, artist and album.",
+        )
+    });
+    let load = measure(&mut pairs, 3, |pair| drop(pair.restart_standby()));
+    let shuffle = measure(&mut pairs, 3, |pair| _ = pair.edit(Edit::Shuffle));
+    let clear = measure(&mut pairs, 1, |pair| _ = pair.edit(Edit::Clear));
+    for (what, micros) in [
+        ("load the queue on a new standby", load),
+        ("shuffle", shuffle),
+        ("clear the queue", clear),
+    ] {
+        let millis = micros.map(|values| values.iter().map(|micros| micros / 1_000.0).collect());
+        figures.push(figure(
+            &format!("CPU time to {what}"),
+            "ms",
+            millis,
+            None,
+            both,
+        ));
+    }
+    figures
+}
+
+fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
+    let names = [
+        (Edit::AddLast, "add a song at the end"),
+        (Edit::AddNext, "add a song to play next"),
+        (Edit::Remove, "remove a song"),
+        (Edit::Move, "move a song"),
+        (Edit::Next, "skip a song"),
+        (Edit::Repeat, "switch repeat on or off"),
+    ];
+    let mut costs = names.map(|_| (Values::default(), Values::default()));
+    for edit in ROUND.repeat(ROUNDS) {
+        let at = names.iter().position(|(named, _)| *named == edit).unwrap();
+        let (times, bytes) = &mut costs[at];
+        for (size, pair) in pairs.iter_mut().enumerate() {
+            pair.settle();
+            let mut sent = 0;
+            times[size].push(micros(|| sent = pair.edit(edit)));
+            bytes[size].push(sent as f64);
+        }
+    }
+    let figures = names
+        .into_iter()
+        .zip(costs)
+        .flat_map(|((_, name), (times, bytes))| {
+            let until = "Both nodes together, until the standby has the edit.";
+            let counted = "Commands, proposals and plans, without HTTP headers.";
+            [
+                figure(
+                    &format!("CPU time to {name}"),
+                    "µs",
+                    times,
+                    Some(SLOWER),
+                    until,
+                ),
+                figure(
+                    &format!("Traffic to {name}"),
+                    "B",
+                    bytes,
+                    Some(LARGER),
+                    counted,
+                ),
+            ]
+        });
+    figures.collect()
+}
+
+/// The growth of this process per entry while further standbys load each queue. Nothing is freed meanwhile that they could use again.
+fn memory(pairs: &mut [Pair; 3]) -> Values {
+    let mut standbys = Vec::new();
+    [0, 1, 2].map(|size| {
+        let before = resident_bytes();
+        standbys.extend((0..WEIGHED / SIZES[size]).map(|_| pairs[size].restart_standby()));
+        vec![(resident_bytes() - before) / WEIGHED as f64]
+    })
+}
+
+fn resident_bytes() -> f64 {
+    let status = fs::read_to_string("/proc/self/status").unwrap();
+    let mut words = status
+        .split_whitespace()
+        .skip_while(|word| *word != "VmRSS:");
+    words.nth(1).unwrap().parse::<f64>().unwrap() * 1_024.0
+}
+
+/// Times `work` in microseconds. The sizes take turns, so that a busy machine slows all of them alike.
+fn measure(pairs: &mut [Pair; 3], count: usize, work: impl Fn(&mut Pair)) -> Values {
+    let mut values = Values::default();
+    for _ in 0..count {
+        for (pair, values) in pairs.iter_mut().zip(&mut values) {
+            pair.settle();
+            values.push(micros(|| work(pair)));
+        }
+    }
+    values
+}
+
+fn micros(work: impl FnOnce()) -> f64 {
+    let start = Instant::now();
+    work();
+    start.elapsed().as_secs_f64() * 1e6
+}
+
+/// The figure of the longest queue. Its bound is `factor` times the median of the shortest.
+fn figure(
+    what: &str,
+    unit: &'static str,
+    values: Values,
+    factor: Option<f64>,
+    method: &str,
+) -> Figure {
+    let [short, middle, long] = values.map(|values| Figure {
+        topic: Topic::Cost,
+        what: format!("{what}, with 100,000 songs"),
+        unit,
+        values,
+        goal: None,
+        method: String::new(),
+    });
+    let [short, middle] = [short, middle].map(|figure| figure.median().unwrap());
+    let digits = usize::from(unit != "B");
+    let bound = factor.map_or(String::new(), |factor| {
+        format!(" The bound is {factor} times the former.")
+    });
+    Figure {
+        goal: factor.map(|factor| Goal::AtMost((factor * short).floor())),
+        method: format!(
+            "A leader and a standby in one process, without sockets or codecs. {method} With 1,000 songs: {short:.digits$} {unit}; with \
+             10,000: {middle:.digits$} {unit}.{bound}"
+        ),
+        ..long
+    }
+}
