@@ -8,52 +8,69 @@ use super::common::{BUFFER, song};
 
 const SECONDS: f64 = 12.0;
 
-/// Kills a sender of one release in the middle of a song. The listener of the other release must play all of it.
-fn take_over(sender_is_old: bool) {
+/// Starts one sender for each of `senders`, which says whether it is of the earlier release, and kills them all in the middle of the first
+/// song. The listener must play every song in full.
+fn take_over(senders: &[bool], listener_is_old: bool) {
     let old = std::env::var("LANRADIO_RELEASED")
         .expect("LANRADIO_RELEASED must name the binary of an earlier release");
-    let lan = Lan::new(2);
+    let lan = Lan::new(1 + senders.len());
     let song = song(&lan, SECONDS);
     let program = |is_old| if is_old { old.as_str() } else { binary() };
     let output = format!("file:{}", lan.wav("listener").display());
     let listen = ["listen", "--once", "--output", &output];
-    let listener = lan.start_program(program(!sender_is_old), 1, "listener", &listen, |_| {});
+    let listener = lan.start_program(program(listener_is_old), 0, "listener", &listen, |_| {});
     listener.wait_joined();
-    let sender = lan.start_program(
-        program(sender_is_old),
-        0,
-        "sender",
-        &["send", BUFFER, &song],
-        |_| {},
-    );
+    let send = |(host, is_old): (usize, &bool)| {
+        let (name, arguments) = (format!("sender {host}"), ["send", BUFFER, &song]);
+        let sender = lan.start_program(program(*is_old), host, &name, &arguments, |_| {});
+        // The listener and the earlier senders hold its song.
+        sender.wait_event_that("safe", |event| event["nodes"] == host);
+        sender
+    };
+    let senders: Vec<Process> = (1..).zip(senders).map(send).collect();
     listener.wait_event("tuned_in");
-    sender.wait_event("safe");
-    sender.kill();
+    senders.iter().rev().for_each(Process::kill);
     listener.wait_event("took_over");
     listener.wait_for_code(0);
-    judge(&listener, &wav::read_blocks(&lan.wav("listener")));
+    judge(
+        &listener,
+        &wav::read_blocks(&lan.wav("listener")),
+        senders.len(),
+    );
 }
 
-fn judge(listener: &Process, heard: &[wav::Block]) {
-    let blocks = (SECONDS * 50.0) as usize;
+fn judge(listener: &Process, heard: &[wav::Block], songs: usize) {
+    let blocks = songs * (SECONDS * 50.0) as usize;
     assert!(
-        heard.len().abs_diff(blocks) <= 2,
+        heard.len().abs_diff(blocks) <= 2 * songs,
         "{} blocks of {blocks}",
         heard.len()
     );
     assert_eq!(listener.last_stat("concealed"), 0);
     let silent = heard.iter().filter(|block| block.iter().all(|x| *x == 0));
-    assert!(silent.count() <= 2, "there is music in it");
+    assert!(silent.count() <= 2 * songs, "there is music in it");
 }
 
 #[test]
 #[ignore = "run by make release-check"]
 fn current_listener_takes_over_from_a_released_sender() {
-    take_over(true);
+    take_over(&[true], false);
 }
 
 #[test]
 #[ignore = "run by make release-check"]
 fn released_listener_takes_over_from_a_current_sender() {
-    take_over(false);
+    take_over(&[false], true);
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn current_listener_plays_what_a_released_sender_added_to_a_current_leader() {
+    take_over(&[false, true], false);
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn released_listener_plays_what_a_current_sender_added_to_a_released_leader() {
+    take_over(&[true, false], true);
 }
