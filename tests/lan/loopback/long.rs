@@ -75,35 +75,30 @@ fn what_a_lone_listener_has_of_a_song_is_played_and_then_the_source_is_lost() {
     assert!((100..2_500).contains(&heard), "{heard} frames");
 }
 
-/// A list has 4,096 songs at a time; the rest comes in as the first ones are over, in every lap.
+/// The released plan has room for 4,096 songs.
 #[test]
-fn a_loop_of_more_songs_than_a_list_has_loses_none() {
+fn a_loop_that_is_longer_than_a_released_plan_has_all_its_songs() {
     let studio = Studio::new();
     fs::create_dir(studio.path("many")).unwrap();
     for number in 0..4_200 {
         studio.tone(&format!("many/{number}.wav"), 20, 440.0);
     }
-    let at = format!("127.0.0.1:{}", studio.port + 3);
-    let sender = studio.start(&format!(
-        "send --loop many --complexity 0 --events - --http {at}"
-    ));
+    let sender = studio.start("send --loop many --complexity 0 --events - --page 127.0.0.1:0");
     sender.wait_event("track");
+    let url = format!("{}/api/v1/queue?offset=4199", sender.page());
     let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
     let began = Instant::now();
-    for title in ["4199", "0", "1"] {
-        loop {
-            let mut response = agent.get(format!("http://{at}/programme")).call().unwrap();
-            let programme: Value =
-                serde_json::from_slice(&response.body_mut().read_to_vec().unwrap()).unwrap();
-            let tracks = programme["tracks"].as_array().unwrap();
-            let mut later = tracks.iter().skip(1);
-            if later.any(|track| track["title"] == title) {
-                break;
-            }
-            assert!(began.elapsed() < TIMEOUT, "no {title} of {}", tracks.len());
-            std::thread::sleep(Duration::from_millis(250));
+    let queue = loop {
+        let body = agent.get(&url).call().unwrap().body_mut().read_to_vec();
+        let queue: Value = serde_json::from_slice(&body.unwrap()).unwrap();
+        if queue["total"] == 4_200 {
+            break queue;
         }
-    }
+        assert!(began.elapsed() < TIMEOUT, "{} songs", queue["total"]);
+        std::thread::sleep(Duration::from_millis(250));
+    };
+    assert_eq!(queue["songs"][0]["title"], "4199");
+    assert_eq!(queue["repeat"], "all");
 }
 
 #[test]

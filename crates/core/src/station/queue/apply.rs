@@ -2,11 +2,13 @@
 //!
 //! Every operation is total: one that names an unknown entry changes nothing, except that a removal is remembered.
 
+use std::collections::BTreeSet;
+
 use super::lane::{Key, Lane};
 use super::order::{cursor_key, start};
 use super::{
     Cursor, Entry, EntryId, Laps, MAX_ENTRIES, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op, Place,
-    Presence, Queue, RequestId, SharedEntry, Tombstone, Turn,
+    Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
 };
 use crate::station::random::Random;
 use lanradio_wire::NodeId;
@@ -151,13 +153,27 @@ impl Queue {
         });
     }
 
+    /// Rebuilds the lanes, which is several times as fast as removing a long list entry by entry.
     fn remove_where(&mut self, goes: impl Fn(&Queue, &Entry) -> bool) {
         let all = self.entries().chain(self.fallback_entries());
-        let gone: Vec<EntryId> = all
-            .filter(|entry| goes(self, entry))
-            .map(|entry| entry.id)
-            .collect();
-        gone.into_iter().for_each(|id| self.remove(id, true));
+        let gone = all.filter(|entry| goes(self, entry));
+        let tombstones: Vec<Tombstone> = gone.map(|entry| Tombstone::of(entry, true)).collect();
+        let gone: BTreeSet<EntryId> = tombstones.iter().map(|tombstone| tombstone.id).collect();
+        tombstones
+            .into_iter()
+            .for_each(|tombstone| self.tombstones.push(tombstone));
+        let at_cursor = |state: &State| {
+            let ids = [state.cursor, state.fallback_cursor].map(Cursor::entry);
+            ids.into_iter().flatten().find(|id| gone.contains(id))
+        };
+        while let Some(id) = at_cursor(&self.state) {
+            self.remove(id, true);
+        }
+        self.state.spent.retain(|id| !gone.contains(id));
+        for lane in [&mut self.main, &mut self.fallback] {
+            let kept = lane.range(..).filter(|entry| !gone.contains(&entry.id));
+            *lane = Lane::of(kept.cloned().collect());
+        }
     }
 
     fn move_before(&mut self, id: EntryId, before: Option<EntryId>) {

@@ -37,8 +37,10 @@ pub(super) struct Resuming {
 struct EarlierLists {
     owners: BTreeMap<ListId, NodeId>,
     /// Their entries and tombstones, by the location of the file.
-    songs: BTreeMap<(u64, Turn), Vec<(ListId, EntryId, SourceId)>>,
+    songs: BTreeMap<(u64, Turn), Vec<EarlierSong>>,
 }
+
+type EarlierSong = (ListId, EntryId, SourceId);
 
 impl Resuming {
     pub(super) fn new(now: Instant) -> Resuming {
