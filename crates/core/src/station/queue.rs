@@ -97,7 +97,7 @@ pub struct State {
     pub last_guest: Option<EntryId>,
     /// The nodes that will add more entries.
     pub adding: BTreeSet<NodeId>,
-    /// Those of them whose lists were cleared before they had added everything.
+    /// The nodes whose lists were cleared before they had added everything. One that is gone stays, because it may be restarted.
     pub cleared: BTreeSet<NodeId>,
     /// The owners that are gone and have left entries without packets.
     pub gone: BTreeSet<NodeId>,

@@ -63,6 +63,8 @@ pub struct Supplier {
     list: ListId,
     /// More songs of the list will come.
     is_listing: bool,
+    /// Its list was cleared in a station that has ended, so the rest of it is not wanted anywhere.
+    is_cleared: bool,
     is_active: bool,
     /// Some of its songs repeat.
     has_loop: bool,
@@ -96,6 +98,7 @@ impl Supplier {
             random: Random::new(seed),
             list: ListId(me.0),
             is_listing,
+            is_cleared: false,
             is_active: false,
             has_loop: false,
             has_stopped: false,
@@ -115,6 +118,9 @@ impl Supplier {
 
     /// Adds a song.
     pub fn add(&mut self, song: &NewSong) {
+        if song.is_listed && self.is_cleared {
+            return;
+        }
         let entry = Entry {
             list: song.is_listed.then_some(self.list),
             source: song.source,
@@ -133,6 +139,7 @@ impl Supplier {
 
     /// Says whether more songs will come. The station does not end until then. Returns whether that is news.
     pub fn set_listing(&mut self, is_listing: bool) -> bool {
+        let is_listing = is_listing && !self.is_cleared;
         let is_news = std::mem::replace(&mut self.is_listing, is_listing) != is_listing;
         self.settled.take_if(|_| is_news);
         is_news
@@ -285,6 +292,10 @@ impl Supplier {
             |(entry, _): &(SharedEntry, Place)| entry.owner == self.me && !queue.knows(entry.id);
         songs.extend(self.additions.drain(..).filter(is_unknown));
         songs.append(&mut self.undecided);
+        if queue.state().cleared.contains(&self.me) {
+            (self.is_cleared, self.is_listing) = (true, false);
+            songs.retain(|(entry, _)| entry.list.is_none());
+        }
         let ids: BTreeSet<EntryId> = songs.iter().map(|(entry, _)| entry.id).collect();
         self.encodings.retain(|id, _| ids.contains(id));
         self.used.retain(|id| ids.contains(id));

@@ -1,6 +1,7 @@
 //! Tests of the queue while senders join, leave and stall.
 
 use lanradio_core::station::queue::{Entry, SourceId};
+use lanradio_wire::command::Change;
 
 use crate::directed::runs;
 use crate::scale::seeds;
@@ -372,4 +373,41 @@ fn a_long_list_without_its_sender(world: &mut World) {
 #[test]
 fn a_list_that_is_longer_than_what_is_held_outlives_its_sender() {
     runs(a_long_list_without_its_sender, seeds(8, 40));
+}
+
+/// A sender is still listing a slow folder when its queue is cleared. The leader may be another node.
+fn a_list_that_is_cleared_early(world: &mut World) {
+    let listener = world.add_listener(true);
+    if world.random(2) == 0 {
+        world.add_sender(&Feed::of(&[600]));
+        world.run_for(SECOND);
+    }
+    let feed = Feed {
+        origin: Some(10),
+        listed_at_once: 1,
+        ..Feed::of(&[600; 250])
+    };
+    let mut sender = world.add_sender(&feed);
+    world.run_for(2 * SECOND);
+    assert_eq!(world.ask(listener, Change::Clear), Ok(()));
+    if world.hosts.len() == 2 && world.random(2) == 0 {
+        world.strike(&Fault::Crash(sender));
+        sender = world.add_sender(&feed);
+    }
+    world.run_for(14 * SECOND);
+    if !is_done(world, sender) || world.hosts[listener].off_air.is_none() {
+        world.violate(
+            "Q6",
+            "the station does not end with the current song".into(),
+        );
+    }
+    world.run_for(15 * SECOND);
+    if last_frame(world) != Some(599) || !world.leaders().is_empty() {
+        world.violate("Q6", "more of the list is played".into());
+    }
+}
+
+#[test]
+fn clear_ends_a_list_even_if_its_sender_is_restarted() {
+    runs(a_list_that_is_cleared_early, seeds(8, 30));
 }

@@ -37,6 +37,9 @@ impl Planning<'_> {
             self.horizon(),
             (self.plan.queue().stamp(), self.plan.timeline.revision()),
         );
+        if is_adding {
+            self.record_presence(node, Presence::Adding);
+        }
         for op in ops {
             match op {
                 Op::Add(ref entries, _)
@@ -51,13 +54,8 @@ impl Planning<'_> {
                 _ => {}
             }
         }
-        let presence = if is_adding {
-            Presence::Adding
-        } else {
-            Presence::Present
-        };
-        if self.plan.queue().presence(node) != presence {
-            self.apply(Op::Owner(node, presence));
+        if !is_adding {
+            self.record_presence(node, Presence::Present);
         }
         if self.plan.timeline.revision() != before.1 {
             self.finish_edit(horizon);
@@ -70,6 +68,12 @@ impl Planning<'_> {
         }
         if replaces {
             self.planner.replaced_by = Some(node);
+        }
+    }
+
+    fn record_presence(&mut self, node: NodeId, presence: Presence) {
+        if self.plan.queue().presence(node) != presence {
+            self.apply(Op::Owner(node, presence));
         }
     }
 

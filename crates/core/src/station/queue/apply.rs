@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use super::lane::{Key, Lane};
 use super::order::{cursor_key, start};
 use super::{
-    Cursor, Entry, EntryId, Laps, MAX_ENTRIES, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op, Place,
-    Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
+    Cursor, Entry, EntryId, Laps, ListId, MAX_ENTRIES, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op,
+    Place, Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
 };
 use crate::station::random::Random;
 use lanradio_wire::NodeId;
@@ -54,10 +54,7 @@ impl Queue {
             if self.knows(entry.id) || self.len() >= MAX_ENTRIES {
                 continue;
             }
-            if entry.list.is_some()
-                && self.state.cleared.contains(&entry.owner)
-                && entry.turn != Turn::Fallback
-            {
+            if self.is_cleared(entry) {
                 self.tombstones.push(Tombstone::of(entry, true));
                 continue;
             }
@@ -86,6 +83,16 @@ impl Queue {
         }
     }
 
+    /// Whether a new entry belongs to a list that `clear` has ended. A list is named after the node that began it.
+    fn is_cleared(&self, entry: &Entry) -> bool {
+        let has_ended = |list: ListId| {
+            [entry.owner, NodeId(list.0)]
+                .iter()
+                .any(|node| self.state.cleared.contains(node))
+        };
+        entry.turn != Turn::Fallback && entry.list.is_some_and(has_ended)
+    }
+
     /// The key after which a new entry goes.
     fn place(&self, place: Place, entry: &Entry) -> Key {
         let cursor = cursor_key(&self.main, self.state.cursor);
@@ -105,6 +112,16 @@ impl Queue {
     }
 
     fn update(&mut self, new: &Entry) {
+        // A restarted sender inherits the end of its list.
+        let previous = self
+            .get(new.id)
+            .map(|entry| entry.owner)
+            .filter(|owner| *owner != new.owner);
+        if previous.is_some_and(|owner| self.state.cleared.remove(&owner))
+            && self.state.adding.contains(&new.owner)
+        {
+            self.state.cleared.insert(new.owner);
+        }
         self.lane_of(new.id).0.update(new.id, |entry| {
             let is_same_encoding = entry.encoding == new.encoding && new.packets.is_some();
             *entry = Entry {
@@ -147,7 +164,10 @@ impl Queue {
     }
 
     fn clear(&mut self, kept: Option<EntryId>) {
-        self.state.cleared = self.state.adding.clone();
+        if self.state.cleared.len() >= MAX_OWNERS {
+            self.state.cleared.clear();
+        }
+        self.state.cleared.extend(&self.state.adding);
         self.remove_where(|queue, entry| {
             Some(entry.id) != kept && entry.turn != Turn::Fallback && queue.is_upcoming(entry.id)
         });
@@ -264,7 +284,9 @@ impl Queue {
         let state = &mut self.state;
         if presence != Presence::Adding {
             state.adding.remove(&owner);
-            state.cleared.remove(&owner);
+            state
+                .cleared
+                .retain(|other| *other != owner || presence == Presence::Gone);
         } else if state.adding.len() < MAX_OWNERS {
             state.adding.insert(owner);
         }

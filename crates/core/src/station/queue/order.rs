@@ -222,7 +222,7 @@ impl Queue {
                         && (self.repeats(entry) || entry.turn == Turn::Fallback)
                 })
         };
-        self.state.adding.is_empty()
+        self.state.adding.is_subset(&self.state.cleared)
             && !self.state.is_paused
             && self.next().is_none()
             && self.next_fallback().is_none()

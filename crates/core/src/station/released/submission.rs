@@ -173,21 +173,18 @@ fn changed_entries(tracks: &[Track], queue: &Queue) -> BTreeMap<EntryId, Entry> 
     changed
 }
 
-/// What the previous run of a released sender left in a loop of the files that it now submits again.
+/// What the previous run of a released sender left of the files that it now submits again: a loop, and songs that it had not encoded.
 fn superseded(new: &[Entry], queue: &Queue, is_present: impl Fn(NodeId) -> bool) -> Vec<EntryId> {
-    let file = |entry: &Entry| {
-        entry
-            .source
-            .filter(|_| entry.turn != Turn::Once)
-            .map(SourceId::location)
-    };
+    let file = |entry: &Entry| entry.source.map(SourceId::location);
     let files: BTreeSet<u64> = new.iter().filter_map(file).collect();
     let all = queue
         .entries()
         .chain(queue.fallback_entries())
         .take_while(|_| !files.is_empty());
     let same = all.filter(|entry| file(entry).is_some_and(|file| files.contains(&file)));
-    same.filter(|entry| !is_present(entry.owner))
-        .map(|entry| entry.id)
-        .collect()
+    same.filter(|entry| {
+        !is_present(entry.owner) && (entry.turn != Turn::Once || entry.packets.is_none())
+    })
+    .map(|entry| entry.id)
+    .collect()
 }
