@@ -411,3 +411,47 @@ fn a_list_that_is_cleared_early(world: &mut World) {
 fn clear_ends_a_list_even_if_its_sender_is_restarted() {
     runs(a_list_that_is_cleared_early, seeds(8, 30));
 }
+
+#[test]
+fn a_lone_survivor_marks_the_songs_of_its_dead_sender() {
+    let mut world = World::new(1);
+    let sender = world.add_sender(&Feed {
+        ready: Some(500),
+        ..loop_of(&[9_000; 20], 10)
+    });
+    let listener = world.add_listener(true);
+    world.run_for(3 * SECOND);
+    world.strike(&Fault::Crash(sender));
+    world.run_for(5 * SECOND);
+    let queue = world.hosts[listener].engine.node.plan().queue();
+    assert_eq!(
+        queue.count_unavailable().sender_gone,
+        19,
+        "{}",
+        world.told()
+    );
+    nobody_noticed(&mut world);
+    assert!(world.violations.is_empty(), "{}", world.told());
+}
+
+/// The survivor first waits for an heir that it cannot reach, and says hello while it is solo.
+fn a_restart_beside_a_lone_survivor(world: &mut World) {
+    let feed = loop_of(&[3_000], 10);
+    let first = world.add_sender(&feed);
+    (0..3).for_each(|_| _ = world.add_listener(true));
+    world.run_for(3 * SECOND);
+    world.strike(&Fault::Partition(vec![0, 0, 1, 1]));
+    let at = SECOND + world.random(3 * SECOND);
+    world.run_for(at);
+    world.strike(&Fault::Crash(first));
+    let again = world.add_sender(&feed);
+    world.run_for(4 * SECOND);
+    if is_done(world, again) {
+        world.violate("returns", format!("{again} has given up"));
+    }
+}
+
+#[test]
+fn a_sender_that_is_restarted_at_once_joins_a_lone_survivor() {
+    runs(a_restart_beside_a_lone_survivor, seeds(10, 40));
+}

@@ -50,7 +50,9 @@ impl Node {
             Some(Action::TooFew(agreed)) => self.tell_of_too_few(agreed),
             Some(Action::Alone) => {
                 self.begin_solo();
-                if self.has_to_plan_alone(frames) || self.supplier.needs_leader(&self.session.plan)
+                if self.has_to_plan_alone(frames)
+                    || self.supplier.needs_leader(&self.session.plan)
+                    || self.misses_owner()
                 {
                     self.lead_alone();
                     return Some(now);
@@ -105,6 +107,12 @@ impl Node {
             }
             Some(Outcome::NewerPlan) | None => {}
         }
+    }
+
+    /// Whether the queue waits for a node that is gone. Only a leader can mark its songs as unavailable.
+    fn misses_owner(&self) -> bool {
+        let mut owners = self.session.plan.queue().awaited_owners();
+        owners.any(|owner| !self.peers().is_present(owner))
     }
 
     /// A lone survivor needs no term until a command or a new node arrives. This gives it one.

@@ -29,6 +29,7 @@ impl Node {
             until,
             until_at_most,
             media_heard,
+            has_heard_heir,
         } = &mut self.role
         else {
             return;
@@ -39,13 +40,14 @@ impl Node {
             *until = (*until).max(now + (LISTEN - ASK_AGAIN_AFTER));
             self.say_hello();
         } else if now >= *until {
+            let is_covered = media_heard.is_some_and(|(_, at)| now.since(at) < LISTEN);
             match *media_heard {
-                // Its leader has just died: others send in its place, and one of them will lead.
-                Some((_, at)) if now < *until_at_most && now.since(at) < LISTEN => {
+                // A leader has just died, and one of its standbys will lead.
+                _ if now < *until_at_most && (is_covered || *has_heard_heir) => {
                     *until = (now + LISTEN).min(*until_at_most);
                     self.say_hello();
                 }
-                Some((station, at)) if now.since(at) < LISTEN => {
+                Some((station, _)) if is_covered => {
                     self.tell(Event::Busy { station });
                     self.give_up_founding();
                 }
@@ -137,14 +139,8 @@ impl Node {
 
     /// A follower of another station was heard, but not its leader. If it can take over, a founder waits for that.
     pub(super) fn await_heir(&mut self, hello: &Hello) {
-        if let Role::Founding {
-            until,
-            until_at_most,
-            ..
-        } = &mut self.role
-            && hello.standing.eligible
-        {
-            *until = (*until).max(*until_at_most);
+        if let Role::Founding { has_heard_heir, .. } = &mut self.role {
+            *has_heard_heir |= hello.standing.eligible;
         }
     }
 

@@ -28,6 +28,8 @@ pub(super) enum Role {
         until_at_most: Instant,
         /// A station whose packets were heard, and when last; its heartbeat will say more.
         media_heard: Option<(StationId, Instant)>,
+        /// A follower that can take over was heard.
+        has_heard_heir: bool,
     },
     /// Has nothing to send, and hears no station that it is to follow.
     Waiting {
@@ -59,6 +61,7 @@ impl Role {
             until: now + LISTEN,
             until_at_most: now + LISTEN_AT_MOST,
             media_heard: None,
+            has_heard_heir: false,
         }
     }
 

@@ -138,6 +138,8 @@ pub(super) struct Listener {
     pub(super) log: Vec<Output>,
     pub(super) decided: Vec<(u64, bool)>,
     with_data: u64,
+    /// A leader has announced a next frame below one that was received.
+    pub(super) has_leader_behind: bool,
     undecodable: u64,
 }
 
@@ -152,6 +154,7 @@ impl Listener {
             log: Vec::new(),
             decided: Vec::new(),
             with_data: 0,
+            has_leader_behind: false,
             undecodable: 0,
         }
     }
@@ -218,14 +221,14 @@ impl Listener {
     }
 
     fn decide(&mut self, index: FrameIndex, with_data: bool) {
-        // Only tuning in skips frames, and nothing is ever decided twice.
+        // Only tuning in skips frames, and nothing is decided twice unless the leader is behind.
         let joined = matches!(
             self.log.iter().rev().find(|o| !is_prelude(o)),
             Some(Output::TunedIn { .. })
         );
         if let Some((last, _)) = self.decided.last() {
             assert!(
-                index.0 == last + 1 || (joined && index.0 > *last),
+                index.0 == last + 1 || (joined && (index.0 > *last || self.has_leader_behind)),
                 "{index} after {last}"
             );
         }
