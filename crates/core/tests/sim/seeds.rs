@@ -1,6 +1,7 @@
 //! Random runs, checked against every invariant.
 //!
-//! `LANRADIO_SEED=n` runs one and prints what happened, `LANRADIO_SEEDS=n` sets how many run.
+//! `LANRADIO_SEED=n` runs one and prints what happened, `LANRADIO_SEEDS=n` sets how many run, and `LANRADIO_FIRST_SEED=n` where
+//! they begin.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -221,7 +222,8 @@ pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &
         return;
     }
     let seeds = number_in("LANRADIO_SEEDS").unwrap_or(seeds);
-    let (counts, failures) = run_all(0, seeds, false, run);
+    let first = number_in("LANRADIO_FIRST_SEED").unwrap_or(0);
+    let (counts, failures) = run_all(first, first + seeds, false, run);
     println!("{counts:?}");
     assert!(
         failures.is_empty(),
