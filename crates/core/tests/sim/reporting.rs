@@ -53,9 +53,10 @@ fn a_leader_knows_within_7_s_who_suffers_and_so_does_the_next_one() {
             let (report, _) = known(world, number).expect("it has reported");
             report.lately.loss_percent().expect("it plays")
         };
-        // A hole a second is 1 % of the last ten seconds. What came after the last report, or in the second before it, is not known yet.
+        // A hole a second is 1 % of the last ten seconds. A report is up to a second old when it is sent, and counts a hole
+        // only once that has been played, 0.6 s after it began.
         let (_, age) = known(&world, deaf).expect("it has reported");
-        let least = 0.9 * (6.0 - age.as_secs_f64()).max(1.0);
+        let least = 0.9 * (5.4 - age.as_secs_f64()).max(1.0);
         let said = loss(&world, deaf);
         assert!(said >= least, "{seed}: {said} %, of {least}");
         assert_eq!((loss(&world, 1), loss(&world, 2)), (0.0, 0.0));
