@@ -130,7 +130,9 @@ impl Plan {
         if let Some((id, frame)) = self.awaited(horizon) {
             return Some((OnAir::Song(id), frame));
         }
+        // In a pause, the last frames of a song are hushed.
         self.on_air_after_cuts(index)
+            .filter(|(what, _)| what.song().is_none() || !self.queue.is_paused())
     }
 
     /// As [`Plan::on_air_at`], but a song that has been cut short gives way to the one that follows it.

@@ -269,7 +269,13 @@ impl Planning<'_> {
     /// Ends the run at the horizon. The song resumes with the first frame that was not heard.
     fn pause(&mut self) {
         let (horizon, hushed) = (self.horizon(), &self.air.hushed);
-        let unheard = self.air.heard.plus(HUSHES_AFTER);
+        // An earlier run has been heard to its end, even if this one began less than a buffer ago.
+        let began = self
+            .plan
+            .timeline
+            .last_run()
+            .map_or(FrameIndex(0), |run| run.first);
+        let unheard = self.air.heard.plus(HUSHES_AFTER).max(began);
         let unheard = if hushed.contains(&unheard) {
             hushed.end
         } else {
