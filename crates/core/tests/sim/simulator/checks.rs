@@ -449,7 +449,17 @@ impl World {
                 other.engine.node.config().standby && other.engine.node.config().station == station;
             let settled =
                 other.engine.node.followed_term().is_some() && other.engine.node.term().is_none();
+            // A leader that dies just after naming a new plan leaves no standby eligible.
+            let leader = other
+                .engine
+                .node
+                .followed_term()
+                .and_then(|term| self.host_of(term.leader));
+            let is_newest = |leader: usize| {
+                leader == number || self.hosts[leader].engine.node.plan().digest() == digest
+            };
             awake
+                && leader.is_none_or(is_newest)
                 && follows
                 && settled
                 && other.engine.node.plan().digest() == digest
