@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::arrival_clock::ArrivalClock;
 use super::rejections::Doubt;
-use lanradio_wire::control::Heartbeat;
+use lanradio_wire::control::{Heartbeat, State};
 use lanradio_wire::election::is_number_leap;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
@@ -33,7 +33,7 @@ pub(super) struct Plausibility {
     /// The last frame, if it was rejected as too early.
     early: Option<FrameIndex>,
     /// The last frame of the latest heartbeat that was too far ahead.
-    far: Option<FrameIndex>,
+    far: Option<(FrameIndex, u64)>,
 }
 
 /// How a plausible heartbeat relates to the earlier ones.
@@ -87,9 +87,14 @@ impl Plausibility {
 
     /// Records a heartbeat whose `last` frame is too far ahead. Returns true if the previous such heartbeat agrees with it, which
     /// means that this node was away for longer than it knows.
-    pub(super) fn handle_far_heartbeat(&mut self, last: FrameIndex) -> bool {
-        let previous = self.far.replace(last);
-        previous.is_some_and(|previous| (1..=FAR_FRAMES).contains(&last.since(previous)))
+    pub(super) fn handle_far_heartbeat(&mut self, last: FrameIndex, beat: &Heartbeat) -> bool {
+        self.far
+            .replace((last, beat.number))
+            .is_some_and(|(previous, number)| {
+                let stays_idle =
+                    beat.state == State::Idle && last == previous && beat.number > number;
+                stays_idle || (1..=FAR_FRAMES).contains(&last.since(previous))
+            })
     }
 
     /// Checks a frame that the leader's other packets place at `due`. The second early frame in a row is accepted, since the packets

@@ -80,6 +80,15 @@ fn run(seed: u64) -> World {
     world
 }
 
+/// Seeds beyond the sample that have found a fault.
+#[test]
+fn what_the_model_found_once_stays_fixed() {
+    for seed in [234, 571, 1_281, 1_670, 3_664] {
+        let world = run(seed);
+        assert!(world.violations.is_empty(), "seed {seed}: {}", world.told());
+    }
+}
+
 #[test]
 fn the_queue_equals_its_reference_whatever_fails() {
     let coverage = [

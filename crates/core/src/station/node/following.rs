@@ -138,7 +138,7 @@ impl Node {
         let is_first = !self.has_heard_beats_of(beat.term);
         let horizons = if is_first { 1 } else { HORIZONS };
         if let Some(last) = last.filter(|last| !self.can_be(*last, horizons, arrived))
-            && !self.agrees_on_far(last)
+            && !self.agrees_on_far(last, beat)
         {
             self.refuse(Doubt::Frame, Some(from));
             self.abandon_leader();

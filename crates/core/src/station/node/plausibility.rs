@@ -132,9 +132,9 @@ impl Node {
     }
 
     /// Records a heartbeat that is too far ahead. Returns true if the previous one agrees with it.
-    pub(super) fn agrees_on_far(&mut self, last: FrameIndex) -> bool {
+    pub(super) fn agrees_on_far(&mut self, last: FrameIndex, beat: &Heartbeat) -> bool {
         (self.role.follower_mut())
-            .is_some_and(|following| following.plausibility.handle_far_heartbeat(last))
+            .is_some_and(|following| following.plausibility.handle_far_heartbeat(last, beat))
     }
 
     /// True if a frame from the leader is rejected because it arrives long before it is due.

@@ -47,12 +47,7 @@ impl World {
         self.disturbed_at = self.disturbed_at.max(self.now_us);
         self.healed = false;
         match fault {
-            Fault::Crash(host) => {
-                if self.leaders().contains(host) {
-                    self.checks.odd_since.clear(); // the next election has its own time
-                }
-                self.hosts[*host].up = false;
-            }
+            Fault::Crash(host) => self.hosts[*host].up = false,
             Fault::Restart(host) => self.restart(*host),
             Fault::Pause(host, us) => {
                 let machine = &mut self.hosts[*host];
