@@ -7,6 +7,7 @@
 use super::schedule::is_held;
 use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning, known_end};
 use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry, Turn};
+use crate::station::replication::ELIGIBLE_FRAMES;
 use crate::station::timeline::Span;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::asset::Asset;
@@ -103,6 +104,24 @@ impl Planning<'_> {
             self.lose(&entry, held.min(self.frames.end(entry.encoding)));
         }
         is_lost
+    }
+
+    /// In a pause nothing forces the leader to give up, but no standby is eligible while it waits for the seconds that play next.
+    pub(super) fn review_cued(&mut self) {
+        let Some((entry, from)) = self.next_song() else {
+            return;
+        };
+        let held = from + self.frames.held_from(entry.encoding, from);
+        let needed = entry
+            .frames()
+            .unwrap_or(u64::MAX)
+            .min(from + ELIGIBLE_FRAMES);
+        if entry.packets.is_some()
+            && held < needed
+            && !self.may_arrive(&entry, Asset::Audio(entry.encoding))
+        {
+            self.lose(&entry, held.min(self.frames.end(entry.encoding)));
+        }
     }
 
     /// A user has jumped to a song that is now unavailable, and nothing follows it. What played before continues, rather than nothing.

@@ -21,6 +21,7 @@ impl Planning<'_> {
     pub fn extend(&mut self, next: FrameIndex) {
         self.review_owners();
         if self.plan.queue().is_paused() {
+            self.review_cued();
             return;
         }
         self.cut_lost(next);

@@ -383,7 +383,7 @@ impl World {
     fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
         let entry = self.hosts[number].engine.node.plan().queue().get(song);
         // A hello names no term, so until the parts of a network have merged, a watermark may refer to the other part's queue.
-        let Some(entry) = entry.filter(|_| self.leaders().len() < 2) else {
+        let Some(entry) = entry.filter(|_| !self.is_merging()) else {
             return;
         };
         let holds = |host: &Host| {

@@ -47,7 +47,14 @@ impl World {
         self.disturbed_at = self.disturbed_at.max(self.now_us);
         self.healed = false;
         match fault {
-            Fault::Crash(host) => self.hosts[*host].up = false,
+            Fault::Crash(host) => {
+                if self.leaders().contains(host) {
+                    // An election begins, even if a merge was not complete.
+                    let now = self.now_us;
+                    (self.checks.odd_since.values_mut()).for_each(|odd| *odd = (0, now));
+                }
+                self.hosts[*host].up = false;
+            }
             Fault::Restart(host) => self.restart(*host),
             Fault::Pause(host, us) => {
                 let machine = &mut self.hosts[*host];

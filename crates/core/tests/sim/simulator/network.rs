@@ -1,5 +1,7 @@
 //! The virtual network, which delays and drops packets.
 
+use std::collections::BTreeSet;
+
 use crate::simulator::host::Host;
 use crate::simulator::world::{Channel, Packet, What, World};
 
@@ -22,6 +24,20 @@ impl World {
         self.cuts.is_empty()
             && self.muffled.is_empty()
             && self.parts.iter().all(|part| *part == self.parts[0])
+    }
+
+    /// Whether the hosts follow different terms, or did so less than a second ago.
+    pub(crate) fn is_merging(&self) -> bool {
+        let hosts = || self.hosts.iter().filter(|host| host.up);
+        let terms: BTreeSet<_> = hosts()
+            .filter_map(|host| Some(host.engine.node.followed_term()?.short()))
+            .collect();
+        terms.len() > 1
+            || hosts().any(|host| {
+                host.watch
+                    .stepped_down_at
+                    .is_some_and(|at| self.now_us < at + 1_000_000)
+            })
     }
 
     pub(crate) fn multicast(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
