@@ -233,7 +233,10 @@ fn refusal_by_role(
     {
         return Some(Refusal::NewerPlan);
     }
-    let is_better =
-        view.eligible && !request.eligible || is_asking && view.rank < usize::from(request.rank);
+    // Rank decides only between equals, or two candidates could refuse each other.
+    let is_better = match view.eligible == request.eligible {
+        true => is_asking && view.rank < usize::from(request.rank),
+        false => view.eligible,
+    };
     is_better.then_some(Refusal::BetterCandidate)
 }

@@ -108,7 +108,7 @@ impl Planning<'_> {
 
     /// In a pause nothing forces the leader to give up, but no standby is eligible while it waits for the seconds that play next.
     pub(super) fn review_cued(&mut self) {
-        let Some((entry, from)) = self.next_song() else {
+        let Some((entry, from)) = self.next_song().or_else(|| self.next_fallback()) else {
             return;
         };
         let held = from + self.frames.held_from(entry.encoding, from);

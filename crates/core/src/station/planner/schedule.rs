@@ -134,7 +134,7 @@ impl Planning<'_> {
             .map(|(entry, from)| (entry.clone(), from))
     }
 
-    fn next_fallback(&self) -> Option<(SharedEntry, u64)> {
+    pub(super) fn next_fallback(&self) -> Option<(SharedEntry, u64)> {
         self.plan
             .queue()
             .next_fallback()

@@ -90,7 +90,8 @@ impl Model<'_> {
             .queue()
             .entries()
             .map(|entry| self.world.host_of(entry.owner));
-        let is_available = owners.all(|host| host.is_some_and(can_encode));
+        let is_available = owners.all(|host| host.is_some_and(can_encode))
+            && self.queue().count_unavailable().total() == 0;
         !matches!(edit, Edit::Shuffle)
             && is_available
             && self.uncertain.is_empty()
