@@ -30,21 +30,23 @@ fn ffmpeg_plays_through_a_takeover() {
 fn ffmpeg_plays_through_the_covers_of_standbys_that_lose_packets() {
     let scene = Scene::start(&Song::of(18), Roster::USUAL.with_spare(1));
     scene.wait_copies_and_s(0.0);
+    // If ffmpeg's first packet were a cover, it would have missed the leader's next frames, which are on air by then.
+    let ffmpeg = record(&scene);
     // A standby covers when it misses two frames in a row: about twice a second at this rate.
     for host in scene.standbys() {
         scene.host(host).start_loss(200);
     }
-    record(&scene).wait();
+    ffmpeg.wait();
     for host in scene.standbys() {
         scene.host(host).stop_loss();
     }
     let wire = scene.assert_plays_to_the_end(0);
     let recorded = assert_recorded(&scene, &wire);
     let repeated = wire.repeated();
-    assert!(
-        recorded.iter().any(|index| repeated.contains(index)),
-        "nobody covered"
-    );
+    let covered = recorded.iter().filter(|index| repeated.contains(index));
+    let covered = covered.count();
+    println!("{covered} of the recorded frames were covered");
+    assert!(covered > 0, "nobody covered");
 }
 
 /// Starts ffmpeg on the output of `lanradio sdp`, and returns once it plays. It writes both the sound and the packets that it decoded.
