@@ -291,16 +291,22 @@ impl World {
         }
     }
 
-    /// S9: a leader's plan, in the released format, has the digest that the leader announces.
+    /// S9: a leader's plan, in the released format, has the digest that the leader announces. So has an up-to-date copy.
     fn digest_matches(&mut self, number: usize) {
-        let Host { engine, watch, .. } = &mut self.hosts[number];
-        let plan = engine.node.plan();
-        let now = Some((plan.digest(), plan.version(), plan.queue().stamp()));
-        let is_playing = matches!(engine.node.state(), Some(State::Playing | State::Idle));
-        if is_playing
-            && std::mem::replace(&mut watch.plan, now) != now
-            && plan.released_bytes().is_none()
-        {
+        let state = |host: &Host| {
+            let plan = host.engine.node.plan();
+            (plan.digest(), plan.version(), plan.queue().stamp())
+        };
+        let now = state(&self.hosts[number]);
+        if self.hosts[number].watch.plan.replace(now) == Some(now) {
+            return;
+        }
+        let is_published = |host: &Host| {
+            matches!(host.engine.node.state(), Some(State::Playing | State::Idle))
+                && state(host) == now
+        };
+        let plan = self.hosts[number].engine.node.plan();
+        if self.hosts.iter().any(is_published) && plan.released_bytes().is_none() {
             self.violate("S9", format!("{number} has a stale digest"));
         }
     }

@@ -97,7 +97,7 @@ impl World {
                 let was_apart = self.parts.iter().any(|part| *part != self.parts[0]);
                 self.count("heals", was_apart.into());
                 if was_apart {
-                    self.checks.odd_since.clear(); // its times were those of the parts
+                    self.checks.odd_since.clear(); // the merge is timed from the heal
                 }
                 self.healed = self.cuts.is_empty() && self.muffled.is_empty();
                 self.cuts.clear();

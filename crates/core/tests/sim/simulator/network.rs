@@ -26,8 +26,11 @@ impl World {
             && self.parts.iter().all(|part| *part == self.parts[0])
     }
 
-    /// Whether the hosts follow different terms, or did so less than a second ago.
+    /// Whether a partition has left the hosts following different terms, or a leader has stepped down in the last second because of one.
     pub(crate) fn is_merging(&self) -> bool {
+        if self.is_whole() && self.counts.get("heals") <= Some(&0) {
+            return false;
+        }
         let hosts = || self.hosts.iter().filter(|host| host.up);
         let terms: BTreeSet<_> = hosts()
             .filter_map(|host| Some(host.engine.node.followed_term()?.short()))

@@ -138,7 +138,7 @@ pub(super) struct Listener {
     pub(super) log: Vec<Output>,
     pub(super) decided: Vec<(u64, bool)>,
     with_data: u64,
-    /// A leader has announced a next frame below one that was received.
+    /// A leader has announced a next frame more than 50 below one that was received.
     pub(super) has_leader_behind: bool,
     undecodable: u64,
 }

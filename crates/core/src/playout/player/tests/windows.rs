@@ -265,7 +265,7 @@ proptest! {
                     term: term(counter), number: pause_us, sent_at_us: idle * FRAME_MICROS, state, run: Some(run),
                     tracks: [track(index, "any"), None], ..beat(index)
                 };
-                listener.has_leader_behind |= listener.player.high > Some(told.next);
+                listener.has_leader_behind |= listener.player.high > Some(told.next.plus(50));
                 let _ = listener.player.handle_heartbeat(&told, now, now);
             } else {
                 let flags = Flags(flags & 11);
