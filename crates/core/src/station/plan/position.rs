@@ -12,6 +12,8 @@ use lanradio_wire::{FrameIndex, TrackId};
 
 /// The frames of the queue that must be held before the fallback gives way to it: 2 s.
 const ENOUGH: u64 = 100;
+/// How far ahead a command can have cut a song: a horizon, a fade, and the lag of a follower.
+const CUT_WITHIN: u64 = 75;
 
 /// What is on air.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,6 +146,8 @@ impl Plan {
         for (span, next) in spans.clone().zip(spans.skip(1)) {
             match span.joint() {
                 Some(Joint::Beginning | Joint::Lap) if next.entry() == span.entry() => {}
+                // A cut lies at the horizon. A span that ends later is whole, even if its song has been encoded again since.
+                _ if next.first > index.plus(CUT_WITHIN) => break,
                 None if span.entry().is_some() && played_to_end(&self.queue, span).is_none() => {
                     shown = next.first
                 }
