@@ -104,6 +104,8 @@ pub struct Roster {
     refused: Option<(IpAddr, Instant)>,
     /// From when on nodes speak of the list as it is now.
     knows_list_at: Instant,
+    /// When the first other node was heard.
+    first_heard_at: Option<Instant>,
 }
 
 /// What a hello was.
@@ -250,6 +252,7 @@ impl Roster {
             return None;
         }
         let patience = self.hello_every() * MISSED_HELLOS;
+        self.first_heard_at.get_or_insert(now);
         let peer = self.peers.entry(id).or_insert_with(|| Peer {
             addr,
             name: String::new(),
@@ -334,6 +337,12 @@ impl Roster {
         self.peers
             .get(&id)
             .is_some_and(|peer| now.since(peer.heard_at) <= patience.max(peer.patience))
+    }
+
+    /// Whether this node has joined so recently that a node which it has not heard may still be there.
+    pub fn is_incomplete(&self, now: Instant) -> bool {
+        self.first_heard_at
+            .is_some_and(|at| now.since(at) <= self.hello_every() * MISSED_HELLOS)
     }
 
     /// Forgets nodes that are gone.

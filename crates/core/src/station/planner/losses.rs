@@ -54,7 +54,8 @@ impl Planning<'_> {
             .find(|owner| peers.is_present(*owner));
         let gone = queue
             .awaited_owners()
-            .find(|owner| !peers.is_present(*owner));
+            .find(|owner| !peers.is_present(*owner))
+            .filter(|_| !peers.roster.is_incomplete(peers.now));
         if let Some(owner) = back {
             self.apply(Op::Owner(owner, Presence::Present));
         }
