@@ -272,7 +272,8 @@ impl Node {
             let mut following = Follower::new(stale.term, self.latest);
             following.keep_clock(leader.clock, self.next().minus(1));
             self.become_follower(following, "its term is over");
-        } else if leader.contact.is_none() {
+        } else if (leader.contact.as_ref()).is_none_or(|rival| self.latest > rival.heard_at + GRACE)
+        {
             // That one's leader is gone, and this one's followers refuse everybody: they meet in a term above both.
             self.raise_term(stale.term);
         }
