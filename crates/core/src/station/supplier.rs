@@ -253,9 +253,7 @@ impl Supplier {
             };
             self.additions.push_front(addition);
         }
-        if !plan.is_released() {
-            self.removals.extend(old.removals_missing_from(new));
-        }
+        self.rescue_removals(old.removed(), plan);
         let own = old
             .entries()
             .chain(old.fallback_entries())
@@ -265,6 +263,13 @@ impl Supplier {
                 self.resuming.claim(other.owner, entry.clone());
             }
         }
+        self.settled = None;
+    }
+
+    /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
+    pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
+        let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
+        self.removals.extend(removed.into_iter().filter(is_missing));
         self.settled = None;
     }
 

@@ -160,6 +160,10 @@ impl Node {
         {
             self.supplier.rescue(&displaced, &session.plan);
         }
+        if session.plan.has_whole_queue() && !session.removed.is_empty() {
+            let removed = std::mem::take(&mut session.removed);
+            self.supplier.rescue_removals(removed, &session.plan);
+        }
     }
 
     /// If the queue has another order, every node must report afresh how far it holds it.

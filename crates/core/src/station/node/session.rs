@@ -10,6 +10,7 @@ use super::payloads::Mixed;
 use crate::station::clock::Clock;
 use crate::station::frame_history::FrameHistory;
 use crate::station::plan::Plan;
+use crate::station::queue::EntryId;
 use crate::station::repair::Repair;
 use crate::station::replication::{Copier, Holdings, PlanServer, PlanSync};
 use crate::station::roster::Roster;
@@ -50,6 +51,8 @@ pub(super) struct Session {
     pub(super) reported_track: Option<FrameIndex>,
     /// Set while the last frames of a station that has ended can be repaired.
     pub(super) ended: Option<Box<Ended>>,
+    /// The entries that were removed before the station ended here. It may have ended only in this part of the network.
+    pub(super) removed: Vec<EntryId>,
 }
 
 /// What is needed to rebuild the last packets of a station that has ended.
@@ -82,18 +85,23 @@ impl Session {
             assessed_at: None,
             reported_track: None,
             ended: None,
+            removed: Vec::new(),
         }
     }
 
     /// Replaces this session with an empty one in the same station, and returns the old one.
     ///
-    /// The clock and the node's standing are kept, since the node may rejoin the station under another leader. The hushed frames are
-    /// kept if the station's last buffer `is_playing_out`.
+    /// The clock, the node's standing and the removals are kept, since the node may rejoin the station under another leader. The hushed
+    /// frames are kept if the station's last buffer `is_playing_out`.
     pub(super) fn end(&mut self, config: &Config, is_playing_out: bool) -> Session {
         let mut old = std::mem::replace(self, Session::new(config, FrameIndex(0)));
         std::mem::swap(&mut self.clock, &mut old.clock);
         (self.standing, self.held_to, self.assessed_at) =
             (old.standing, old.held_to, old.assessed_at);
+        self.removed = match old.plan.has_whole_queue() {
+            true => old.plan.queue().removed().collect(),
+            false => std::mem::take(&mut old.removed),
+        };
         if is_playing_out {
             self.hushed = old.hushed.clone();
         }

@@ -50,12 +50,9 @@ impl Queue {
         additions
     }
 
-    /// The entries that were removed from this queue and not from `other`, which may yet be given them by a node that missed the removal.
-    pub fn removals_missing_from(&self, other: &Queue) -> Vec<EntryId> {
+    /// The entries that were removed from this queue, as opposed to played.
+    pub fn removed(&self) -> impl Iterator<Item = EntryId> {
         let removed = self.tombstones().filter(|tombstone| tombstone.was_removed);
-        removed
-            .map(|tombstone| tombstone.id)
-            .filter(|id| !other.has_dropped(*id))
-            .collect()
+        removed.map(|tombstone| tombstone.id)
     }
 }

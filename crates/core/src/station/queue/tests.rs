@@ -462,7 +462,8 @@ fn a_merge_finds_the_additions_and_removals_of_the_other_side() {
         [(8, Place::Before(id(4))), (9, Place::End)]
     );
     assert_eq!(additions(true)[0], (7, Place::Before(id(2))));
-    assert_eq!(loser.removals_missing_from(&winner), [id(3)]);
+    let lacking = loser.removed().filter(|id| !winner.has_dropped(*id));
+    assert_eq!(lacking.collect::<Vec<_>>(), [id(3)]);
 }
 
 #[test]

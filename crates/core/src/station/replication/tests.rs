@@ -258,7 +258,9 @@ fn a_follower_that_is_ahead_of_its_new_leader_keeps_its_edits_for_a_merge() {
     follower.catch_up(&mut new);
     let displaced = follower.sync.poll_displaced(&follower.plan).unwrap();
     assert_eq!(
-        displaced.queue.removals_missing_from(follower.plan.queue()),
+        (displaced.queue.removed())
+            .filter(|id| !follower.plan.queue().has_dropped(*id))
+            .collect::<Vec<_>>(),
         [id(2_000)]
     );
 }
