@@ -21,6 +21,7 @@ use reference::Reference;
 const SECOND: u64 = 1_000_000;
 /// Every song is longer than a run, so only an edit changes the current song.
 const SONG_FRAMES: u64 = 2_500;
+const FALLBACK_FRAMES: u64 = 300;
 const STEPS: usize = 10;
 /// No step begins after this time.
 const LAST_STEP_US: u64 = 20 * SECOND;
@@ -52,12 +53,7 @@ pub(crate) fn run_in(world: &mut World) {
     let sender = world.add_sender(&feed);
     let songs = world.hosts[sender].source.unlisted.iter();
     let reference = Reference::new(songs.map(|song| song.id).collect(), feed.looped);
-    // The fallback keeps the station on air when the edits leave nothing to play.
-    let fallback = NewSong {
-        turn: Turn::Fallback,
-        ..world.new_song(sender, 99, 300)
-    };
-    world.hosts[sender].engine.node.add_song(&fallback);
+    add_fallback(world, sender);
     (0..2).for_each(|_| _ = world.add_listener(true));
     let mut model = Model {
         world,
@@ -74,6 +70,15 @@ pub(crate) fn run_in(world: &mut World) {
     }
 }
 
+/// The fallback keeps the station on air when the edits leave nothing to play.
+fn add_fallback(world: &mut World, host: usize) {
+    let fallback = NewSong {
+        turn: Turn::Fallback,
+        ..world.new_song(host, 99, FALLBACK_FRAMES)
+    };
+    world.hosts[host].engine.node.add_song(&fallback);
+}
+
 fn run(seed: u64) -> World {
     let mut world = World::new(seed);
     run_in(&mut world);
@@ -83,7 +88,9 @@ fn run(seed: u64) -> World {
 /// Seeds beyond the sample that have found a fault.
 #[test]
 fn what_the_model_found_once_stays_fixed() {
-    for seed in [234, 571, 1_281, 1_670, 3_664, 7_290, 10_950] {
+    for seed in [
+        234, 571, 1_281, 1_670, 3_664, 7_290, 10_950, 11_166, 16_022, 16_792, 18_997,
+    ] {
         let world = run(seed);
         assert!(world.violations.is_empty(), "seed {seed}: {}", world.told());
     }

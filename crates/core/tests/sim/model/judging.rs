@@ -18,7 +18,7 @@ use super::{Model, SECOND, SONG_FRAMES};
 use crate::simulator::host::{Heard, name};
 
 /// The longest wait for anything. A node that has died counts as present for 3 s, and a new node listens for 4 s.
-const PATIENCE_US: u64 = 10 * SECOND;
+const TIMEOUT_US: u64 = 10 * SECOND;
 const LOOK_EVERY_US: u64 = 40_000;
 
 impl Model<'_> {
@@ -43,7 +43,7 @@ impl Model<'_> {
         what: &str,
         holds: impl Fn(&Model<'_>) -> bool,
     ) {
-        let deadline = self.world.now_us + PATIENCE_US;
+        let deadline = self.world.now_us + TIMEOUT_US;
         while self.world.violations.is_empty() && !holds(self) {
             if self.world.now_us >= deadline {
                 self.describe_hosts();

@@ -1,11 +1,12 @@
 //! The steps of a run: an edit alone, or edits together with a fault.
 
-use lanradio_core::station::queue::{EntryId, Place, Turn};
+use lanradio_core::station::node::Frames;
+use lanradio_core::station::queue::{Entry, EntryId, Place, Turn};
 use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::command::{Change, Refusal};
 
 use super::reference::Edit;
-use super::{Model, SECOND, SONG_FRAMES};
+use super::{FALLBACK_FRAMES, Model, SECOND, SONG_FRAMES, add_fallback};
 use crate::simulator::faults::Fault;
 use crate::simulator::world::Feed;
 
@@ -19,6 +20,7 @@ struct Given {
 
 impl Model<'_> {
     pub(super) fn step(&mut self) {
+        self.replace_lost_fallback();
         match self.world.random(16) {
             0..=3 => self.edit_and_kill_leader(),
             4 | 5 => self.edit_on_both_sides(),
@@ -27,6 +29,22 @@ impl Model<'_> {
             8 => self.clear_while_listing(),
             9 => self.join_late(),
             _ => self.edit(),
+        }
+    }
+
+    /// The fallback is copied last, so a quick series of crashes can take every copy of it.
+    fn replace_lost_fallback(&mut self) {
+        let can_supply = |host: usize, song: &Entry| {
+            self.world.host_of(song.owner) == Some(host)
+                || self.world.hosts[host].shelf.held_from(song.encoding, 0) >= FALLBACK_FRAMES
+        };
+        let is_supplied = (self.queue().fallback_entries())
+            .any(|song| self.survivors().any(|host| can_supply(host, song)));
+        if !is_supplied {
+            let leader = self.leader();
+            self.world.start_encoder(leader, &self.feed);
+            add_fallback(self.world, leader);
+            self.world.wake(leader);
         }
     }
 
