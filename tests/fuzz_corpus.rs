@@ -30,6 +30,7 @@ use lanradio::wire::repair::{Nack, Repair};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
 use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange};
 use lanradio::wire::rtcp;
+use lanradio::wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
 use lanradio::wire::{
     FrameIndex, NodeId, PlanDigest, RtpTimestamp, Slot, StationId, Term, TrackId,
 };
@@ -365,6 +366,32 @@ fn control_seeds() -> Vec<Vec<u8>> {
             ends: false,
         })
         .to_bytes(),
+        Message::Subscribe(Subscribe {
+            station: StationId(7),
+            cookie: Cookie([1; 8]),
+            cancels: false,
+        })
+        .to_bytes(),
+        Message::Subscription(Subscription {
+            station: StationId(7),
+            cookie: Cookie([1; 8]),
+            status: Status::Active {
+                leader: Some((node, ([10, 0, 0, 1], 5_010).into())),
+            },
+            is_unicast_only: false,
+        })
+        .to_bytes(),
+        Message::Frame(Repair {
+            packet: vec![0x90; 40],
+        })
+        .to_bytes(),
+        Message::Forwarded(Forwarded {
+            datagrams: vec![(
+                ([10, 0, 0, 2], 5_010).into(),
+                Message::Goodbye(Goodbye { node }).to_bytes(),
+            )],
+        })
+        .to_bytes(),
         Message::Missing(Missing {
             station,
             from: node,
@@ -622,6 +649,8 @@ fn rtcp_corpus_reaches_every_error_and_goodbyes() {
         })
         .collect();
     let all = [
+        "forwarded",
+        "frame",
         "goodbye",
         "report",
         "rtcp_malformed",
@@ -660,6 +689,10 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Pong(_)) => "pong",
             Ok(Message::Lead(_)) => "lead",
             Ok(Message::Relaying(_)) => "relaying",
+            Ok(Message::Subscribe(_)) => "subscribe",
+            Ok(Message::Subscription(_)) => "subscription",
+            Ok(Message::Frame(_)) => "frame",
+            Ok(Message::Forwarded(_)) => "forwarded",
             Err(error) => error.reason(),
         })
         .collect();
@@ -692,6 +725,8 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "report",
         "set_volume",
         "stale",
+        "subscribe",
+        "subscription",
         "time",
     ];
     assert_eq!(said, BTreeSet::from(all));

@@ -308,6 +308,7 @@ impl<'a> Driver<'a> {
                 },
                 _,
             ) => session.send_to(to, &message),
+            (Output::Unicast { to, message }, _) => session.send_to_all(&to, &message),
             (Output::Pong(to, ping), _) => {
                 session.answer_ping(to, ping, engine.node.config().http_port, engine.plays());
             }

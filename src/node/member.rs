@@ -49,6 +49,11 @@ pub(crate) enum Output {
         to: Option<SocketAddr>,
         message: Message,
     },
+    /// Send this message to each of these nodes.
+    Unicast {
+        to: Vec<SocketAddr>,
+        message: Message,
+    },
     /// Answer the ping of a `lanradio doctor`.
     Pong(SocketAddr, Ping),
     /// Make this request to another node, and pass the result to [`Member::handle_fetched`].

@@ -235,7 +235,7 @@ impl Session {
             selection: Selection::new(group.ip(), wanted, choice.clone()),
             link: Link::There,
             began_down: choice.down,
-            node: NodeId(random::node_id()?),
+            node: NodeId::current(random::node_id()?),
             name,
             group,
             only_here: choice.interface.loopback && wanted.is_some(),

@@ -19,10 +19,11 @@ use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
 use super::report::NodeReport;
 use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
+use super::subscription::{Forwarded, Subscribe, Subscription};
 
 /// The first byte of every control datagram.
 pub const VERSION: u8 = 1;
-/// The largest control datagram: fits in every MTU unfragmented. (A repair may be [`MAX_REPAIR_BYTES`] long.)
+/// The largest control datagram: fits in every MTU unfragmented. (One with a media packet may be [`MAX_REPAIR_BYTES`] long.)
 pub const MAX_BYTES: usize = 1_200;
 /// The longest node name, in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
@@ -78,6 +79,14 @@ pub enum Message {
     Lead(LeadRequest),
     /// "I send this station to a server".
     Relaying(Relaying),
+    /// A request for delivery by unicast.
+    Subscribe(Subscribe),
+    /// The answer to it.
+    Subscription(Subscription),
+    /// A media packet, sent to a subscriber.
+    Frame(Repair),
+    /// Group messages of other nodes, passed on by the leader.
+    Forwarded(Forwarded),
 }
 
 /// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
@@ -247,9 +256,9 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 23;
-    /// The one that may be longer than the others.
-    const REPAIR: u32 = 7;
+    const VARIANTS: u32 = 27;
+    /// Those that carry a media packet, and so may be longer than the others.
+    const WITH_MEDIA: [u32; 2] = [7, 25];
 
     /// Reads a datagram of the control port.
     ///
@@ -268,7 +277,7 @@ impl Message {
         if variant >= Message::VARIANTS {
             return Err(ControlError::Unknown(variant));
         }
-        if datagram.len() > MAX_BYTES && variant != Message::REPAIR {
+        if datagram.len() > MAX_BYTES && !Message::WITH_MEDIA.contains(&variant) {
             return Err(ControlError::TooLong(datagram.len()));
         }
         let (message, rest) = postcard::take_from_bytes::<Message>(body).map_err(malformed)?;
@@ -307,6 +316,8 @@ impl Message {
             Message::Reply(reply) => within(reply.plan.0 < 1 << 24, "plan"),
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
             Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) | Message::Lead(_) => Ok(()),
+            Message::Subscribe(_) | Message::Subscription(_) => Ok(()),
+            Message::Frame(_) | Message::Forwarded(_) => Ok(()),
             Message::Relaying(relaying) => {
                 within(relaying.target.len() <= MAX_TARGET_BYTES, "target")
             }

@@ -178,6 +178,19 @@ const fn inverse(odd: u64, modulus: u64) -> u64 {
 pub struct NodeId(pub u64);
 
 impl NodeId {
+    /// The low 24 bits of every current node's id.
+    const MARK: u64 = 0x6c_7233;
+
+    /// The id of a current node, made from a random number.
+    pub const fn current(random: u64) -> NodeId {
+        NodeId(random & !0xff_ffff | NodeId::MARK)
+    }
+
+    /// Whether the node understands subscriptions. The ids of released nodes are random throughout, and no message has room for a version.
+    pub const fn is_current(self) -> bool {
+        self.0 & 0xff_ffff == NodeId::MARK
+    }
+
     /// The high half, which media packets carry: order in media is order in control.
     pub const fn short(self) -> u32 {
         (self.0 >> 32) as u32

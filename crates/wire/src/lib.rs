@@ -5,6 +5,7 @@
 //! * [`control`]: what nodes say to each other on the control port, and [`election`]: what of it is about who leads
 //! * [`command`]: what people ask of the queue, and [`room`]: how loud it is to be
 //! * [`repair`]: which frames a node has missed, and what it gets for them
+//! * [`subscription`]: delivery by unicast
 //! * [`report`]: how a node fares, as it tells its leader
 //! * [`block`]: frames in bulk
 //! * [`foreign`]: one RTP packet of another program, and [`opus`]: how long it sounds
@@ -49,6 +50,7 @@ pub mod sap;
 pub mod sdp;
 pub mod seal;
 pub mod signature;
+pub mod subscription;
 pub mod time;
 
 use std::net::SocketAddr;

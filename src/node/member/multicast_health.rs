@@ -8,22 +8,20 @@ use std::time::Duration;
 use super::{Member, Output};
 use crate::node::session::{Left, Moved};
 use crate::notice::Notice;
-use lanradio_core::station::multicast_health::{self, Link, OutageKind, Told};
+use lanradio_core::station::delivery::MAX_SUBSCRIBERS;
+use lanradio_core::station::multicast_health::{self, Link, Told};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::time::Instant;
 
-/// What usually keeps multicast from a machine that unicast reaches.
-const CULPRITS: &str = "check for a switch with IGMP snooping but no querier, Wi-Fi that blocks multicast, or a firewall";
-
 impl Member {
     pub(crate) fn handle_multicast(&mut self, output: multicast_health::Output) {
-        use multicast_health::Output::{Ask, Call, Rejoin, Renew, Seek, Tell};
+        use multicast_health::Output::{Rejoin, Renew, Seek, Tell};
         match output {
             Rejoin => self.emit(Output::Rejoin),
             Renew => self.emit(Output::Renew),
             Tell(told) => self.report_multicast(told),
-            // The engine has handled these.
-            Call | Seek | Ask { .. } => {}
+            // The engine has handled this.
+            Seek => {}
         }
     }
 
@@ -51,9 +49,8 @@ impl Member {
             } else {
                 &leader
             },
-            media_port: group.port(),
             family: if group.is_ipv4() { "IPv4" } else { "IPv6" },
-            fetches: !node.config().sends && node.may_fetch(),
+            must_poll: self.engine.must_poll(),
         };
         let text = situation.text(told);
         self.notify(match told {
@@ -67,10 +64,9 @@ impl Member {
 struct Situation<'a> {
     interface: &'a str,
     leader: &'a str,
-    media_port: u16,
     family: &'a str,
-    /// This node plays, and gets the frames from the leader.
-    fetches: bool,
+    /// The leader takes no subscription from this node.
+    must_poll: bool,
 }
 
 impl Situation<'_> {
@@ -78,31 +74,24 @@ impl Situation<'_> {
         let Situation {
             interface,
             leader,
-            media_port,
             family,
-            ..
+            must_poll,
         } = self;
-        let control_port = media_port + 2;
-        let fetching = match self.fetches {
-            true => format!("; fetching the music from {leader} by unicast meanwhile"),
-            false => String::new(),
-        };
         match told {
-            Told::Deaf(OutageKind::Media) => format!(
-                "no music arrives by multicast on {interface}, although heartbeats from {leader} do: rejoined the \
-                 group{fetching} (does a firewall block UDP port {media_port}?)"
-            ),
-            Told::Deaf(OutageKind::Control) => format!(
-                "music arrives by multicast on {interface}, but heartbeats from the leader {leader} do not: rejoined \
-                 the group; polling {leader} by unicast meanwhile (does a firewall block UDP port {control_port}?)"
-            ),
-            Told::Deaf(OutageKind::Group) => format!(
-                "nothing arrives by multicast on {interface}, although {leader} answers by unicast: rejoined the \
-                 group{fetching} ({CULPRITS})"
-            ),
-            Told::Deaf(OutageKind::Hellos) => format!(
-                "nothing arrives by multicast on {interface} from the other computers, although they answer by unicast: \
-                 rejoined the group ({CULPRITS})"
+            Told::Outage => {
+                let remedy = match must_poll {
+                    false => "receiving the music by unicast instead".to_owned(),
+                    true => format!(
+                        "{leader} cannot send by unicast to this computer, so there may be gaps"
+                    ),
+                };
+                format!(
+                    "multicast from {leader} is missing, lossy or late on {interface}: {remedy} (lanradio doctor can find the cause)"
+                )
+            }
+            Told::Refused => format!(
+                "{leader} already sends to {MAX_SUBSCRIBERS} computers by unicast, which is its limit: this one has no live sound \
+                 and cannot take over until there is room (repair multicast, or divide the rooms between two stations)"
             ),
             Told::Again { after } => {
                 format!(
@@ -201,31 +190,19 @@ mod tests {
 
     #[test]
     fn each_trouble_is_said_in_plain_words_with_what_to_look_at() {
-        let situation = |fetches| Situation {
+        let situation = |must_poll| Situation {
             interface: "lan0",
             leader: "kitchen",
-            media_port: 5004,
             family: "IPv4",
-            fetches,
+            must_poll,
         };
         let after = Duration::from_millis(3_140);
         let [before, now] = ["10.0.0.5", "10.0.0.7"].map(|text| text.parse().unwrap());
         let cases = [
             (
-                Told::Deaf(OutageKind::Media),
-                "no music arrives by multicast on lan0, although heartbeats from kitchen do: rejoined the group; \
-                 fetching the music from kitchen by unicast meanwhile (does a firewall block UDP port 5004?)",
-            ),
-            (
-                Told::Deaf(OutageKind::Control),
-                "music arrives by multicast on lan0, but heartbeats from the leader kitchen do not: rejoined the \
-                 group; polling kitchen by unicast meanwhile (does a firewall block UDP port 5006?)",
-            ),
-            (
-                Told::Deaf(OutageKind::Group),
-                "nothing arrives by multicast on lan0, although kitchen answers by unicast: rejoined the group; \
-                 fetching the music from kitchen by unicast meanwhile (check for a switch with IGMP snooping but no \
-                 querier, Wi-Fi that blocks multicast, or a firewall)",
+                Told::Outage,
+                "multicast from kitchen is missing, lossy or late on lan0: receiving the music by unicast instead \
+                 (lanradio doctor can find the cause)",
             ),
             (
                 Told::Again { after },
@@ -246,9 +223,14 @@ mod tests {
             ),
         ];
         for (told, text) in cases {
-            assert_eq!(situation(true).text(told), text);
+            assert_eq!(situation(false).text(told), text);
         }
-        let sender = situation(false).text(Told::Deaf(OutageKind::Group));
-        assert!(!sender.contains("fetching the music"), "{sender}");
+        let polling = situation(true).text(Told::Outage);
+        assert!(polling.contains("cannot send by unicast"), "{polling}");
+        assert!(
+            situation(true)
+                .text(Told::Refused)
+                .contains("128 computers")
+        );
     }
 }

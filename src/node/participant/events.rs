@@ -52,6 +52,7 @@ impl Participant {
                 Some(event) if !is_bridge => self.handle_listener_event(event),
                 _ => {}
             },
+            engine::Output::Unicast { to, message } => self.member.emit(Output::Unicast { to, message }),
             engine::Output::Multicast(output) => self.member.handle_multicast(output),
             engine::Output::Attendance(change) => self.member.handle_attendance(change),
             engine::Output::Ping(from, ping) => self.member.emit(Output::Pong(from, ping)),

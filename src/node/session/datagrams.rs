@@ -111,6 +111,19 @@ impl Session {
         }
     }
 
+    /// Sends the same message to each of several nodes.
+    pub fn send_to_all(&mut self, to: &[SocketAddr], message: &Message) {
+        if self.is_cut_off() {
+            return;
+        }
+        let (plain, now) = (message.to_bytes(), self.clock.now());
+        let sealed = (self.gate.as_mut()).map(|gate| gate.seal_for_each(to, &plain, now));
+        for (n, to) in to.iter().enumerate() {
+            let datagram = sealed.as_ref().map_or(&plain, |sealed| &sealed[n]);
+            let _unreached = self.sockets.send_to(*to, datagram);
+        }
+    }
+
     /// Tells a doctor that its ping has come, where this node's API is (0: nowhere), and whether it `listens`.
     pub fn answer_ping(&mut self, from: SocketAddr, ping: Ping, http_port: u16, listens: bool) {
         if !self.pongs.spend(MAX_PONGS_PER_SECOND, self.clock.now()) {

@@ -117,7 +117,7 @@ impl World {
         let addr = SocketAddr::from(([10, 0, 0, self.hosts.len() as u8 + 1], PORT));
         let listens = !role.sends();
         let node = node::Config {
-            node: NodeId(self.random.bits()),
+            node: NodeId::current(self.random.bits()),
             name: name.into(),
             station: StationId(self.random.bits() as u32),
             sends: role.sends(),
@@ -304,6 +304,11 @@ impl World {
                 Output::Control { to, message } => {
                     let channel = to.map_or(Channel::Control, |_| Channel::Unicast);
                     self.deliver(id, to, channel, &message.to_bytes());
+                }
+                Output::Unicast { to, message } => {
+                    for to in to {
+                        self.deliver(id, Some(to), Channel::Unicast, &message.to_bytes());
+                    }
                 }
                 Output::Fetch(job) => {
                     let fetched = Fetched {

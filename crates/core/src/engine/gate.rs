@@ -185,6 +185,21 @@ impl Gate {
         seal::seal(&self.keys.first, route, stamp, plain)
     }
 
+    /// `plain` as it is to be sent to each of several nodes. No node gets two of the copies, so they share a stamp: a stamp each would
+    /// outrun the clock.
+    pub fn seal_for_each(&mut self, to: &[SocketAddr], plain: &[u8], now: Instant) -> Vec<Vec<u8>> {
+        let stamp = self.stamp(now);
+        let seal = |to: &SocketAddr| {
+            seal::seal(
+                &self.keys.first,
+                self.route(Channel::Unicast, self.own, *to),
+                stamp,
+                plain,
+            )
+        };
+        to.iter().map(seal).collect()
+    }
+
     /// What gets in because this has come; none if it is held, or only a greeting. Call [`Gate::poll_greeting`] after each.
     ///
     /// # Errors

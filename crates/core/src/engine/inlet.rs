@@ -22,13 +22,18 @@ impl Engine {
     ) -> Option<Crossing> {
         let packet = match (&message, datagram.channel) {
             (Some(Message::Heartbeat(beat)), _) if beat.succession.is_bridged() => return None,
-            (Some(Message::Repair(repair)), _) => MediaPacket::parse(&repair.packet).ok(),
+            (Some(Message::Repair(repair) | Message::Frame(repair)), _) => {
+                MediaPacket::parse(&repair.packet).ok()
+            }
             (_, Channel::Media) => MediaPacket::parse(datagram.bytes).ok(),
             _ => None,
         };
         if packet.is_some_and(|packet| packet.element.flags.has(Flags::BRIDGED)) {
             return None;
         }
+        let is_stream = !matches!(message, Some(Message::Repair(_)));
+        let packet = packet
+            .filter(|packet| !is_stream || !self.unicast.is_second_copy(packet, datagram.channel));
         let before = self.node.followed_term();
         self.handle_datagram(datagram, replica, now);
         // After the last heartbeat nobody is followed.

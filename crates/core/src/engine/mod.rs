@@ -9,7 +9,7 @@
 //! 3. every [`Engine::poll_output`];
 //! 4. sleep until [`Engine::poll_timeout`], or a datagram: but for those of the stream, unless [`Engine::is_media_urgent`].
 //!
-//! With a passphrase, all datagrams pass a [`gate`] on their way in and out.
+//! Where multicast fails, `unicast` delivers the same datagrams directly. With a passphrase, all datagrams pass a [`gate`] on their way in and out.
 
 mod askers;
 pub mod gate;
@@ -19,6 +19,7 @@ mod receive;
 mod roll_call;
 #[cfg(test)]
 mod tests;
+mod unicast;
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
@@ -30,8 +31,9 @@ use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Missing;
 use crate::station::attendance::{self, Attendance};
 use crate::station::clock::StationClock;
-use crate::station::multicast_health::{self, MulticastHealth};
+use crate::station::multicast_health::{self, MulticastHealth, Told};
 use crate::station::node::{self, Frames, Node};
+use crate::station::random::Random;
 use crate::station::relays::Relays;
 use askers::Askers;
 use lanradio_wire::control::{ControlError, Message};
@@ -40,6 +42,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{StationId, Term};
 use playing::Held;
 pub use receive::Datagram;
+use unicast::Unicast;
 
 /// How late a frame may be decided for the sake of fewer wake-ups: the packet that arrives at about the same time does not cost a second
 /// one. What counts as late is judged by the player, in exact time.
@@ -60,7 +63,7 @@ pub struct Config {
     pub node: node::Config,
     /// Of the player; none where nothing is to be heard.
     pub player: Option<player::Config>,
-    /// For random waits; another one than the node's.
+    /// For random waits and cookies. It must be secret, and so differ from the node's.
     pub seed: u64,
     /// The interface is switched off, and people know it.
     pub is_down: bool,
@@ -73,6 +76,13 @@ pub enum Output {
     Prepare,
     /// The node wants this done, or has it to tell. (What it sends its own player has heard already.)
     Node(node::Output),
+    /// Send this message to each of these nodes.
+    Unicast {
+        /// The nodes.
+        to: Vec<SocketAddr>,
+        /// The message.
+        message: Message,
+    },
     /// The groups are to be joined again, or people should know how this computer is reached.
     Multicast(multicast_health::Output),
     /// The player has decided this.
@@ -102,6 +112,7 @@ pub struct Engine {
     /// What the player gets if another leader is followed.
     held: Held,
     askers: Askers,
+    unicast: Unicast,
     /// The last station that ended, with term and number of the heartbeat that said so.
     ended: Option<(StationId, Term, u64)>,
     /// What reached neither node nor player, by reason.
@@ -119,15 +130,17 @@ pub struct Engine {
 impl Engine {
     /// An engine that starts now.
     pub fn new(config: Config, now: Instant) -> Engine {
+        let mut random = Random::new(config.seed);
         Engine {
             node: Node::new(config.node, now),
             selector: StationSelector::new(config.player.unwrap_or_default()),
-            multicast: MulticastHealth::new(now, config.seed, config.is_down),
+            multicast: MulticastHealth::new(now, random.bits(), config.is_down),
             attendance: Attendance::default(),
             relays: Relays::default(),
             plays: config.player.is_some(),
             held: Held::default(),
             askers: Askers::default(),
+            unicast: Unicast::new(random.bits()),
             refused: Statistics::default(),
             prepares: false,
             ended: None,
@@ -148,7 +161,6 @@ impl Engine {
     pub fn handle_timeout(&mut self, now: Instant, frames: &dyn Frames) {
         self.now = self.now.max(now);
         self.follow();
-        self.watch_multicast();
         if self.plays {
             let missing = self.selector.missing(self.now);
             let is_lost = |missing: &Missing| self.now.since(missing.late_at) >= LATE;
@@ -158,6 +170,8 @@ impl Engine {
             self.node.handle_missing(&missing, self.now);
         }
         self.node.handle_timeout(self.now, frames);
+        self.watch_multicast();
+        self.tick_unicast();
         for said in
             self.relays
                 .handle_timeout(self.node.config().node, self.node.standby_rank(), self.now)
@@ -188,8 +202,11 @@ impl Engine {
         if let Some(output) = self.outputs.pop_front() {
             return Some(output);
         }
-        let decision = self.selector.player_mut()?.poll_output();
-        decision.map(Output::Player)
+        let decision = self.selector.player_mut()?.poll_output()?;
+        if matches!(decision, player::Output::Conceal { .. }) {
+            self.multicast.handle_gap(self.now);
+        }
+        Some(Output::Player(decision))
     }
 
     /// When to call [`Engine::handle_timeout`] next, if nothing comes before.
@@ -198,6 +215,7 @@ impl Engine {
         let next = [
             self.node.poll_timeout(),
             self.multicast.poll_timeout(),
+            self.unicast.poll_timeout(),
             self.relays.poll_timeout(),
             plays,
         ];
@@ -244,6 +262,11 @@ impl Engine {
         self.may_add(from, own) || self.askers.has(from, now)
     }
 
+    /// A computer on this network has asked which station is on air, so it may end the music for a moment.
+    pub fn note_asker(&mut self, from: IpAddr, now: Instant) {
+        self.askers.note(from, now);
+    }
+
     /// A listener takes part in the station that is tuned in; who has something to send has a station.
     fn follow(&mut self) {
         if self.plays && !self.node.config().sends {
@@ -252,21 +275,21 @@ impl Engine {
         }
     }
 
-    /// Looks whether all that should be heard is, and does what helps if not.
+    /// Compares what arrives on the group with what should.
     fn watch_multicast(&mut self) {
-        let expected = self.node.expected();
-        self.multicast.set_expected(expected, self.now);
-        self.multicast.handle_timeout(self.now);
+        use multicast_health::Output::{Seek, Tell};
+        if self.node.is_covering() {
+            self.multicast.handle_covering(self.now);
+        }
+        self.multicast
+            .handle_timeout(self.node.expected(), self.now);
         while let Some(output) = self.multicast.poll_output() {
             match output {
-                multicast_health::Output::Call => self.node.call_others(),
-                multicast_health::Output::Seek => self.node.seek_station(),
-                multicast_health::Output::Ask { widely } => self.node.ask_who_leads(widely),
+                Seek => self.node.seek_station(),
+                Tell(Told::Outage | Told::Again { .. }) if self.is_unicast_only() => {}
                 other => self.outputs.push_back(Output::Multicast(other)),
             }
         }
-        self.node.set_deaf(self.multicast.is_deaf());
-        self.node.set_fetching(self.multicast.fetches());
     }
 
     /// What is played is played when it is due on the station clock, as far as the node knows it.
@@ -281,7 +304,7 @@ impl Engine {
     fn take_outputs_of_node(&mut self) {
         while let Some(output) = self.node.poll_output() {
             self.hear_own(&output);
-            self.outputs.push_back(Output::Node(output));
+            self.send(output);
         }
     }
 }

@@ -161,6 +161,6 @@ impl Engine {
     }
 }
 
-fn index(packet: &MediaPacket<'_>) -> FrameIndex {
+pub(super) fn index(packet: &MediaPacket<'_>) -> FrameIndex {
     Numbering::of(packet.station).index(packet.element.index_high, packet.seq)
 }

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use super::playing::index;
 use super::{Engine, Output};
 use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
@@ -9,9 +10,10 @@ use crate::station::node::{Repaired, Verdict};
 use lanradio_wire::control::{ControlError, Message, State};
 use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::frames::Replica;
+use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::media::{MediaError, MediaPacket};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{Channel, rtcp, seal};
+use lanradio_wire::{Channel, StationId, Term, rtcp, seal};
 
 /// What another computer has sent.
 #[derive(Clone, Copy, Debug)]
@@ -39,23 +41,10 @@ impl Engine {
             Channel::Media => self.hear_media(datagram, replica),
             Channel::Rtcp => self.hear_rtcp(datagram),
             Channel::Control | Channel::Unicast => match Message::parse(datagram.bytes) {
-                Ok(Message::Repair(repair)) => self.hear_repair(datagram, &repair.packet, replica),
-                Ok(Message::Ping(ping)) => {
-                    self.outputs.push_back(Output::Ping(datagram.from, ping))
+                Ok(message) => {
+                    self.multicast.handle_other_node(datagram.arrived);
+                    self.hear_message(datagram, &message, replica);
                 }
-                Ok(Message::Relaying(said)) => {
-                    if self
-                        .node
-                        .roster()
-                        .get(said.node)
-                        .is_some_and(|peer| peer.addr == datagram.from)
-                    {
-                        self.relays.handle_relaying(said, self.now);
-                    }
-                }
-                Ok(Message::Goodbye(goodbye)) => self.hear_goodbye(goodbye),
-                Ok(Message::Missing(told)) => self.hear_missing(datagram.from, &told),
-                Ok(message) => self.hear_control(datagram, &message),
                 Err(error) => match seal::overhear(datagram.bytes) {
                     // Without the passphrase one can listen, and not take part: the node hears nothing of it.
                     Some(Message::Heartbeat(beat)) => self.play_heartbeat(&beat, datagram.arrived),
@@ -67,22 +56,80 @@ impl Engine {
         }
     }
 
-    fn hear_media(&mut self, datagram: &Datagram<'_>, replica: &mut dyn Replica) {
-        let arrived = datagram.arrived;
-        match MediaPacket::parse(datagram.bytes) {
-            Ok(packet) => {
-                let verdict = self.node.handle_media(&packet, arrived, self.now);
-                if verdict == Verdict::Followed {
-                    self.multicast.handle(Heard::Media, arrived);
-                }
-                self.keep(&packet, replica);
-                match verdict {
-                    Verdict::Followed | Verdict::Unknown => self.play(&packet, arrived),
-                    Verdict::Rival => self.hold(&packet, arrived),
-                    Verdict::Refused(reason) if self.plays => self.refuse(reason),
-                    Verdict::Refused(_) => {}
+    pub(super) fn hear_message(
+        &mut self,
+        datagram: &Datagram<'_>,
+        message: &Message,
+        replica: &mut dyn Replica,
+    ) {
+        let from = datagram.from;
+        match message {
+            // Every node would answer these.
+            Message::Nack(_) | Message::Subscribe(_) if datagram.channel != Channel::Unicast => {
+                self.node.count_rejected("nack_to_group");
+            }
+            Message::Nack(nack) => {
+                if !self.hear_subscriber_nack(from, *nack) {
+                    self.hear_control(datagram, message);
                 }
             }
+            Message::Repair(repair) => self.hear_repair(datagram, &repair.packet, replica),
+            Message::Subscribe(request) => self.hear_subscribe(from, request),
+            Message::Subscription(answer) => self.hear_subscription(from, answer),
+            Message::Frame(frame) => self.hear_frame(datagram, &frame.packet, replica),
+            Message::Forwarded(forwarded) => self.hear_forwarded(datagram, forwarded, replica),
+            Message::Ping(ping) => self.outputs.push_back(Output::Ping(from, *ping)),
+            Message::Relaying(said) => {
+                if (self.node.roster().get(said.node)).is_some_and(|peer| peer.addr == from) {
+                    self.relays.handle_relaying(said.clone(), self.now);
+                }
+            }
+            Message::Goodbye(goodbye) => self.hear_goodbye(*goodbye),
+            Message::Missing(told) => self.hear_missing(from, told),
+            _ => self.hear_control(datagram, message),
+        }
+        self.observe(datagram, message);
+    }
+
+    /// A packet of the stream has arrived on the media port, or by subscription.
+    pub(super) fn hear_packet(
+        &mut self,
+        packet: &MediaPacket<'_>,
+        (channel, arrived): (Channel, Instant),
+        replica: &mut dyn Replica,
+    ) {
+        let heard = match channel {
+            Channel::Media => Heard::Frame(index(packet)),
+            _ => Heard::UnicastFrame,
+        };
+        if self.unicast.is_second_copy(packet, channel) {
+            if self.is_followed(packet.station, packet.element.term) {
+                self.multicast.handle_heard(heard, arrived);
+            }
+            return;
+        }
+        self.unicast.handle_first_copy(packet, channel);
+        let verdict = self.node.handle_media(packet, arrived, self.now);
+        if verdict == Verdict::Followed {
+            self.multicast.handle_heard(heard, arrived);
+        }
+        self.keep(packet, replica);
+        match verdict {
+            Verdict::Followed | Verdict::Unknown => self.play(packet, arrived),
+            Verdict::Rival => self.hold(packet, arrived),
+            Verdict::Refused(reason) if self.plays => self.refuse(reason),
+            Verdict::Refused(_) => {}
+        }
+    }
+
+    fn is_followed(&self, station: StationId, term: ShortTerm) -> bool {
+        station == self.node.config().station
+            && self.node.followed_term().map(Term::short) == Some(term)
+    }
+
+    fn hear_media(&mut self, datagram: &Datagram<'_>, replica: &mut dyn Replica) {
+        match MediaPacket::parse(datagram.bytes) {
+            Ok(packet) => self.hear_packet(&packet, (Channel::Media, datagram.arrived), replica),
             // Who sends plays its own station, and no other program's.
             Err(MediaError::Foreign(_)) if self.plays && !self.node.config().sends => {
                 self.hear_foreign(datagram);
@@ -122,8 +169,6 @@ impl Engine {
         let is_unicast = datagram.channel == Channel::Unicast;
         let mut is_played = false;
         match message {
-            // Who asks everybody would be answered by everybody.
-            Message::Nack(_) if !is_unicast => return self.node.count_rejected("nack_to_group"),
             Message::Hello(hello) if !is_unicast && hello.station.is_none() => {
                 self.askers.note(from.ip(), self.now);
             }
@@ -145,7 +190,6 @@ impl Engine {
             _ => {}
         }
         let leader = self.node.followed_term();
-        let station = self.node.expected().station;
         let is_believed = (self.node).handle_control(from, message, arrived, self.now);
         if let Message::Heartbeat(beat) = message
             && is_played
@@ -167,8 +211,17 @@ impl Engine {
         {
             self.hush(hush);
         }
-        if let Some(heard) = Heard::of(message, is_unicast, station, is_believed) {
-            self.multicast.handle(heard, arrived);
+        // The second copy of a heartbeat is not believed, but shows that its way works.
+        if let Message::Heartbeat(beat) = message
+            && self.is_followed(beat.station, beat.term.short())
+        {
+            match is_unicast {
+                true if is_believed => self
+                    .multicast
+                    .handle_heard(Heard::UnicastHeartbeat, arrived),
+                true => {}
+                false => self.multicast.handle_heard(Heard::Heartbeat, arrived),
+            }
         }
     }
 

@@ -19,10 +19,11 @@ impl Engine {
             self.attendance.handle_off_air();
             return;
         }
-        if self.multicast.is_deaf() {
+        // A polling node hears no hellos.
+        if self.multicast.lacks_stream() && self.must_poll() {
             return;
         }
-        let leads = self.node.term().is_some() || self.node.expected().solo;
+        let leads = self.node.term().is_some() || self.node.is_solo();
         let changes = self
             .attendance
             .call(listeners(&self.node, self.now), leads, self.now);
@@ -72,8 +73,7 @@ impl Engine {
     }
 
     pub(super) fn say(&mut self, message: Message) {
-        self.outputs
-            .push_back(Output::Node(node::Output::Control { to: None, message }));
+        self.send(node::Output::Control { to: None, message });
     }
 }
 

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use super::*;
 use crate::playout::store::Via;
-use crate::station::multicast_health::{OutageKind, Told};
 use crate::station::node::Fetch;
 use crate::station::queue::{EntryId, Finished, Label, Place, Turn};
 use crate::station::supplier::{EncoderEvent, NewSong};
@@ -279,17 +278,42 @@ fn what_is_lost_on_the_way_comes_from_the_own_copy_or_from_the_sender() {
 }
 
 #[test]
-fn who_is_deaf_to_multicast_says_so_and_plays_on() {
+fn node_without_multicast_polls_a_released_leader_and_plays_on() {
     let mut room = Room::new(false);
     room.run_for(3_000);
     room.computers[1].is_deaf = true;
     room.run_for(8_000);
     let listener = &room.computers[1];
-    assert_eq!(listener.told, [Told::Deaf(OutageKind::Group)]);
+    assert_eq!(listener.told, [Told::Outage]);
+    assert!(listener.engine.must_poll());
     let last = listener.played.last().unwrap();
     assert!(last.0 > 450, "{last}");
-    // At first it does not know that it is deaf, and asks for each frame: the sender has a budget.
+    // At first it does not know that multicast has stopped, and asks for each frame: the sender has a budget.
     assert!(listener.concealed < 50, "{}", listener.concealed);
+}
+
+#[test]
+fn heartbeats_without_progress_do_not_silence_a_lone_survivor() {
+    for channel in [Channel::Control, Channel::Unicast] {
+        let mut room = Room::new(true);
+        room.run_for(3_000);
+        room.computers[0].is_dead = true;
+        let (mut beat, played) = (room.beat.clone().unwrap().0, room.computers[1].played.len());
+        for _ in 0..50 {
+            room.run_for(100);
+            beat.number += 1;
+            room.send(
+                0,
+                channel,
+                &Message::Heartbeat(Box::new(beat.clone())).to_bytes(),
+            );
+        }
+        let survivor = &room.computers[1];
+        assert!(
+            survivor.played.len() >= played + 245 && survivor.concealed == 0,
+            "{channel:?}"
+        );
+    }
 }
 
 /// An idle station says ten times a second that it is there. A heartbeat of another part of the network comes between two of these.

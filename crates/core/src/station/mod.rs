@@ -12,7 +12,7 @@
 //! * [`frame_history`]: which frames were on air lately
 //! * [`roster`]: who is here, and who takes over; [`attendance`]: which listeners are missing
 //! * [`directory`]: which stations are on air, and where
-//! * [`multicast_health`]: does what is sent to all still reach this node?
+//! * [`multicast_health`]: whether multicast reaches this node well; [`delivery`]: unicast where it does not
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: what was lost on the way, asked for and answered
 //! * [`relays`]: who sends the station to a server; [`outlet`]: what a bridge is to the other network
@@ -27,6 +27,7 @@ pub mod arrival_clock;
 pub mod attendance;
 mod budget;
 pub mod clock;
+pub mod delivery;
 pub mod directory;
 mod election;
 mod flaws;

@@ -1,213 +1,112 @@
-//! Monitor that detects when multicast no longer reaches this node.
+//! Monitor of a node's multicast reception and of its network interface.
 //!
-//! Multicast dies without an error: a switch forgets who listens, an access point drops what is for everybody, a firewall lets one
-//! port pass. So what is heard is held against what should be. A leader's frames come 50 times a second and its heartbeats ten
-//! times: a second without either is no bad luck. Then the leader (and the heirs, if it does not answer) is asked by unicast. If
-//! somebody answers, the station lives and this node is *deaf*: it joins the groups again, says what to look at, asks on, and lets
-//! others take over. If nobody does, the leader is gone or this node is cut off: that is not deafness, and the rules for a silent
-//! leader are right.
+//! Multicast fails without an error: a switch forgets a member, or an access point drops or delays what is meant for everybody. The monitor
+//! compares what arrives with what should, and says when the node needs [unicast delivery](super::delivery). It does not look for the
+//! cause, which is the job of `lanradio doctor`.
 //!
-//! Run loop: [`MulticastHealth::handle`] for all that was read, [`MulticastHealth::set_expected`] and [`MulticastHealth::set_link`], then
-//! [`MulticastHealth::handle_timeout`], then every [`MulticastHealth::poll_output`].
+//! * `reception`: the verdict
+//! * `membership`: rejoining the groups
+//! * `link`: the state of the interface
 
-mod calling;
 mod interface;
-mod judging;
 mod link;
-mod remedies;
-mod silence;
+mod membership;
+mod reception;
 #[cfg(test)]
 mod tests;
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::random::Random;
-use calling::Calling;
-pub use interface::{Expected, Heard, Link, OutageKind, Output, Told};
-use judging::Finding;
+pub use interface::{Expected, Heard, Link, Output, Told};
 use lanradio_wire::time::Instant;
 use link::Cable;
 pub use link::TELL_AFTER;
-pub use remedies::{ALONE_AFTER, ASK_EVERY};
-use silence::Silence;
+use membership::Membership;
+use reception::Reception;
 
-/// What should come many times a second and has not come for this long does not come any more: 50 frames, or ten heartbeats.
-pub const QUIET: Duration = Duration::from_secs(1);
-/// Frames that came within this time still come. Longer than most bursts of loss on Wi-Fi.
-const FRAMES_FRESH: Duration = Duration::from_millis(200);
-/// Heartbeats that came within this time still come: five of them.
-const BEATS_FRESH: Duration = Duration::from_millis(500);
-/// For how long all must be heard again for a node to be no longer deaf; twice as long each time it was deaf again soon after.
-const HEALED_AFTER: Duration = Duration::from_millis(500);
-/// The longest that this gets.
-const HEALED_AT_MOST: Duration = Duration::from_secs(30);
-/// Whoever was not deaf for this long heals as fast as the first time.
-const WELL_FOR: Duration = Duration::from_secs(60);
-/// For how long frames are fetched after all is heard again: longer than the longest buffer.
-const FETCH_ON: Duration = Duration::from_secs(10);
-/// Who was not asked for this long stood still: run loops come by at least once a second.
+/// Run loops wake at least once a second, so a longer pause means that the node has stalled or slept.
 const AWAY: Duration = Duration::from_millis(1_500);
-
-/// Whoever is there is heard this often: each node says hello once a second, in a large station more seldom.
+/// Other nodes count as present for this long after one was heard.
 const PRESENT: Duration = Duration::from_secs(5);
+/// How often a waiting node asks which station is on air, in milliseconds.
+const SEEK_MS: RangeInclusive<u64> = 30_000..=60_000;
 
-/// How it stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
-    /// What is expected is heard, as far as is known.
-    Well,
-    /// Nothing is heard: does the station live?
-    Asking { since: Instant },
-    /// Nobody has answered.
-    Alone,
-    /// The station lives, and this does not get through.
-    Deaf {
-        outage_kind: OutageKind,
-        /// Since when all of it is heard again.
-        heard_since: Option<Instant>,
-    },
-}
-
-/// Watches over what one node hears.
+/// See the module.
 #[derive(Debug)]
 pub struct MulticastHealth {
     random: Random,
     latest: Instant,
     expected: Expected,
-    media: Silence,
-    beats: Silence,
-    /// Whatever others say to all on the control port, heartbeats too.
-    control: Silence,
-    /// What was said to this node alone: when the leader answered, and all else.
-    answered_at: Option<Instant>,
-    words: Silence,
-    calling: Calling,
+    reception: Reception,
+    membership: Membership,
     cable: Cable,
-    state: State,
-    /// What people were told that does not get through, and since when.
-    told: Option<(OutageKind, Instant)>,
-    /// When the groups are joined again, and how long after that the next time.
-    rejoin: Option<(Instant, Duration)>,
-    /// When it was last asked, and how often since the last sign of life.
-    asked_at: Option<Instant>,
-    asked_in_vain: u32,
-    /// How much later than it is due the next question is asked.
-    spread: Duration,
-    /// When it is asked next who is on air.
+    /// The start of the outage that has been reported.
+    reported: Option<Instant>,
+    /// When any other node was last heard, by either way.
+    others_heard_at: Option<Instant>,
     seek_at: Instant,
-    healed_after: Duration,
-    healed_at: Option<Instant>,
-    /// Frames are fetched until then, though all is heard.
-    fetch_until: Option<Instant>,
-    /// How often the membership is renewed, if not as often as is good.
-    renewal: Option<Duration>,
-    renew_at: Instant,
-    /// When it is looked for a moment to do that.
-    look_at: Instant,
-    attended_at: Option<Instant>,
+    ticked_at: Instant,
     outputs: VecDeque<Output>,
 }
 
 impl MulticastHealth {
-    /// Nothing is expected yet. `seed` is for random waits; `is_down`: the interface is switched off, and people know it.
+    /// `is_down` says that the interface is switched off, and that the user knows.
     pub fn new(now: Instant, seed: u64, is_down: bool) -> MulticastHealth {
         let mut random = Random::new(seed);
-        let renew_at = now + random.wait_ms(remedies::RENEW_MS);
         MulticastHealth {
+            membership: Membership::new(random.bits(), now),
             random,
             latest: now,
             expected: Expected::default(),
-            media: Silence::since(now, FRAMES_FRESH),
-            beats: Silence::since(now, BEATS_FRESH),
-            control: Silence::since(now, QUIET),
-            answered_at: None,
-            words: Silence::since(now, BEATS_FRESH),
-            calling: Calling::default(),
+            reception: Reception::default(),
             cable: Cable::new(now, is_down),
-            state: State::Well,
-            told: None,
-            rejoin: None,
-            asked_at: None,
-            asked_in_vain: 0,
-            spread: Duration::ZERO,
+            reported: None,
+            others_heard_at: None,
             seek_at: now,
-            healed_after: HEALED_AFTER,
-            healed_at: None,
-            fetch_until: None,
-            renewal: None,
-            renew_at,
-            look_at: renew_at,
-            attended_at: None,
+            ticked_at: now,
             outputs: VecDeque::new(),
         }
     }
 
-    /// The membership is to be renewed this often, for a test.
+    /// Renews the membership this often, for a test.
     pub fn set_renewal(&mut self, every: Duration) {
-        self.renewal = Some(every);
-        self.put_off_renewal();
+        self.membership.set_renewal(every, self.latest);
     }
 
-    /// Something was heard, at this time, from somebody else. What the node does not believe, and what is of other stations, is
-    /// not for it.
-    pub fn handle(&mut self, heard: Heard, at: Instant) {
-        match heard {
-            Heard::Media => self.media.end(at),
-            Heard::Beat => self.beats.end(at),
-            Heard::Hello => {}
-            Heard::Answer => self.answered_at = self.answered_at.max(Some(at)),
-            Heard::Word => self.words.end(at),
-            Heard::Greeting => self.count_answer(),
-        }
-        if matches!(heard, Heard::Beat | Heard::Hello) {
-            self.control.end(at);
-        }
-        if matches!(heard, Heard::Beat | Heard::Answer) {
-            self.asked_in_vain = 0;
-        }
+    /// Something arrived from the followed leader at this time.
+    pub fn handle_heard(&mut self, heard: Heard, at: Instant) {
+        self.reception.handle_heard(heard, at);
+        self.handle_other_node(at);
     }
 
-    /// What should be heard from now on.
-    pub fn set_expected(&mut self, expected: Expected, now: Instant) {
-        let before = std::mem::replace(&mut self.expected, expected);
-        let is_another = before.station != expected.station;
-        if is_another {
-            self.answered_at = None;
-        }
-        if expected.seeks && !before.seeks {
-            self.put_off_seeking(now);
-        }
-        if is_another || expected.media && !before.media {
-            self.media.begin(now);
-        }
-        if is_another || expected.beats && !before.beats {
-            self.beats.begin(now);
-        }
-        if is_another || expected.hellos.is_some() && before.hellos.is_none() {
-            self.control.begin(now);
-            self.words = Silence::since(now, BEATS_FRESH);
-        }
+    /// A message of any other node arrived at this time.
+    pub fn handle_other_node(&mut self, at: Instant) {
+        self.others_heard_at = self.others_heard_at.max(Some(at));
     }
 
-    /// The interface is like this now.
+    /// This node is covering. The leader's frames may only be late.
+    pub fn handle_covering(&mut self, now: Instant) {
+        self.reception.start_trial(now);
+    }
+
+    /// The player had to conceal a frame.
+    pub fn handle_gap(&mut self, now: Instant) {
+        self.reception.handle_gap(now);
+    }
+
+    /// Sets the state of the interface.
     pub fn set_link(&mut self, link: Link, now: Instant) {
         self.latest = self.latest.max(now);
-        if !self.cable.set(link, self.latest, &mut self.outputs) {
-            return;
-        }
-        // Whatever was found before is found anew.
-        (self.state, self.told, self.rejoin) = (State::Well, None, None);
-        self.begin_anew();
-        if link == Link::There {
-            // The switch at the other end may be another one, or has forgotten.
-            self.join_again();
-            self.ask();
+        if self.cable.set(link, self.latest, &mut self.outputs) {
+            self.reconnect();
         }
     }
 
-    /// The groups were joined on an interface that was made anew, or this node sends from another address: its own now and before.
+    /// The groups were joined on a recreated interface, or this node's address has changed. `address` is the new one and the old one.
     pub fn handle_moved(
         &mut self,
         is_remade: bool,
@@ -217,38 +116,51 @@ impl MulticastHealth {
         self.latest = self.latest.max(now);
         let remade = (is_remade && !self.cable.is_told()).then_some(Told::Remade);
         let address = address.map(|(now, before)| Told::Address { now, before });
-        let told = remade.into_iter().chain(address);
-        self.outputs.extend(told.map(Output::Tell));
-        self.begin_anew();
-        self.put_off_renewal();
+        self.outputs
+            .extend(remade.into_iter().chain(address).map(Output::Tell));
+        self.reception.restart();
+        self.membership.handle_joined(self.latest);
     }
 
-    /// This node is on another network: what was heard and missed on the one before says nothing of it.
+    /// This node is on another network, about which the old one says nothing.
     pub fn handle_network(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
         self.cable = Cable::new(self.latest, false);
-        (self.state, self.told, self.rejoin) = (State::Well, None, None);
-        self.begin_anew();
-        self.put_off_renewal();
-        self.ask();
+        (self.reception, self.reported) = (Reception::default(), None);
+        self.membership.handle_joined(self.latest);
+        self.seek_at = self.latest;
     }
 
-    /// Does what is due. Call it after all sockets were read.
-    pub fn handle_timeout(&mut self, now: Instant) {
+    /// Does what is due, given what is `expected` from now on. Call it after all sockets have been read.
+    pub fn handle_timeout(&mut self, expected: Expected, now: Instant) {
         self.latest = self.latest.max(now);
-        self.notice_absence();
-        self.cable.handle_timeout(self.latest, &mut self.outputs);
-        if self.cable.is_there() {
-            self.go_on_calling();
-            self.judge();
-            self.go_on_asking();
-            self.go_on_joining();
-            self.go_on_seeking();
+        let now = self.latest;
+        let before = std::mem::replace(&mut self.expected, expected);
+        if before.heartbeats != expected.heartbeats {
+            self.reception.restart();
         }
-        if self.is_deaf() {
-            self.fetch_until = Some(self.latest + FETCH_ON);
+        if expected.seeks && !before.seeks {
+            self.seek_at = now + self.random.wait_ms(SEEK_MS);
         }
-        self.keep_membership();
+        // The switches may have forgotten a node that was away, unless packets have been waiting in its sockets.
+        let was_away = now.since(std::mem::replace(&mut self.ticked_at, now)) > AWAY;
+        if was_away && self.others_heard_at.is_none_or(|at| now.since(at) > AWAY) {
+            self.reconnect();
+        }
+        self.cable.handle_timeout(now, &mut self.outputs);
+        if !self.cable.is_there() {
+            return;
+        }
+        self.reception.set_expected(expected, now);
+        self.reception.handle_timeout(now);
+        self.report_outage();
+        let (is_silent, last_frame_at) = (self.is_silent(), self.reception.last_frame_at());
+        self.membership
+            .handle_timeout(is_silent, last_frame_at, now, &mut self.outputs);
+        if expected.seeks && now >= self.seek_at {
+            self.seek_at = now + self.random.wait_ms(SEEK_MS);
+            self.outputs.push_back(Output::Seek);
+        }
     }
 
     /// The next thing to do, in order.
@@ -256,195 +168,63 @@ impl MulticastHealth {
         self.outputs.pop_front()
     }
 
-    /// When to come back, if nothing is heard before.
+    /// When to call [`MulticastHealth::handle_timeout`] next, if nothing arrives before.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        let renewal = Some(self.look_at);
-        let cable = self.cable.poll_timeout();
-        let mut next = cable.into_iter().chain(renewal).min();
-        if self.cable.is_there() {
-            let joins = self.rejoin.map(|(at, _)| at);
-            let seeks = self.expected.seeks.then_some(self.seek_at);
-            let more = [self.judge_at(), self.ask_at(), self.call_at(), joins, seeks];
-            next = next.into_iter().chain(more.into_iter().flatten()).min();
+        if !self.cable.is_there() {
+            return self.cable.poll_timeout();
         }
-        next
+        let deadlines = [
+            self.reception.silent_at().filter(|at| *at > self.latest),
+            self.expected.seeks.then_some(self.seek_at),
+            Some(self.membership.poll_timeout()),
+        ];
+        deadlines.into_iter().flatten().min()
     }
 
-    /// Whether other nodes are heard here, of whatever station.
+    /// Whether other nodes are heard here, of any station.
     pub fn hears_others(&self, now: Instant) -> bool {
-        let all = [&self.media, &self.beats, &self.control, &self.words];
-        all.into_iter().any(|one| one.was_heard(now, PRESENT))
+        self.others_heard_at.is_some_and(|at| now < at + PRESENT)
     }
 
-    /// Whether the station's frames do not reach this node, though the station lives.
-    pub fn is_deaf(&self) -> bool {
-        let State::Deaf { outage_kind, .. } = self.state else {
-            return false;
-        };
-        matches!(outage_kind, OutageKind::Media | OutageKind::Group)
+    /// Whether this node should subscribe, because of an outage or to find out whether there is one.
+    pub fn wants_unicast(&self) -> bool {
+        self.reception.wants_unicast(self.latest)
     }
 
-    /// Whether frames should be fetched by other ways: this node is deaf, or was until a moment ago.
-    pub fn fetches(&self) -> bool {
-        let lately = self.fetch_until.is_some_and(|until| self.latest < until);
-        self.is_deaf() || lately
+    /// Whether multicast is known to be missing, lossy or late.
+    pub fn has_outage(&self) -> bool {
+        self.reception.outage_since().is_some()
     }
 
-    /// This node stood still, and heard nothing meanwhile: that says nothing, and whoever forwards its packets may have forgotten
-    /// it.
-    fn notice_absence(&mut self) {
-        let now = self.latest;
-        let before = self.attended_at.replace(now);
-        if before.is_none_or(|at| now.since(at) <= AWAY) {
-            return;
-        }
-        let came = [&self.media, &self.beats, &self.control];
-        if came.into_iter().any(|one| one.was_heard(now, QUIET)) {
-            return; // what was sent meanwhile has waited in the sockets
-        }
-        self.begin_anew();
+    /// Whether frames or heartbeats are overdue on the group.
+    pub fn is_silent(&self) -> bool {
+        self.reception.is_silent(self.latest)
+    }
+
+    /// Whether the leader is alive although its stream does not arrive on the group.
+    pub fn lacks_stream(&self) -> bool {
+        self.reception.lacks_stream(self.latest)
+    }
+
+    /// The interface has gone or come, or this node was away.
+    fn reconnect(&mut self) {
+        self.reception.restart();
         if self.cable.is_there() {
-            self.join_again();
-            self.ask();
+            self.outputs.push_back(Output::Rejoin);
+            self.membership.handle_joined(self.latest);
+            self.seek_at = self.latest;
         }
     }
 
-    fn begin_anew(&mut self) {
-        let now = self.latest;
-        for silence in [
-            &mut self.media,
-            &mut self.beats,
-            &mut self.control,
-            &mut self.words,
-        ] {
-            silence.begin(now);
-        }
-        if !matches!(self.state, State::Deaf { .. }) {
-            (self.state, self.rejoin) = (State::Well, None);
-        }
-    }
-
-    /// Holds what is heard against what should be.
-    fn judge(&mut self) {
-        let finding = self.find();
-        match self.state {
-            State::Well => match finding {
-                Finding::Heard | Finding::Unclear => {}
-                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
-                Finding::Nothing => self.become_asking(),
+    fn report_outage(&mut self) {
+        let since = self.reception.outage_since();
+        let told = match (std::mem::replace(&mut self.reported, since), since) {
+            (None, Some(_)) => Told::Outage,
+            (Some(since), None) => Told::Again {
+                after: self.latest.since(since),
             },
-            State::Asking { since } => match finding {
-                Finding::Heard => self.become_well(),
-                Finding::Unclear => {}
-                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
-                Finding::Nothing if self.latest >= since + self.alone_after() => {
-                    self.become_alone()
-                }
-                Finding::Nothing => {}
-            },
-            State::Alone => match finding {
-                Finding::Heard => self.become_well(),
-                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
-                Finding::Unclear | Finding::Nothing => {}
-            },
-            State::Deaf { outage_kind, .. } => match finding {
-                Finding::Heard | Finding::Unclear => self.heal(outage_kind),
-                Finding::Deaf(outage_kind) => self.become_deaf(outage_kind),
-                Finding::Nothing => self.become_alone(),
-            },
-        }
-    }
-
-    /// It was deaf, and is not found to be so now.
-    fn heal(&mut self, outage_kind: OutageKind) {
-        let now = self.latest;
-        let Expected {
-            media,
-            beats,
-            hellos,
-            ..
-        } = self.expected;
-        // It does not lead any more: what was sent to all is still that.
-        let outage_kind = match outage_kind {
-            OutageKind::Hellos if beats => OutageKind::Group,
-            outage_kind => outage_kind,
+            _ => return,
         };
-        let is_expected = match outage_kind {
-            OutageKind::Media => media,
-            OutageKind::Control => media && beats,
-            OutageKind::Group => beats,
-            OutageKind::Hellos => hellos.is_some(),
-        };
-        if !is_expected {
-            // Nothing shows whether it would be heard.
-            self.told = None;
-            return self.become_well();
-        }
-        let State::Deaf {
-            outage_kind: found,
-            heard_since,
-        } = &mut self.state
-        else {
-            return;
-        };
-        *found = outage_kind;
-        let all_comes = (!media || self.media.comes(now))
-            && (!beats || self.beats.comes(now))
-            && hellos.is_none_or(|every| self.control.was_heard(now, every));
-        if !all_comes {
-            *heard_since = None;
-        } else if now >= *heard_since.get_or_insert(now) + self.healed_after {
-            self.become_well();
-        }
-    }
-
-    fn become_well(&mut self) {
-        let now = self.latest;
-        if let Some((_, since)) = self.told.take() {
-            let after = now.since(since);
-            self.outputs.push_back(Output::Tell(Told::Again { after }));
-            self.healed_at = Some(now);
-        }
-        (self.state, self.rejoin) = (State::Well, None);
-    }
-
-    fn become_asking(&mut self) {
-        self.state = State::Asking { since: self.latest };
-        self.draw_spread();
-    }
-
-    fn become_alone(&mut self) {
-        self.state = State::Alone;
-        if self.rejoin.is_none() {
-            self.begin_joining();
-        }
-    }
-
-    fn become_deaf(&mut self, outage_kind: OutageKind) {
-        let now = self.latest;
-        self.state = State::Deaf {
-            outage_kind,
-            heard_since: None,
-        };
-        if self.rejoin.is_none() {
-            self.begin_joining();
-        }
-        match self.told.replace((outage_kind, now)) {
-            Some((told, since)) => {
-                self.told = Some((outage_kind, since));
-                if told == outage_kind {
-                    return;
-                }
-            }
-            None => {
-                let again = self.healed_at.is_some_and(|at| now.since(at) < WELL_FOR);
-                self.healed_after = match again {
-                    true => (self.healed_after * 2).min(HEALED_AT_MOST),
-                    false => HEALED_AFTER,
-                };
-            }
-        }
-        self.outputs
-            .push_back(Output::Tell(Told::Deaf(outage_kind)));
+        self.outputs.push_back(Output::Tell(told));
     }
 }

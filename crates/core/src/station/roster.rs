@@ -1,7 +1,7 @@
 //! The roster of known nodes, and the choice of heirs.
 //!
 //! Every node says hello now and then, an heir confirms each heartbeat. From that everybody knows the others, and a leader
-//! orders its heirs: those that hold the next seconds first, then those that hold everything, then by priority and age.
+//! orders its heirs: those that hold the next seconds first, then those that hold everything, then by priority, delivery and age.
 //! A wrong order costs duplicates, never safety.
 //!
 //! A node may say that it could take over, and not hear its leader. So those that have confirmed a heartbeat come first, and who does
@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use super::delivery::Delivery;
 use lanradio_wire::control::{Heartbeat, Held, Hello};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
 use lanradio_wire::report::Report;
@@ -409,21 +410,25 @@ impl Roster {
         let mut able: Vec<(NodeId, bool, TakeoverReadiness)> = (self.peers.iter().filter(may))
             .map(|(id, peer)| (*id, peer.proven, peer.standing))
             .collect();
-        let rank = |standing: &TakeoverReadiness| {
-            let TakeoverReadiness {
-                complete,
-                priority,
-                age_s,
-                ..
-            } = *standing;
-            (complete, priority, age_s)
+        // A node whose multicast fails may not reach the released nodes either, which cannot subscribe.
+        let rank = |id: &NodeId, standing: &TakeoverReadiness| {
+            let has_multicast = Delivery::of(*id, standing) != Some(Delivery::Unicast);
+            (
+                standing.complete,
+                standing.priority,
+                has_multicast,
+                standing.age_s,
+            )
         };
         able.sort_unstable_by_key(|(id, _, standing)| {
-            (Reverse((standing.eligible, rank(standing))), *id)
+            (Reverse((standing.eligible, rank(id, standing))), *id)
         });
         able.truncate(MAX_HEIRS);
         able.sort_by_key(|(id, proven, standing)| {
-            (Reverse((standing.eligible, *proven, rank(standing))), *id)
+            (
+                Reverse((standing.eligible, *proven, rank(id, standing))),
+                *id,
+            )
         });
         able.into_iter().map(|(id, ..)| id).collect()
     }

@@ -264,6 +264,7 @@ fn two_plans_of_one_version(world: &mut World) {
 /// The source stops for a moment; what comes then is too late for the run that was on air, and an heir that has not heard of
 /// its end holds it.
 fn a_late_source(world: &mut World, (stall_us, then_us): (u64, u64), deaf_us: u64) {
+    world.starts_released = true; // or the heir would subscribe
     world.add_sender(&Feed {
         stall: Some((300, stall_us, then_us)),
         ..Feed::of(&[900])

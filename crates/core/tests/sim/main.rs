@@ -8,6 +8,7 @@
 //! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
 //! * `scenarios`: named runs; `agreement`: those with a quorum
 //! * `repair`: what the network drops, and what of it is heard: a table
+//! * `networks`: multicast that is missing, lossy, bursty or one-way
 //! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
@@ -30,6 +31,7 @@ mod interruptions;
 mod keyed;
 mod lists;
 mod model;
+mod networks;
 mod next_station;
 mod repair;
 mod reporting;

@@ -11,6 +11,7 @@ use crate::scale::{chosen_seed, number_in, size};
 use crate::simulator::checks::wraps;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::config;
+use crate::simulator::multicast::Multicast;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -37,6 +38,34 @@ const COVERAGE: [&str; 12] = [
 pub(crate) fn run(seed: u64) -> World {
     let mut world = World::new(seed);
     prepare(&mut world);
+    world.run_to_the_end(25 * SECOND);
+    world
+}
+
+/// One random run in which each host has multicast of some quality, which changes now and then.
+fn run_with_bad_multicast(seed: u64) -> World {
+    let mut world = World::new(seed);
+    world.quorum = world.pick(&[1, 1, 1, 3]);
+    prepare(&mut world);
+    let kinds = [
+        Multicast::Good,
+        Multicast::Missing,
+        Multicast::Missing,
+        Multicast::Lossy(400),
+        Multicast::Bursty(102_400),
+        Multicast::Bursty(307_200),
+        Multicast::ReceiveOnly,
+    ];
+    let hosts = world.hosts.len();
+    for host in 0..hosts {
+        let kind = world.pick(&kinds);
+        world.multicast.insert(host, kind);
+    }
+    for _ in 0..world.random(4) {
+        let fault = Fault::Multicast(world.random(hosts as u64) as usize, world.pick(&kinds));
+        let after = world.random(12 * SECOND);
+        world.fault_in(after, fault);
+    }
     world.run_to_the_end(25 * SECOND);
     world
 }
@@ -194,6 +223,19 @@ fn no_invariant_breaks_in_any_random_run() {
 fn no_invariant_breaks_in_any_random_run_with_a_quorum() {
     let coverage = ["covers", "claims", "hand-overs", "heals", "leases lost"];
     no_invariant_breaks(size(50, SOAK_SEEDS / 4), run_with_quorum, &coverage);
+}
+
+#[test]
+fn no_invariant_breaks_in_any_random_run_with_bad_multicast() {
+    let coverage = [
+        "multicast outages",
+        "unicast frames",
+        "covers",
+        "claims",
+        "merges",
+        "hand-overs",
+    ];
+    no_invariant_breaks(size(100, SOAK_SEEDS), run_with_bad_multicast, &coverage);
 }
 
 /// Runs beyond those, in each of which something broke once.

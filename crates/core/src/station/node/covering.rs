@@ -26,7 +26,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
 /// Heirs that cover; those after them only claim.
-const COVERERS: usize = 3;
+pub(super) const COVERERS: usize = 3;
 /// How much later than on the leader's grid a frame has to be before it is missing.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
 
@@ -70,7 +70,7 @@ impl Node {
         let Role::Following(following) = &self.role else {
             return None;
         };
-        if !self.config.standby || self.deaf {
+        if !self.config.standby || self.is_polling {
             return None;
         }
         match &following.cover_state {

@@ -31,7 +31,7 @@ impl Node {
 
     /// Stands for election if the leader has been silent for long enough. Returns the next deadline.
     pub(super) fn tick_election(&mut self, frames: &dyn Frames) -> Option<Instant> {
-        if !self.config.standby || self.deaf || self.relieved.is_some() {
+        if !self.config.standby || self.is_polling || self.relieved.is_some() {
             return None;
         }
         let (mut view, now) = (self.election_view(), self.latest);
@@ -117,8 +117,7 @@ impl Node {
 
     /// A lone survivor needs no term until a command or a new node arrives. This gives it one.
     pub(super) fn lead_if_alone(&mut self) {
-        let is_alone = matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)));
-        if is_alone && !self.is_listening() {
+        if self.is_solo() && !self.is_listening() {
             self.lead_alone();
         }
     }

@@ -59,8 +59,6 @@ pub(super) struct Follower {
     pub(super) told_too_few: bool,
     pub(super) rival: Option<Rival>,
     pub(super) told_stale_at: Option<Instant>,
-    /// When a call of the leader was last answered.
-    pub(super) called_at: Option<Instant>,
     pub(super) cover_state: CoverState,
     pub(super) election: Election,
     /// The edition of the plan in the leader's last heartbeat.
@@ -93,7 +91,6 @@ impl Follower {
             buffer: Duration::from_millis(500),
             rival: None,
             told_stale_at: None,
-            called_at: None,
             cover_state: CoverState::Listening,
             election: Election::default(),
             edition: 0,

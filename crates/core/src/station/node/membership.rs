@@ -30,6 +30,13 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 const ASK_AT_LEAST: Duration = Duration::from_secs(60);
 
 impl Node {
+    /// The node API has moved to another port, which the other nodes must learn at once.
+    pub fn set_http_port(&mut self, port: u16) {
+        self.config.http_port = port;
+        (self.session.assessed_at, self.timers.is_due) = (None, true);
+        self.timers.hello_at = self.latest;
+    }
+
     /// Says that this node is here.
     pub(super) fn say_hello(&mut self) {
         let (founding, station) = match &self.role {
@@ -65,7 +72,7 @@ impl Node {
             self.answer(from, hello.node);
             self.answer_for_idle_leader(from, hello);
             self.handle_founder_hello(hello);
-        } else if hello.station == Some(self.config.station) && !self.answer_call(from, hello) {
+        } else if hello.station == Some(self.config.station) && !hello.is_call() {
             match self.session.roster.handle_hello(hello, from, self.latest) {
                 // Who is new must be able to take over soon, and a standing that has changed matters at once if there are few.
                 Heard::New if matches!(self.role, Role::Leading(_)) => {
@@ -212,8 +219,8 @@ impl Node {
         }
         self.assess(frames);
         if self.latest >= self.timers.hello_at {
-            // A deaf node hears nobody's hellos: that says nothing, and the heirs are asked who leads.
-            if !self.deaf {
+            // A polling node hears no hellos, and needs the heirs' addresses to find the next leader.
+            if !self.is_polling {
                 self.session.roster.forget(self.latest);
             }
             self.timers.hello_at = self.latest + self.session.roster.hello_every();
@@ -259,15 +266,16 @@ impl Node {
             (None, false)
         };
         self.session.held_to = held_to;
+        let age_s = u32::try_from(self.latest.since(self.born).as_secs()).unwrap_or(u32::MAX);
         self.session.standing = TakeoverReadiness {
             standby: self.config.standby,
             eligible: self.config.standby
-                && !self.deaf
+                && !self.is_polling
                 && self.session.clock.is_learned(self.latest)
                 && self.holds_next(next, frames),
             complete: holds_all,
             priority: self.config.priority,
-            age_s: u32::try_from(self.latest.since(self.born).as_secs()).unwrap_or(u32::MAX),
+            age_s: self.delivery.mark(self.config.node, age_s),
             http_port: self.config.http_port,
         };
         let news = (before.eligible, before.complete)

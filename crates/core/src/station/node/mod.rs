@@ -15,12 +15,13 @@
 //! * `founding`, `following`, `succession`, `membership`: finding a station, following its leader, and knowing the others
 //! * `transmit`, `heartbeat`, `payloads`, `live`: what a leader sends; `covering`: what a standby sends in its place
 //! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`: one leader at a time
-//! * `multicast_outage`: behaviour without multicast; `commands`: delivery of users' commands
+//! * `delivery`: behaviour without multicast; `commands`: delivery of users' commands
 //! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the connections
 
 mod clock_sync;
 mod commands;
 mod covering;
+mod delivery;
 mod departing;
 mod election;
 mod follower;
@@ -33,7 +34,6 @@ mod leader;
 mod leader_lease;
 mod live;
 mod membership;
-mod multicast_outage;
 mod payloads;
 mod planning;
 mod plausibility;
@@ -58,6 +58,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::delivery::Delivery;
 use super::election::{BackOff, Voter};
 use super::flaws::{self, Flaws};
 use super::plan::OnAir;
@@ -124,8 +125,9 @@ pub struct Node {
     room: Room,
     /// It leaves as soon as what it came to send is safe, or its programme is over; it may be elected in between.
     departs: bool,
-    /// The station's frames do not reach it. This is true of the computer, whoever leads.
-    deaf: bool,
+    delivery: Delivery,
+    /// The stream reaches it neither by multicast nor by subscription.
+    is_polling: bool,
     /// It copies what it plays soon, though it is no standby.
     fetches: bool,
     /// Somebody looks at the queue here.
@@ -178,7 +180,8 @@ impl Node {
             stays: false,
             room: Room::new(config.node),
             departs: false,
-            deaf: false,
+            delivery: Delivery::default(),
+            is_polling: false,
             fetches: false,
             watched: false,
             flaws: Flaws::default(),

@@ -162,7 +162,7 @@ impl Node {
     /// Its place among those that take something over: 0 is the leader's. None if it is no standby, or knows no station.
     pub fn standby_rank(&self) -> Option<usize> {
         self.followed_term()
-            .filter(|_| self.config.standby && !self.deaf)?;
+            .filter(|_| self.config.standby && !self.is_polling)?;
         Some(if self.term().is_some() {
             0
         } else {

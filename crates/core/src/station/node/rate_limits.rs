@@ -4,7 +4,7 @@ use crate::station::budget::Budget;
 
 /// Answers to hellos in any one second: the bound on what others can make this node send.
 pub const MAX_ANSWERS_PER_SECOND: usize = 20;
-/// The same to nodes that are known: those that are deaf ask again and again, all together so often.
+/// The same to nodes that are known: released nodes without multicast poll, all together 200 times a second.
 pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
 /// Answers to candidates in any one second: each asks three times by two ways, eight of them at most every 60 ms.
 pub const MAX_REPLIES_PER_SECOND: usize = 800;

@@ -42,6 +42,18 @@ impl Node {
         (self.session.repair).handle_repair((from, index), group, view, self.latest)
     }
 
+    /// A subscriber requests frames. The first `granted` of them are within its own budget.
+    pub fn handle_subscriber_nack(&mut self, from: SocketAddr, nack: Nack, granted: usize) {
+        if nack.station != self.config.station {
+            return self.count_rejected("other_station");
+        }
+        self.session
+            .repair
+            .handle_granted(from, nack.frames().take(granted));
+        (granted..nack.frames().count()).for_each(|_| self.count_rejected("repair_budget"));
+        self.timers.is_due = true;
+    }
+
     pub(super) fn handle_nack(&mut self, from: SocketAddr, nack: Nack) {
         if nack.node == self.config.node {
             return;

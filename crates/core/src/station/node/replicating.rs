@@ -21,6 +21,11 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{PlanDigest, TrackId};
 
 impl Node {
+    /// Says whether somebody is looking at the queue here. A node that is not a standby needs the queue only then.
+    pub fn set_watched(&mut self, watched: bool) {
+        self.timers.is_due |= std::mem::replace(&mut self.watched, watched) != watched;
+    }
+
     /// The response to another node's request for a plan; none if this node holds a different one.
     pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
         self.latest = self.latest.max(now);

@@ -4,12 +4,13 @@
 //! silent, so repair continues during an election. Every holder answers with the same packet, and only for frames that have been on air.
 //! Nobody repairs a frame beyond the cover horizon, since the leader may have changed it.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::time::Duration;
 
 use super::nack_scheduler::{NackScheduler, REORDER_WAIT};
-use super::retransmission_budget::{Requester, Retransmitter};
+use super::retransmission_budget::{Answer, Requester, Retransmitter};
 use crate::playout::player::PREROLL;
 use crate::playout::store::Missing;
 use crate::station::flaws::{Flaw, Flaws};
@@ -34,6 +35,8 @@ const ASKED_LAST: Duration = SILENT_AFTER;
 pub(in crate::station) struct Repair {
     requests: NackScheduler,
     answers: Retransmitter,
+    /// The requests of subscribers, which are answered directly and outside the shared budget.
+    granted: BTreeSet<(FrameIndex, SocketAddr)>,
     ended: Option<Ended>,
 }
 
@@ -162,6 +165,15 @@ impl Repair {
         (self.answers).handle_nack(requester, nack.frames(), &repairable, now);
     }
 
+    /// Queues a request that a subscriber's own budget has paid for.
+    pub(in crate::station) fn handle_granted(
+        &mut self,
+        from: SocketAddr,
+        frames: impl Iterator<Item = FrameIndex>,
+    ) {
+        self.granted.extend(frames.map(|index| (index, from)));
+    }
+
     /// The station has ended. Repair continues with the current holders until its last frame is played at `played_at`.
     pub(in crate::station) fn handle_end(
         &mut self,
@@ -195,7 +207,14 @@ impl Repair {
         };
         let repairable = self.repairable(view);
         let can_answer = |index| repairable.contains(&index) && holds(index);
-        for answer in self.answers.answers(can_answer, now) {
+        let granted = std::mem::take(&mut self.granted).into_iter();
+        let granted = granted
+            .filter(|(index, _)| can_answer(*index))
+            .map(|(index, to)| Answer {
+                index,
+                to: Some(to),
+            });
+        for answer in granted.chain(self.answers.answers(can_answer, now)) {
             actions.extend(packet(answer.index).map(|packet| Action::Answer(answer.to, packet)));
         }
         actions

@@ -80,6 +80,7 @@ fn kind(message: &Message) -> &'static str {
         Message::Command(_) | Message::Done(_) | Message::Hush(_) => "commands",
         Message::SetVolume(_) | Message::Loudness(_) => "volumes",
         Message::Held(_) => "held tracks",
+        Message::Subscribe(_) | Message::Subscription(_) | Message::Forwarded(_) => "subscriptions",
         _ => "others",
     }
 }
@@ -188,19 +189,7 @@ impl World {
     pub(crate) fn delivered(&mut self, number: usize, packet: &Packet) {
         let now = self.now_us;
         match packet.channel {
-            Channel::Media => {
-                let media = MediaPacket::parse(&packet.bytes).expect("our own packet");
-                let index = Numbering::of(media.station).index(media.element.index_high, media.seq);
-                let flags = media.element.flags;
-                let host = &mut self.hosts[number];
-                if host.engine.node.config().station == media.station
-                    && !flags.has(Flags::SOLO)
-                    && !flags.has(Flags::COVER)
-                {
-                    host.watch.hear_leader(media.element.term, index, now);
-                    self.heard_term(number, media.element.term);
-                }
-            }
+            Channel::Media => self.delivered_media(number, &packet.bytes),
             Channel::Rtcp | Channel::Directory => {}
             Channel::Control | Channel::Unicast => {
                 match Message::parse(&packet.bytes).expect("our own message") {
@@ -221,10 +210,22 @@ impl World {
                             must.push((ask.attempt, number));
                         }
                     }
+                    Message::Frame(frame) => self.delivered_media(number, &frame.packet),
                     Message::Reply(reply) => self.replied(number, &reply),
                     _ => {}
                 }
             }
+        }
+    }
+
+    fn delivered_media(&mut self, number: usize, bytes: &[u8]) {
+        let media = MediaPacket::parse(bytes).expect("our own packet");
+        let index = Numbering::of(media.station).index(media.element.index_high, media.seq);
+        let host = &mut self.hosts[number];
+        if host.engine.node.config().station == media.station && !media.element.flags.stands_in() {
+            host.watch
+                .hear_leader(media.element.term, index, self.now_us);
+            self.heard_term(number, media.element.term);
         }
     }
 

@@ -4,6 +4,7 @@ use lanradio_wire::FrameIndex;
 use lanradio_wire::control::State;
 
 use crate::simulator::host::{Host, config};
+use crate::simulator::multicast::Multicast;
 use crate::simulator::world::{Feed, World};
 
 /// What happens to a machine or a wire.
@@ -23,6 +24,8 @@ pub(crate) enum Fault {
     Cut(usize, usize),
     /// The same, but only what is sent to all: the first thing that a crowded network drops.
     Muffle(usize, usize),
+    /// The multicast of a host is like this from now on. Healing does not change it.
+    Multicast(usize, Multicast),
     /// No frames can be copied from a host any more.
     Stingy(usize),
     /// Hosts hear only those of their own part.
@@ -88,6 +91,7 @@ impl World {
             Fault::Late(host, us) => self.hosts[*host].late_us = *us,
             Fault::Cut(from, to) => self.cuts.push((*from, *to)),
             Fault::Muffle(from, to) => self.muffled.push((*from, *to)),
+            Fault::Multicast(host, multicast) => _ = self.multicast.insert(*host, *multicast),
             Fault::Stingy(host) => self.stingy.push(*host),
             Fault::Partition(parts) => {
                 self.parts.clone_from(parts);
@@ -128,6 +132,9 @@ impl World {
             Fault::Late(host, us) => format!("{host} wakes {us} us late from now on"),
             Fault::Cut(from, to) => format!("{to} does not hear {from} any more"),
             Fault::Muffle(from, to) => format!("{to} does not hear what {from} sends to all"),
+            Fault::Multicast(host, multicast) => {
+                format!("the multicast of {host} is {multicast:?}")
+            }
             Fault::Stingy(host) => format!("no frames can be copied from {host} any more"),
             Fault::Partition(parts) => {
                 let parts: Vec<String> = parts.iter().map(u8::to_string).collect();

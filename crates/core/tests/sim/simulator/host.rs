@@ -320,7 +320,7 @@ pub(crate) fn config(number: usize, lives: u32, seed: u64) -> Config {
     let mut random = Random::new(seed << 16 ^ (number as u64) << 8 ^ u64::from(lives));
     let id = random.bits();
     Config {
-        node: NodeId(id),
+        node: NodeId::current(id),
         name: format!("host {number}"),
         station: StationId(id as u32),
         sends: false,

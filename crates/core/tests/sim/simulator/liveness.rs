@@ -181,6 +181,13 @@ impl World {
                 } else {
                     0
                 };
+            // Without multicast, leaders find each other by a broadcast that is sent once a second.
+            let bound = bound
+                + if self.multicast.is_empty() {
+                    0
+                } else {
+                    1_000_000
+                };
             if now.saturating_sub(entry.1) > bound {
                 broken.push((key, count));
                 entry.1 = now + 60_000_000;

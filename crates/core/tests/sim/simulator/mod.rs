@@ -16,6 +16,7 @@ pub(crate) mod hearing;
 pub(crate) mod holders;
 pub(crate) mod host;
 pub(crate) mod liveness;
+pub(crate) mod multicast;
 pub(crate) mod network;
 pub(crate) mod source;
 pub(crate) mod teller;

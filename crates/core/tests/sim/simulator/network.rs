@@ -1,6 +1,9 @@
 //! The virtual network, which delays and drops packets.
 
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use lanradio_wire::control::Message;
 
 use crate::simulator::host::Host;
 use crate::simulator::world::{Channel, Packet, What, World};
@@ -46,13 +49,51 @@ impl World {
     pub(crate) fn multicast(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
         let bytes = &self.seal(from, channel, None, bytes);
         for to in 0..self.hosts.len() {
-            if to != from && !self.muffled.contains(&(from, to)) {
-                self.send(from, to, channel, bytes);
+            if to != from
+                && let Some(delay_us) = self.multicast_delay_us(from, to)
+            {
+                self.send_after(delay_us, (from, to), channel, bytes);
             }
         }
     }
 
+    /// Sends the unicast copies of something that is meant for the group.
+    pub(crate) fn unicast(&mut self, from: usize, to: &[SocketAddr], message: &Message) {
+        if let Message::Frame(frame) = message {
+            self.count("unicast frames", to.len() as u64);
+            if self.hosts[from].engine.is_unicast_only() {
+                self.sent_media(from, &frame.packet);
+            }
+        }
+        let (host, plain) = (&mut self.hosts[from], message.to_bytes());
+        let datagrams = match &mut host.gate {
+            Some(gate) => {
+                self.checks.genuine.insert((from, plain.clone()));
+                gate.seal_for_each(to, &plain, host.clock.local(self.now_us))
+            }
+            None => vec![plain; to.len()],
+        };
+        for (to, datagram) in to.iter().zip(datagrams) {
+            self.send(from, self.host_at(*to), Channel::Unicast, &datagram);
+        }
+    }
+
+    pub(crate) fn host_at(&self, addr: SocketAddr) -> usize {
+        let host = (0..self.hosts.len()).find(|host| Host::addr(*host) == addr);
+        host.expect("an address of a host")
+    }
+
     pub(crate) fn send(&mut self, from: usize, to: usize, channel: Channel, bytes: &[u8]) {
+        self.send_after(0, (from, to), channel, bytes);
+    }
+
+    fn send_after(
+        &mut self,
+        delay_us: u64,
+        (from, to): (usize, usize),
+        channel: Channel,
+        bytes: &[u8],
+    ) {
         self.overheard(from, to, channel, bytes);
         let (least, most) = self.network.delay_us;
         let copies = 1 + u64::from(self.random(1_000) < self.network.duplicate_permille);
@@ -66,7 +107,7 @@ impl World {
             .is_some_and(|until| self.now_us < *until);
         for _ in 0..copies {
             let lost = self.random(1_000) < self.network.loss_permille;
-            let arrived_us = self.now_us + least + self.random(most - least + 1);
+            let arrived_us = self.now_us + delay_us + least + self.random(most - least + 1);
             if lost || deaf || !self.hears(from, to) {
                 continue;
             }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use lanradio_core::station::multicast_health::Told;
 use lanradio_core::station::queue::Stamp;
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::{FrameIndex, PlanDigest, StationId};
@@ -41,6 +42,10 @@ pub(crate) struct Watch {
     pub(crate) sent: BTreeMap<(StationId, ShortTerm), FrameIndex>,
     /// When it last sent media as leader, or began to play as one.
     pub(crate) own_media_at: u64,
+    /// While it leads: since when, and when its next broadcast is due.
+    pub(crate) beacons: Option<(u64, u64)>,
+    /// What it has reported about its multicast.
+    pub(crate) told: Vec<Told>,
 }
 
 /// How the leader was heard.

@@ -11,14 +11,16 @@ use lanradio_core::station::random::Random;
 use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
 use lanradio_wire::command::Outcome;
+use lanradio_wire::control::Message;
 use lanradio_wire::keys::Key;
-use lanradio_wire::{FrameIndex, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
 
 use crate::simulator::adversary::Adversary;
 use crate::simulator::checks::{Checks, Violation};
 use crate::simulator::errands::Errand;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{GROUP, Host, LocalClock, config};
+use crate::simulator::multicast::Multicast;
 use crate::simulator::network::Network;
 pub(crate) use crate::simulator::source::Feed;
 use crate::simulator::source::Streamed;
@@ -41,6 +43,11 @@ pub(crate) enum What {
     Wake(usize),
     Fault(Fault),
     Look,
+    Beacon {
+        leader: usize,
+        station: StationId,
+        to: usize,
+    },
     Plan(Errand, PlanRequest),
     Frames(Errand, TrackId, u64),
     Proposal(Errand, ProposalFormat, Vec<u8>),
@@ -84,6 +91,10 @@ pub(crate) struct World {
     pub(crate) flaw: Option<lanradio_core::station::node::Flaw>,
     pub(crate) cuts: Vec<(usize, usize)>,
     pub(crate) muffled: Vec<(usize, usize)>,
+    /// The hosts whose multicast is or has been bad.
+    pub(crate) multicast: BTreeMap<usize, Multicast>,
+    /// Hosts that start from now on take no subscriptions, like released nodes.
+    pub(crate) starts_released: bool,
     /// Hosts from which no frames can be copied.
     pub(crate) stingy: Vec<usize>,
     /// Replaces the response to every request for a plan: with these bytes, or with none at all.
@@ -140,6 +151,8 @@ impl World {
             flaw: None,
             cuts: Vec::new(),
             muffled: Vec::new(),
+            multicast: BTreeMap::new(),
+            starts_released: false,
             stingy: Vec::new(),
             plan_answer: None,
             parts: Vec::new(),
@@ -188,6 +201,9 @@ impl World {
         let mut config = config(number, 0, self.seed);
         (config.sends, config.standby, config.quorum) = (sends, standby, self.quorum);
         config.buffer = self.buffer;
+        if self.starts_released {
+            config.node = NodeId(config.seed);
+        }
         config.first_frame = FrameIndex(feed.first_frame);
         if feed.first_frame > 0 {
             self.checks.wraps_of(config.station, feed.first_frame);
@@ -317,11 +333,24 @@ impl World {
             What::Fault(fault) => self.strike(&fault),
             What::Look => {
                 self.look();
+                self.send_beacons();
                 if self.is_tidy && self.now_us.is_multiple_of(1_000_000) {
                     self.drop_unneeded();
                 }
                 self.at(self.now_us + LOOK_EVERY_US, What::Look);
             }
+            What::Beacon {
+                leader,
+                station,
+                to,
+            } if self.hosts[to].is_awake(self.now_us) => {
+                let now = self.hosts[to].clock.local(self.now_us);
+                self.hosts[to]
+                    .engine
+                    .handle_contact(Host::addr(leader), station, now);
+                self.wake(to);
+            }
+            What::Beacon { .. } => {}
             What::Plan(errand, request) => self.copy_plan(errand, request),
             What::Frames(errand, track, first) => self.copy(errand, track, first),
             What::Proposal(errand, format, bytes) => self.propose(errand, format, &bytes),
@@ -363,8 +392,11 @@ impl World {
                 engine::Output::Node(output) => self.carry_out(number, output),
                 engine::Output::Player(decision) => self.hosts[number].listen(&decision),
                 engine::Output::OtherRelease(error) => panic!("our own message: {error}"),
-                engine::Output::Multicast(multicast_health::Output::Tell(Told::Deaf(_))) => {
-                    self.count("multicast outages", 1)
+                engine::Output::Unicast { to, message } => self.unicast(number, &to, &message),
+                engine::Output::Multicast(multicast_health::Output::Tell(told)) => {
+                    self.count("multicast outages", (told == Told::Outage).into());
+                    self.say(&format!("{number} reports {told:?}"));
+                    self.hosts[number].watch.told.push(told);
                 }
                 _ => {}
             }
@@ -375,6 +407,7 @@ impl World {
         match output {
             Output::Media(frame) => {
                 let bytes = frame.to_bytes();
+                self.count("multicast frames", 1);
                 self.sent_media(number, &bytes);
                 self.multicast(number, Channel::Media, &bytes);
                 self.kill_if_new(number);
@@ -383,6 +416,9 @@ impl World {
                 let bytes = message.to_bytes();
                 self.sent_control(number, &bytes);
                 self.multicast(number, Channel::Control, &bytes);
+                if matches!(message, Message::Hello(hello) if hello.station.is_none()) {
+                    self.search(number);
+                }
             }
             Output::Control {
                 to: Some(to),
@@ -390,8 +426,7 @@ impl World {
             } => {
                 let bytes = message.to_bytes();
                 self.sent_control(number, &bytes);
-                let to = (0..self.hosts.len()).find(|host| Host::addr(*host) == to);
-                let to = to.expect("an address of a host");
+                let to = self.host_at(to);
                 let bytes = self.seal(number, Channel::Unicast, Some(to), &bytes);
                 self.send(number, to, Channel::Unicast, &bytes);
             }

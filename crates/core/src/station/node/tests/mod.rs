@@ -6,7 +6,7 @@ mod encoding_order;
 mod forged;
 mod founding;
 mod guests;
-mod multicast_outage;
+mod polling;
 mod proposals;
 mod repairing;
 mod reporting;

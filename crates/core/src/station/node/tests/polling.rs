@@ -1,10 +1,8 @@
-//! Tests of a node that its leader's multicast does not reach, and of its recovery.
+//! Tests of a node that has to poll its leader, and of the leader's answers.
 
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::station::multicast_health::{Heard, MulticastHealth, Output as Wish};
-use lanradio_wire::control::Hello;
 use lanradio_wire::election::{TakeoverReadiness, is_number_leap};
 
 const LEADER: NodeId = NodeId(1 << 32);
@@ -65,7 +63,7 @@ struct Pair {
     node: Node,
     copy: Copy,
     air: Air,
-    /// The node asks four times a second, as a deaf one does.
+    /// The node asks four times a second, as a polling one does.
     asks: bool,
     sent: Vec<(Instant, Output)>,
     heard: usize,
@@ -110,7 +108,7 @@ impl Pair {
             }
             self.heard = self.leader.log.len();
             if self.asks && (now.as_micros() / 1_000).is_multiple_of(250) {
-                self.node.ask_who_leads(false);
+                self.node.poll(addr(1));
             }
             self.node.handle_timeout(now, &self.copy);
             while let Some(output) = self.node.poll_output() {
@@ -197,7 +195,7 @@ impl Pair {
 }
 
 #[test]
-fn a_deaf_heir_covers_nothing_and_stands_for_no_election() {
+fn polling_heir_covers_nothing_and_stands_for_no_election() {
     for air in [NO_MEDIA, UNICAST] {
         let mut pair = Pair::new(true);
         let before = pair.sent.len();
@@ -207,7 +205,7 @@ fn a_deaf_heir_covers_nothing_and_stands_for_no_election() {
             pair.media(before) > 0,
             "it covers as long as it does not know better"
         );
-        pair.node.set_deaf(true);
+        pair.node.set_polling(true);
         pair.asks = true;
         let since = pair.sent.len();
         pair.run_ms(5_000);
@@ -221,7 +219,7 @@ fn a_deaf_heir_covers_nothing_and_stands_for_no_election() {
 }
 
 #[test]
-fn covering_ends_when_the_node_is_found_to_be_deaf() {
+fn covering_ends_when_polling_begins() {
     let mut pair = Pair::new(true);
     pair.air = NOTHING;
     pair.run_ms(100);
@@ -236,7 +234,7 @@ fn covering_ends_when_the_node_is_found_to_be_deaf() {
         told(&pair, |event| matches!(event, Event::Covering { .. })),
         1
     );
-    pair.node.set_deaf(true);
+    pair.node.set_polling(true);
     pair.run_ms(1);
     assert_eq!(
         told(&pair, |event| matches!(event, Event::CoverEnd { .. })),
@@ -245,7 +243,7 @@ fn covering_ends_when_the_node_is_found_to_be_deaf() {
 }
 
 #[test]
-fn a_deaf_node_says_that_it_is_no_heir_and_is_one_again() {
+fn polling_node_says_that_it_is_no_heir_and_is_one_again() {
     let mut pair = Pair::new(true);
     pair.run_ms(2_000);
     let standing = |pair: &Pair| {
@@ -254,7 +252,7 @@ fn a_deaf_node_says_that_it_is_no_heir_and_is_one_again() {
     };
     assert!(standing(&pair).eligible);
     pair.air = UNICAST;
-    pair.node.set_deaf(true);
+    pair.node.set_polling(true);
     pair.asks = true;
     pair.run_ms(150);
     assert!(!standing(&pair).eligible, "said at once");
@@ -268,18 +266,18 @@ fn a_deaf_node_says_that_it_is_no_heir_and_is_one_again() {
     );
     assert!(!accepted && pair.node.term().is_none());
     let mut pair = Pair::new(true);
-    pair.node.set_deaf(true);
+    pair.node.set_polling(true);
     pair.run_ms(500);
-    pair.node.set_deaf(false);
+    pair.node.set_polling(false);
     pair.run_ms(150);
     assert!(standing(&pair).eligible);
 }
 
 #[test]
-fn a_node_that_is_alone_and_not_deaf_goes_on_as_ever() {
+fn polling_node_takes_over_once_its_leader_stops_answering() {
     let mut pair = Pair::new(true);
     pair.air = UNICAST;
-    pair.node.set_deaf(true);
+    pair.node.set_polling(true);
     pair.asks = true;
     pair.run_ms(3_000);
     // The leader is gone. Its owner finds out after a second without an answer.
@@ -287,7 +285,7 @@ fn a_node_that_is_alone_and_not_deaf_goes_on_as_ever() {
     let since = pair.sent.len();
     pair.run_ms(1_000);
     assert_eq!((pair.media(since), pair.questions(since)), (0, 0));
-    pair.node.set_deaf(false);
+    pair.node.set_polling(false);
     pair.asks = false;
     // All that it says is lost, too.
     let since = pair.sent.len();
@@ -300,111 +298,8 @@ fn a_node_that_is_alone_and_not_deaf_goes_on_as_ever() {
     );
 }
 
-/// A pair whose heir hears nothing of its leader any more, with what watches over what it hears.
-struct Watched {
-    pair: Pair,
-    multicast: MulticastHealth,
-    /// When it was found to be deaf first.
-    deaf_at: Option<Instant>,
-}
-
-impl Watched {
-    fn alone(standby: bool) -> Watched {
-        let mut pair = Pair::new(standby);
-        let now = pair.leader.now;
-        let mut multicast = MulticastHealth::new(now, 1, false);
-        multicast.set_expected(pair.node.expected(), now);
-        multicast.handle(Heard::Media, now);
-        multicast.handle(Heard::Beat, now);
-        pair.air = NOTHING;
-        Watched {
-            pair,
-            multicast,
-            deaf_at: None,
-        }
-    }
-
-    /// As its owner does after all sockets were read.
-    fn turn(&mut self) {
-        let now = self.pair.leader.now;
-        let node = &mut self.pair.node;
-        self.multicast.set_expected(node.expected(), now);
-        self.multicast.handle_timeout(now);
-        while let Some(wish) = self.multicast.poll_output() {
-            if let Wish::Ask { widely } = wish {
-                node.ask_who_leads(widely);
-            }
-        }
-        node.set_deaf(self.multicast.is_deaf());
-        if self.multicast.is_deaf() {
-            self.deaf_at.get_or_insert(now);
-        }
-    }
-
-    /// Answers whether the node believed it.
-    fn hears(&mut self, host: u8, message: &Message, is_unicast: bool) -> bool {
-        let (node, now) = (&mut self.pair.node, self.pair.leader.now);
-        let station = node.expected().station;
-        let is_believed = node.handle_control(addr(host), message, now, now);
-        if let Some(heard) = Heard::of(message, is_unicast, station, is_believed) {
-            self.multicast.handle(heard, now);
-        }
-        is_believed
-    }
-}
-
 #[test]
-fn nobody_makes_a_lone_node_believe_that_it_is_deaf() {
-    // Ten heartbeats a second in the name of the leader that is gone, to all or to the node alone.
-    type Change = fn(&mut Heartbeat, u64);
-    let cases: [(&str, u8, Change); 5] = [
-        ("a term that leaps", 9, |beat, _| {
-            beat.term.counter = 1_000_000
-        }),
-        ("a term of before", 9, |beat, _| beat.term.counter -= 1),
-        ("another quorum each time", 9, |beat, n| {
-            beat.succession.quorum = 2 + n as u16 % 2
-        }),
-        ("the same again and again", 1, |_, _| {}),
-        // This is believed, and says nothing of a frame on air that is not heard.
-        ("a leader that says and sends nothing new", 1, |beat, n| {
-            beat.number += n + 1
-        }),
-    ];
-    let all = (cases.into_iter()).flat_map(|case| {
-        [(true, false), (true, true), (false, false), (false, true)].map(|how| (case, how))
-    });
-    for ((what, host, change), (standby, is_unicast)) in all {
-        let mut alone = Watched::alone(standby);
-        let (_, last) = alone.pair.leader.beats().pop().unwrap();
-        let since = alone.pair.sent.len();
-        let mut is_believed = false;
-        for ms in 0..6_000 {
-            alone.pair.run_ms(1);
-            if ms % 100 == 50 {
-                let mut beat = last.clone();
-                change(&mut beat, ms / 100);
-                is_believed |= alone.hears(host, &Message::Heartbeat(Box::new(beat)), is_unicast);
-            }
-            alone.turn();
-        }
-        let (sent, deaf_at) = (alone.pair.media(since), alone.deaf_at);
-        let what = format!("{what}, standby: {standby}, by unicast: {is_unicast}");
-        // Who could not send anyway may ask that leader for its frames.
-        if standby || !is_believed {
-            assert_eq!(deaf_at, None, "{what}");
-        }
-        assert!(!standby || sent >= 280, "{what}: {sent} sent");
-        assert_eq!(
-            is_believed,
-            host == 1 && what.contains("nothing new"),
-            "{what}"
-        );
-    }
-}
-
-#[test]
-fn frames_that_are_not_believed_hide_no_deafness() {
+fn frames_that_are_not_believed_do_not_count_as_followed() {
     let mut pair = Pair::new(false);
     let now = pair.leader.now;
     let (_, frame) = (pair.leader.log.iter().rev())
@@ -429,7 +324,7 @@ fn frames_that_are_not_believed_hide_no_deafness() {
 }
 
 #[test]
-fn the_leader_is_asked_by_unicast_and_the_heirs_if_need_be() {
+fn polling_node_keeps_the_addresses_of_the_heirs() {
     let mut pair = Pair::new(true);
     let hello = Message::Hello(hello_of(
         NodeId(77 << 32),
@@ -445,26 +340,14 @@ fn the_leader_is_asked_by_unicast_and_the_heirs_if_need_be() {
     pair.leader.node.handle_control(addr(7), &hello, now, now);
     pair.node.handle_control(addr(7), &hello, now, now);
     pair.run_ms(300);
-    for (widely, whom) in [(false, vec![1]), (true, vec![1, 7])] {
-        let since = pair.sent.len();
-        pair.node.ask_who_leads(widely);
-        pair.run_ms(1);
-        let asked: Vec<_> = (pair.messages(since).into_iter())
-            .filter(
-                |(_, message)| matches!(message, Message::Hello(hello) if hello.station.is_none()),
-            )
-            .map(|(to, _)| to.expect("by unicast"))
-            .collect();
-        let whom: Vec<_> = whom.into_iter().map(addr).collect();
-        assert_eq!(asked, whom, "{widely}");
-    }
-    // A deaf node does not forget the heirs, of whom it hears nothing any more.
-    pair.node.set_deaf(true);
+    assert_eq!(pair.node.leader(), Some((LEADER, addr(1))));
+    assert_eq!(pair.node.successors(), [(NodeId(77 << 32), addr(7))]);
+    pair.node.set_polling(true);
     pair.air = UNICAST;
     pair.asks = true;
     pair.run_ms(10_000);
     assert!(pair.node.roster().get(NodeId(77 << 32)).is_some());
-    pair.node.set_deaf(false);
+    pair.node.set_polling(false);
     pair.run_ms(5_000);
     assert!(pair.node.roster().get(NodeId(77 << 32)).is_none());
 }
@@ -530,7 +413,7 @@ fn answers_to_many_raise_the_number_no_faster_than_is_believed() {
 }
 
 #[test]
-fn who_is_no_standby_copies_while_it_is_deaf_what_it_plays_soon_and_forgets_it_afterwards() {
+fn who_is_no_standby_copies_while_it_polls_what_it_plays_soon_and_forgets_it_afterwards() {
     let mut pair = Pair::new(false);
     pair.node.set_report(Report {
         buffer_ms: 1_000,
@@ -541,7 +424,7 @@ fn who_is_no_standby_copies_while_it_is_deaf_what_it_plays_soon_and_forgets_it_a
     pair.air = UNICAST;
     pair.asks = true;
     pair.run_ms(1_000);
-    pair.node.set_deaf(true);
+    pair.node.set_polling(true);
     pair.node.set_fetching(true);
     let since = pair.sent.len();
     pair.run_ms(300);
@@ -564,7 +447,7 @@ fn who_is_no_standby_copies_while_it_is_deaf_what_it_plays_soon_and_forgets_it_a
     assert!(pair.fetches(since).len() < 10, "not frame by frame");
     assert!(!pair.node.plan().queue().is_empty());
     pair.air = ALL;
-    pair.node.set_deaf(false);
+    pair.node.set_polling(false);
     pair.node.set_fetching(false);
     let since = pair.sent.len();
     pair.run_ms(5_000);
@@ -589,78 +472,16 @@ fn who_is_no_standby_has_the_plan_and_no_frames_while_somebody_looks_at_the_queu
 }
 
 #[test]
-fn who_is_called_by_its_leader_says_hello_to_all_and_to_it_ten_times_a_second_at_most() {
-    let mut pair = Pair::new(false);
-    pair.run_ms(50);
-    let hellos = |pair: &Pair, since: usize| {
-        let messages = pair.messages(since).into_iter();
-        let hellos = messages.filter_map(|(to, message)| match message {
-            Message::Hello(hello) => Some((to, hello.node, hello.founding, hello.station)),
-            _ => None,
-        });
-        hellos.collect::<Vec<_>>()
-    };
-    let said = |to| (to, NODE, false, Some(STATION));
-    let since = pair.sent.len();
-    let heard = pair.leader.log.len();
-    pair.leader.node.call_others();
-    pair.leader.drain();
-    let calls = pair.leader.log[heard..].iter().filter(
-        |(_, output)| matches!(output, Output::Control { to: Some(to), .. } if *to == addr(2)),
-    );
-    assert_eq!(calls.count(), 1);
-    pair.run_ms(2);
-    assert_eq!(hellos(&pair, since), [said(None), said(Some(addr(1)))]);
-    // Who is called all the time says no more than that.
-    let since = pair.sent.len();
-    for _ in 0..500 {
-        pair.leader.node.call_others();
-        pair.leader.drain();
-        pair.run_ms(2);
-    }
-    let count = hellos(&pair, since).len();
-    assert!((18..=22).contains(&count), "{count}: one more is due");
-    // A stranger's call, or one from elsewhere, is a hello like others: nothing is said.
-    let since = pair.sent.len();
-    let (call, now) = (pair.leader.node.hello(true, Some(STATION)), pair.leader.now);
-    let stranger = Hello {
-        node: NodeId(77),
-        ..call.clone()
-    };
-    for (host, hello) in [(1, stranger), (9, call)] {
-        let message = Message::Hello(hello);
-        pair.node.handle_control(addr(host), &message, now, now);
-    }
-    while let Some(output) = pair.node.poll_output() {
-        pair.sent.push((now, output));
-    }
-    assert_eq!(hellos(&pair, since), []);
-    // Nobody but a leader calls.
-    pair.node.call_others();
-    assert_eq!(pair.node.poll_output(), None);
-}
-
-#[test]
 fn what_is_expected_depends_on_who_is_on_air() {
     use crate::station::multicast_health::Expected;
     let mut pair = Pair::new(true);
     let followed = Expected {
-        station: Some(STATION),
-        media: true,
-        beats: true,
-        solo: false,
-        hellos: None,
+        heartbeats: Some(STATION),
+        frames: true,
         seeks: false,
-        nodes: 1,
     };
     assert_eq!(pair.node.expected(), followed);
-    let leads = pair.leader.node.expected();
-    assert_eq!(
-        leads.hellos,
-        Some(Duration::from_millis(1_100)),
-        "one an hello a second"
-    );
-    assert!(!leads.media && !leads.beats);
+    assert_eq!(pair.leader.node.expected(), Expected::default());
     let alone = Bench::new(
         Config {
             sends: false,
@@ -679,7 +500,13 @@ fn what_is_expected_depends_on_who_is_on_air() {
     let message = Message::Heartbeat(Box::new(beat));
     let now = pair.leader.now;
     pair.node.handle_control(addr(1), &message, now, now);
-    assert!(!pair.node.expected().media && pair.node.expected().beats);
+    assert_eq!(
+        pair.node.expected(),
+        Expected {
+            frames: false,
+            ..followed
+        }
+    );
 }
 
 #[test]

@@ -1,0 +1,446 @@
+//! The engine's side of `station::delivery`: it routes the messages of subscriptions, and copies what the node sends to the group.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use super::{Datagram, Engine, Output};
+use crate::station::delivery::{
+    Copies, Delivery, Forwarder, Outcome, Polling, Subscribers, Subscriptions, bundles,
+    is_forwarded,
+};
+use crate::station::multicast_health::{self, Told};
+use crate::station::node;
+use lanradio_wire::control::Message;
+use lanradio_wire::frames::Replica;
+use lanradio_wire::media::MediaPacket;
+use lanradio_wire::repair::{Nack, Repair};
+use lanradio_wire::subscription::{Forwarded, Status, Subscribe, Subscription};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{Channel, NodeId, StationId};
+
+/// The state of unicast delivery, in both directions.
+#[derive(Debug)]
+pub(super) struct Unicast {
+    subscriptions: Subscriptions,
+    subscribers: Subscribers,
+    forwarder: Forwarder,
+    copies: Copies,
+    polling: Polling,
+    /// This node never multicasts media.
+    is_forced: bool,
+    /// The station whose leader has said the same of itself.
+    forced_in: Option<StationId>,
+    /// The last station in which some node got its sound by unicast.
+    used_in: Option<StationId>,
+    /// The leader that the subscribers have been referred to.
+    referred_to: Option<(NodeId, SocketAddr)>,
+    /// The leader's refusal has been reported.
+    is_refused: bool,
+}
+
+impl Unicast {
+    pub(super) fn new(secret: u64) -> Unicast {
+        Unicast {
+            subscriptions: Subscriptions::default(),
+            subscribers: Subscribers::new(secret),
+            forwarder: Forwarder::default(),
+            copies: Copies::default(),
+            polling: Polling::default(),
+            is_forced: false,
+            forced_in: None,
+            used_in: None,
+            referred_to: None,
+            is_refused: false,
+        }
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        let requests = self.subscriptions.poll_timeout();
+        requests
+            .into_iter()
+            .chain(self.polling.poll_timeout())
+            .min()
+    }
+
+    /// Whether this packet has already arrived the other way.
+    pub(super) fn is_second_copy(&self, packet: &MediaPacket<'_>, channel: Channel) -> bool {
+        !self.subscriptions.is_empty() && self.copies.is_second(packet, channel)
+    }
+
+    pub(super) fn handle_first_copy(&mut self, packet: &MediaPacket<'_>, channel: Channel) {
+        if !self.subscriptions.is_empty() {
+            self.copies.insert(packet, channel);
+        }
+    }
+}
+
+impl Engine {
+    /// This node puts no media on multicast, and neither do its successors in a station that it leads.
+    pub fn set_unicast_only(&mut self) {
+        self.unicast.is_forced = true;
+    }
+
+    /// Whether this node keeps media off multicast, by its own setting or the station's.
+    pub fn is_unicast_only(&self) -> bool {
+        self.unicast.is_forced || self.is_station_unicast_only()
+    }
+
+    /// Whether some node of this station has had its sound by unicast. The parts of such a station may not find each other on the group.
+    pub fn uses_unicast(&self) -> bool {
+        self.unicast.used_in == Some(self.node.config().station)
+    }
+
+    /// The number of nodes that this one serves by unicast.
+    pub fn subscriber_count(&self) -> usize {
+        self.unicast.subscribers.addrs().len()
+    }
+
+    /// Whether the leader cannot serve this node: it is a released node or a bridge, or it is full.
+    pub fn must_poll(&self) -> bool {
+        self.node
+            .leader()
+            .is_some_and(|leader| !self.can_serve(leader))
+    }
+
+    /// A current node at this address leads `station`, or stands to found it. This node subscribes there if it needs to hear it.
+    pub fn handle_contact(&mut self, leader: SocketAddr, station: StationId, now: Instant) {
+        self.now = self.now.max(now);
+        if self.node.needs_to_hear(leader, station) {
+            self.unicast
+                .subscriptions
+                .handle_contact(leader, station, self.now);
+        }
+    }
+
+    /// Queues an output of the node, and the unicast copies of what is meant for the group.
+    pub(super) fn send(&mut self, output: node::Output) {
+        let (copies, is_media) = match &output {
+            node::Output::Media(frame) if self.subscriber_count() > 0 => {
+                let message = Message::Frame(Repair {
+                    packet: frame.to_bytes(),
+                });
+                (
+                    Some((self.unicast.subscribers.addrs().collect(), message)),
+                    true,
+                )
+            }
+            node::Output::Media(_)
+            | node::Output::Rtcp(_)
+            | node::Output::Control {
+                to: None,
+                message: Message::Repair(_),
+            } => (None, true),
+            node::Output::Control { to: None, message } => {
+                let to = self.audience(message);
+                ((!to.is_empty()).then(|| (to, message.clone())), false)
+            }
+            _ => (None, false),
+        };
+        if !is_media || !self.is_unicast_only() {
+            self.outputs.push_back(Output::Node(output));
+        }
+        self.outputs
+            .extend(copies.map(|(to, message)| Output::Unicast { to, message }));
+    }
+
+    /// Subscribes, polls and forwards as needed.
+    pub(super) fn tick_unicast(&mut self) {
+        let station = self.node.config().station;
+        let delivery = match self.multicast.has_outage() || self.is_station_unicast_only() {
+            true => Delivery::Unicast,
+            false => Delivery::Multicast,
+        };
+        self.node.set_delivery(delivery);
+        let mut wanted = Vec::new();
+        if delivery == Delivery::Unicast {
+            self.unicast.used_in = Some(station);
+        }
+        if (delivery == Delivery::Unicast || self.multicast.wants_unicast())
+            && !self.node.is_behind_bridge()
+        {
+            let nodes = self.node.leader().into_iter().chain(self.node.successors());
+            wanted.extend(
+                nodes
+                    .filter(|(node, _)| node.is_current())
+                    .map(|(_, addr)| addr),
+            );
+        }
+        for (to, request) in self
+            .unicast
+            .subscriptions
+            .handle_timeout((station, &wanted), self.now)
+        {
+            self.send_to(to, Message::Subscribe(request));
+        }
+        self.tick_polling();
+        self.unicast.subscribers.handle_timeout(self.now);
+        self.refer_subscribers();
+        self.forward();
+    }
+
+    pub(super) fn hear_subscribe(&mut self, from: SocketAddr, request: &Subscribe) {
+        if request.station != self.node.config().station || self.node.followed_term().is_none() {
+            return;
+        }
+        let outcome = self
+            .unicast
+            .subscribers
+            .handle_request(from, request, self.now);
+        match outcome {
+            Outcome::Challenged => self.answer(from, Status::Challenge),
+            Outcome::Started | Outcome::Renewed => self.answer(
+                from,
+                Status::Active {
+                    leader: self.node.leader(),
+                },
+            ),
+            Outcome::Full => {
+                self.node.count_rejected("subscribers_full");
+                self.answer(from, Status::Full);
+            }
+            Outcome::Dropped => self.node.count_rejected("answer_flood"),
+            Outcome::Cancelled => {}
+        }
+        if outcome == Outcome::Started {
+            for bundle in bundles(self.node.welcome_subscriber()) {
+                self.send_to(from, bundle);
+            }
+        }
+    }
+
+    pub(super) fn hear_subscription(&mut self, from: SocketAddr, answer: &Subscription) {
+        if self.is_leader(from) && answer.is_unicast_only {
+            self.unicast.forced_in = Some(answer.station);
+        }
+        self.unicast
+            .subscriptions
+            .handle_answer(from, answer, self.now);
+        if let Status::Active {
+            leader: Some((leader, addr)),
+        } = answer.status
+            && self.unicast.subscriptions.contains(from)
+            && leader != self.node.config().node
+        {
+            let addr = on_link_of(from, addr);
+            if leader.is_current() {
+                self.handle_contact(addr, answer.station, self.now);
+            } else if self.node.needs_to_hear(addr, answer.station) {
+                self.node.poll(addr);
+            }
+        }
+    }
+
+    pub(super) fn hear_frame(
+        &mut self,
+        datagram: &Datagram<'_>,
+        packet: &[u8],
+        replica: &mut dyn Replica,
+    ) {
+        if !self.unicast.subscriptions.contains(datagram.from) {
+            return self.refuse("unasked");
+        }
+        match MediaPacket::parse(packet) {
+            Ok(packet) => self.hear_packet(&packet, (Channel::Unicast, datagram.arrived), replica),
+            Err(error) => self.refuse(error.reason()),
+        }
+    }
+
+    pub(super) fn hear_forwarded(
+        &mut self,
+        bundle: &Datagram<'_>,
+        forwarded: &Forwarded,
+        replica: &mut dyn Replica,
+    ) {
+        // The senders repeat these messages, so those of a leader that is not followed yet can be ignored.
+        if !self.is_leader(bundle.from) {
+            return;
+        }
+        for (from, bytes) in &forwarded.datagrams {
+            let datagram = Datagram {
+                channel: Channel::Unicast,
+                from: on_link_of(bundle.from, *from),
+                arrived: bundle.arrived,
+                bytes,
+            };
+            match Message::parse(bytes) {
+                Ok(message) if is_forwarded(&message) => {
+                    self.hear_message(&datagram, &message, replica)
+                }
+                Ok(_) => self.refuse("unasked"),
+                Err(error) => self.refuse(error.reason()),
+            }
+        }
+    }
+
+    /// Answers a subscriber's request from its own budget. Returns false for any other node.
+    pub(super) fn hear_subscriber_nack(&mut self, from: SocketAddr, nack: Nack) -> bool {
+        let granted = self
+            .unicast
+            .subscribers
+            .grant_repairs(from, nack.frames().count(), self.now);
+        granted
+            .map(|granted| self.node.handle_subscriber_nack(from, nack, granted))
+            .is_some()
+    }
+
+    /// Draws the conclusions for delivery from a message that the node has handled.
+    pub(super) fn observe(&mut self, datagram: &Datagram<'_>, message: &Message) {
+        let (from, station) = (datagram.from, self.node.config().station);
+        let leads = self.node.term().is_some();
+        match message {
+            // The other leader may not hear the group. A subscription makes this node send it heartbeats, too.
+            Message::Heartbeat(beat)
+                if leads
+                    && beat.station == station
+                    && beat.term.leader.is_current()
+                    && !beat.succession.is_bridged() =>
+            {
+                self.handle_contact(from, station, self.now);
+            }
+            Message::Hello(hello) if hello.station == Some(station) && hello.node.is_current() => {
+                if Delivery::of(hello.node, &hello.standing) == Some(Delivery::Unicast) {
+                    self.unicast.used_in = Some(station);
+                }
+                // Only this tells a node that joins during a pause.
+                if leads && self.is_unicast_only() && !self.unicast.subscribers.contains(from) {
+                    self.answer(from, Status::Challenge);
+                }
+            }
+            _ => {}
+        }
+        if leads
+            && is_forwarded(message)
+            && self
+                .node
+                .roster()
+                .peers()
+                .any(|(_, peer)| peer.addr == from)
+        {
+            let has_subscribers = self.subscriber_count() > 0;
+            let forwarder = &mut self.unicast.forwarder;
+            if datagram.channel == Channel::Control {
+                forwarder.handle_multicast(from, self.now);
+            }
+            forwarder.handle_datagram((from, datagram.bytes), has_subscribers, self.now);
+        }
+    }
+
+    fn is_station_unicast_only(&self) -> bool {
+        self.unicast.forced_in == Some(self.node.config().station)
+    }
+
+    fn is_leader(&self, addr: SocketAddr) -> bool {
+        self.node.leader().is_some_and(|(_, leader)| leader == addr)
+    }
+
+    fn can_serve(&self, (node, addr): (NodeId, SocketAddr)) -> bool {
+        node.is_current()
+            && !self.node.is_behind_bridge()
+            && !self.unicast.subscriptions.is_refused_by(addr, self.now)
+    }
+
+    /// The nodes that get a copy of a group message: those at the other end of a subscription, and the leader, which may have no multicast.
+    fn audience(&self, message: &Message) -> Vec<SocketAddr> {
+        let subscribers = self.unicast.subscribers.addrs();
+        let mut to: BTreeSet<SocketAddr> = subscribers
+            .chain(self.unicast.subscriptions.active(self.now))
+            .collect();
+        if is_forwarded(message) {
+            to.extend(self.node.leader().map(|(_, addr)| addr));
+        }
+        to.into_iter().collect()
+    }
+
+    fn tick_polling(&mut self) {
+        let mut targets = Vec::new();
+        if self.multicast.is_silent() {
+            targets.extend(self.node.leader());
+            if self.node.is_leader_overdue() {
+                targets.extend(self.node.successors());
+            }
+            targets.retain(|target| !self.can_serve(*target));
+        }
+        if self
+            .unicast
+            .polling
+            .handle_timeout(!targets.is_empty(), self.now)
+        {
+            targets
+                .into_iter()
+                .for_each(|(_, addr)| self.node.poll(addr));
+        }
+        // A solo node must keep sending, whatever heartbeats it is sent.
+        let is_polling = self.multicast.lacks_stream() && self.must_poll() && !self.node.is_solo();
+        self.node.set_polling(is_polling);
+        self.node
+            .set_fetching(self.unicast.polling.fetches(is_polling, self.now));
+        let leader = self.node.leader().filter(|_| self.multicast.has_outage());
+        let is_refused = leader
+            .is_some_and(|(_, addr)| self.unicast.subscriptions.is_refused_by(addr, self.now));
+        if !std::mem::replace(&mut self.unicast.is_refused, is_refused) && is_refused {
+            self.outputs
+                .push_back(Output::Multicast(multicast_health::Output::Tell(
+                    Told::Refused,
+                )));
+        }
+    }
+
+    /// Tells the subscribers whom this node follows now, since they may have no other way to hear of a new leader.
+    fn refer_subscribers(&mut self) {
+        let leader = self.node.leader();
+        if std::mem::replace(&mut self.unicast.referred_to, leader) != leader && leader.is_some() {
+            for to in self.unicast.subscribers.addrs().collect::<Vec<_>>() {
+                self.answer(to, Status::Active { leader });
+            }
+        }
+    }
+
+    fn forward(&mut self) {
+        let Some(batch) = self.unicast.forwarder.poll_batch(self.now) else {
+            return;
+        };
+        if self.subscriber_count() > 0 {
+            for message in bundles(batch.for_subscribers) {
+                let to = self.unicast.subscribers.addrs().collect();
+                self.outputs.push_back(Output::Unicast { to, message });
+            }
+        }
+        if self
+            .node
+            .roster()
+            .peers()
+            .all(|(node, _)| node.is_current())
+        {
+            for message in bundles(batch.for_group) {
+                self.outputs
+                    .push_back(Output::Node(node::Output::Control { to: None, message }));
+            }
+        }
+    }
+
+    fn answer(&mut self, to: SocketAddr, status: Status) {
+        let answer = Subscription {
+            station: self.node.config().station,
+            cookie: self.unicast.subscribers.cookie(to, self.now),
+            status,
+            is_unicast_only: self.is_unicast_only(),
+        };
+        self.send_to(to, Message::Subscription(answer));
+    }
+
+    fn send_to(&mut self, to: SocketAddr, message: Message) {
+        let to = Some(to);
+        self.outputs
+            .push_back(Output::Node(node::Output::Control { to, message }));
+    }
+}
+
+/// An address that `informant` has passed on. A link-local IPv6 address needs this computer's number for the interface.
+fn on_link_of(informant: SocketAddr, mut addr: SocketAddr) -> SocketAddr {
+    if let (SocketAddr::V6(informant), SocketAddr::V6(addr)) = (informant, &mut addr)
+        && addr.ip().is_unicast_link_local()
+    {
+        addr.set_scope_id(informant.scope_id());
+    }
+    addr
+}

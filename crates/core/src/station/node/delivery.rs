@@ -1,0 +1,195 @@
+//! The node's side of `station::delivery`: what it expects on the group, whom it subscribes to, and how it behaves while it polls.
+//!
+//! A subscriber needs no rules of its own. A node that has to poll sees gaps in the stream that do not exist, so it neither covers nor stands
+//! for election. If it is not a standby, it copies only what it plays next.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::covering::COVERERS;
+use super::follower::CoverState;
+use super::roles::Role;
+use super::{HEARTBEAT, Node};
+use crate::playout::player::PREROLL;
+use crate::station::delivery::Delivery;
+use crate::station::multicast_health::Expected;
+use lanradio_wire::control::{Hello, Message};
+use lanradio_wire::{FRAME, FrameIndex, NodeId, StationId};
+
+/// What a polling node copies if it is not a standby: the next 30 s.
+const COPIED_FRAMES: u64 = 1_500;
+
+impl Node {
+    /// What should arrive on the group now.
+    pub fn expected(&self) -> Expected {
+        match &self.role {
+            Role::Following(following) if !self.follows_itself() => Expected {
+                heartbeats: Some(self.config.station),
+                frames: !following.is_idle,
+                seeks: false,
+            },
+            role => Expected {
+                seeks: matches!(role, Role::Waiting { station: None, .. }),
+                ..Expected::default()
+            },
+        }
+    }
+
+    /// The leader that this node follows, and its address.
+    pub fn leader(&self) -> Option<(NodeId, SocketAddr)> {
+        let Role::Following(following) = &self.role else {
+            return None;
+        };
+        let leader = following.term.leader;
+        following.addr.map(|addr| (leader, addr)).or_else(|| {
+            // Only its media packets have been heard, which carry half of its id.
+            let mut peers = self.session.roster.peers();
+            let (id, peer) = peers.find(|(id, _)| id.short() == leader.short())?;
+            Some((id, peer.addr))
+        })
+    }
+
+    /// The nodes that may send the stream next: a named successor and the heirs that cover, or all heirs once the leader is overdue.
+    pub fn successors(&self) -> Vec<(NodeId, SocketAddr)> {
+        let Role::Following(following) = &self.role else {
+            return Vec::new();
+        };
+        let (roster, count) = (
+            &self.session.roster,
+            if self.is_leader_overdue() {
+                usize::MAX
+            } else {
+                COVERERS
+            },
+        );
+        let heirs = roster.heirs().iter().copied().take(count);
+        let nodes = heirs.chain(following.offer.map(|offer| offer.successor));
+        nodes
+            .filter_map(|node| Some((node, roster.get(node)?.addr)))
+            .collect()
+    }
+
+    /// Whether the leader has been silent for so long that another node should have replaced it.
+    pub fn is_leader_overdue(&self) -> bool {
+        matches!(&self.role, Role::Following(following) if self.latest.since(following.heard_at) > following.claim_after() + HEARTBEAT)
+    }
+
+    /// Whether this node is sending frames in its leader's place.
+    pub fn is_covering(&self) -> bool {
+        matches!(&self.role, Role::Following(following) if following.cover_state != CoverState::Listening)
+    }
+
+    /// Whether it is doing so because it hears no other node.
+    pub fn is_solo(&self) -> bool {
+        matches!(&self.role, Role::Following(following) if matches!(following.cover_state, CoverState::Solo(_)))
+    }
+
+    /// Whether this node needs to hear a leader of `station` at `addr`: it might follow it, yield to it, or have to contest it.
+    pub fn needs_to_hear(&self, addr: SocketAddr, station: StationId) -> bool {
+        let is_same = station == self.config.station;
+        match &self.role {
+            Role::Founding { .. } | Role::Waiting { .. } => true,
+            Role::Following(following) => {
+                self.is_candidate_founder() || is_same && following.addr != Some(addr)
+            }
+            Role::Leading(leader) => is_same || leader.may_yield(self.latest),
+            Role::Over { .. } | Role::Gone => false,
+        }
+    }
+
+    /// How a node gets its sound. None for the leader, and for a released node.
+    pub fn delivery_of(&self, node: NodeId) -> Option<Delivery> {
+        if self.followed_term()?.leader.short() == node.short() {
+            return None;
+        }
+        match node == self.config.node {
+            true => Some(self.delivery),
+            false => Delivery::of(node, &self.session.roster.get(node)?.standing),
+        }
+    }
+
+    /// Sets how this node gets its sound, which its hellos report.
+    pub fn set_delivery(&mut self, delivery: Delivery) {
+        self.delivery = delivery;
+    }
+
+    /// Greets a new subscriber. Returns the latest hellos of the heirs, so that it can subscribe to them at once.
+    pub fn welcome_subscriber(&mut self) -> Vec<(SocketAddr, Vec<u8>)> {
+        if self.term().is_none() {
+            return Vec::new();
+        }
+        self.announce_volume();
+        let roster = &self.session.roster;
+        let hello = |node: &NodeId| {
+            let peer = roster.get(*node)?;
+            let hello = Hello {
+                node: *node,
+                name: peer.name.clone(),
+                founding: false,
+                station: Some(self.config.station),
+                standing: peer.standing,
+                held_to: peer.held_to,
+            };
+            Some((peer.addr, Message::Hello(hello).to_bytes()))
+        };
+        roster.heirs().iter().filter_map(hello).collect()
+    }
+
+    /// Asks the group which station is on air, if this node is waiting for one.
+    pub fn seek_station(&mut self) {
+        if matches!(self.role, Role::Waiting { station: None, .. }) {
+            self.say_hello();
+        }
+    }
+
+    /// Asks a node for a heartbeat. It answers if it leads.
+    pub fn poll(&mut self, to: SocketAddr) {
+        if !self.is_listening() {
+            self.send_control(Some(to), Message::Hello(self.hello(false, None)));
+        }
+    }
+
+    /// Says whether the stream reaches this node neither way, although the leader is alive.
+    pub fn set_polling(&mut self, is_polling: bool) {
+        if std::mem::replace(&mut self.is_polling, is_polling) == is_polling {
+            return;
+        }
+        tracing::debug!(is_polling, "reception");
+        (self.session.assessed_at, self.timers.is_due) = (None, true);
+        if is_polling {
+            self.stop_covering();
+            if let Role::Following(following) = &mut self.role {
+                following.election.abandon_round();
+            }
+        }
+    }
+
+    /// Says whether frames are to be copied although this node is not a standby.
+    pub fn set_fetching(&mut self, fetches: bool) {
+        self.timers.is_due |= std::mem::replace(&mut self.fetches, fetches) != fetches;
+    }
+
+    /// The first frame to copy: the one that goes on air next, or the first one that a polling node may still play.
+    pub(super) fn copied_from(&self) -> FrameIndex {
+        let next = self.play_position();
+        let Role::Following(following) = &self.role else {
+            return next;
+        };
+        if !self.is_polling {
+            return next;
+        }
+        let own = Duration::from_millis(u64::from(self.report().buffer_ms));
+        let buffer = following
+            .buffer
+            .max(own)
+            .as_millis()
+            .div_ceil(FRAME.as_millis()) as u64;
+        FrameIndex(next.0.saturating_sub(buffer + PREROLL))
+    }
+
+    /// One past the last frame to copy; none: all that is known.
+    pub(super) fn copied_to(&self) -> Option<FrameIndex> {
+        let is_all = self.config.standby || !matches!(self.role, Role::Following(_));
+        (!is_all).then(|| self.play_position().plus(COPIED_FRAMES))
+    }
+}

@@ -1,0 +1,72 @@
+//! Messages for unicast delivery: subscriptions, and what a subscriber receives.
+//!
+//! They go only to [current](NodeId::is_current) nodes, because released nodes warn about messages that they do not know.
+
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+
+use super::keys::address_bytes;
+use super::{NodeId, StationId};
+
+/// Proof that a node receives datagrams at its source address, as in DTLS (RFC 6347 section 4.2.1).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cookie(pub [u8; 8]);
+
+impl Cookie {
+    /// The cookie that the holder of `secret` gives to `addr` during `epoch`.
+    pub fn of(secret: u64, addr: SocketAddr, epoch: u64) -> Cookie {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&secret.to_be_bytes());
+        hasher.update(&address_bytes(addr));
+        hasher.update(&epoch.to_be_bytes());
+        let mut cookie = Cookie::default();
+        hasher.finalize_xof().fill(&mut cookie.0);
+        cookie
+    }
+}
+
+/// Asks a node to send by unicast whatever it sends to the group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subscribe {
+    /// The station that the recipient must be part of.
+    pub station: StationId,
+    /// The recipient's latest cookie; zeros if there is none yet.
+    pub cookie: Cookie,
+    /// The subscription is to end.
+    pub cancels: bool,
+}
+
+/// The state of a subscription, in answer to [`Subscribe`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subscription {
+    /// The sender's station.
+    pub station: StationId,
+    /// The cookie for the next request.
+    pub cookie: Cookie,
+    /// The outcome.
+    pub status: Status,
+    /// The station puts no media on multicast.
+    pub is_unicast_only: bool,
+}
+
+/// The outcome of a [`Subscribe`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Status {
+    /// The request must be repeated with the cookie.
+    Challenge,
+    /// The subscription is active.
+    Active {
+        /// The leader that the sender follows.
+        leader: Option<(NodeId, SocketAddr)>,
+    },
+    /// The sender has as many subscribers as it can serve.
+    Full,
+}
+
+/// Other nodes' group messages, passed on by the leader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Forwarded {
+    /// Each control datagram, with the address that it came from.
+    pub datagrams: Vec<(SocketAddr, Vec<u8>)>,
+}
