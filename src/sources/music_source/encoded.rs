@@ -285,7 +285,8 @@ impl MusicSource {
         };
         self.titles.retain(|title| title.track != encoding);
         if member.files.contains_key(&song) {
-            member.drop_encoding(encoding);
+            // Its last frames are still to be sent, so the packets stay until the timeline has no use for them.
+            (member.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
         } else if let Some((frames, hash)) = member.library.finish_track(encoding) {
             // A pipe cannot be read again, so what has come through it is kept.
             (member.engine.node).handle_encoder(

@@ -207,7 +207,7 @@ impl World {
             return;
         };
         if host.engine.node.ready_to(encoding, &host.shelf).is_none() {
-            return self.drop_encoding(number, encoding);
+            return (host.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
         }
         let end = frames.min(host.shelf.end(encoding) + step);
         host.source.growing = (end < frames).then_some((encoding, frames));
