@@ -20,12 +20,25 @@ use crate::simulator::world::Packet;
 
 /// Frames by track and number.
 #[derive(Default)]
-pub(crate) struct Shelf(BTreeMap<TrackId, BTreeMap<u64, Vec<u8>>>);
+pub(crate) struct Shelf(BTreeMap<TrackId, Track>);
+
+/// The frames of one track. They are stored without allocations, which would take a third of a run's time.
+#[derive(Default)]
+struct Track {
+    packets: Vec<Option<[u8; 12]>>,
+    /// The number of frames before the first hole.
+    unbroken: usize,
+}
 
 impl Shelf {
     pub(crate) fn insert(&mut self, track: TrackId, k: u64, payload: &[u8]) {
-        let frames = self.0.entry(track).or_default();
-        frames.entry(k).or_insert_with(|| payload.to_vec());
+        let Track { packets, unbroken } = self.0.entry(track).or_default();
+        packets.resize(packets.len().max(k as usize + 1), None);
+        packets[k as usize].get_or_insert(payload.try_into().expect("our own payload"));
+        *unbroken += packets[*unbroken..]
+            .iter()
+            .map_while(Option::as_ref)
+            .count();
     }
 
     pub(crate) fn retain(&mut self, is_kept: impl Fn(TrackId) -> bool) {
@@ -34,7 +47,10 @@ impl Shelf {
 
     /// How many frames it has.
     pub(crate) fn frames(&self) -> u64 {
-        self.0.values().map(|frames| frames.len() as u64).sum()
+        self.0
+            .values()
+            .map(|track| track.unbroken + track.packets[track.unbroken..].iter().flatten().count())
+            .sum::<usize>() as u64
     }
 
     /// One past the last frame that it has of the track of which it has most.
@@ -44,11 +60,11 @@ impl Shelf {
     }
 
     /// Frames of a track from `first` on, as they are there without a hole.
-    pub(crate) fn copy_from(&self, track: TrackId, first: u64, most: usize) -> Vec<Vec<u8>> {
+    pub(crate) fn copy_from(&self, track: TrackId, first: u64, most: usize) -> Vec<[u8; 12]> {
         let held = self.held_from(track, first);
         (first..first + held)
             .take(most)
-            .filter_map(|k| self.packet(track, k).map(<[u8]>::to_vec))
+            .filter_map(|k| self.0[&track].packets[k as usize])
             .collect()
     }
 }
@@ -74,31 +90,23 @@ impl Frames for Shelf {
     }
 
     fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]> {
-        self.0.get(&track)?.get(&k).map(Vec::as_slice)
+        Some(self.0.get(&track)?.packets.get(k as usize)?.as_ref()?)
     }
 
     fn held_from(&self, track: TrackId, k: u64) -> u64 {
-        let Some(frames) = self.0.get(&track) else {
+        let Some(Track { packets, unbroken }) = self.0.get(&track) else {
             return 0;
         };
-        // Only whole tracks are removed: without a hole, the last number tells how many there are.
-        let last = frames.keys().next_back().copied().unwrap_or(0);
-        if frames.len() as u64 == last + 1 {
-            return (last + 1).saturating_sub(k);
-        }
-        let held = frames
-            .range(k..)
-            .zip(k..)
-            .take_while(|((at, _), k)| *at == k);
-        held.count() as u64
+        let rest = packets.iter().skip(k as usize).map_while(Option::as_ref);
+        unbroken
+            .checked_sub(k as usize)
+            .unwrap_or_else(|| rest.count()) as u64
     }
 
     fn end(&self, track: TrackId) -> u64 {
-        let last = self
-            .0
+        self.0
             .get(&track)
-            .and_then(|frames| frames.keys().next_back());
-        last.map_or(0, |last| last + 1)
+            .map_or(0, |track| track.packets.len() as u64)
     }
 }
 
