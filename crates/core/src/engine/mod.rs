@@ -31,7 +31,7 @@ use crate::playout::station_selector::StationSelector;
 use crate::playout::store::Missing;
 use crate::station::attendance::{self, Attendance};
 use crate::station::clock::StationClock;
-use crate::station::multicast_health::{self, MulticastHealth, Told};
+use crate::station::multicast_health::{self, Expected, MulticastHealth, Told};
 use crate::station::node::{self, Frames, Node};
 use crate::station::random::Random;
 use crate::station::relays::Relays;
@@ -281,8 +281,11 @@ impl Engine {
         if self.node.is_covering() {
             self.multicast.handle_covering(self.now);
         }
-        self.multicast
-            .handle_timeout(self.node.expected(), self.now);
+        let expected = Expected {
+            must_poll: self.must_poll(),
+            ..self.node.expected()
+        };
+        self.multicast.handle_timeout(expected, self.now);
         while let Some(output) = self.multicast.poll_output() {
             match output {
                 Seek => self.node.seek_station(),

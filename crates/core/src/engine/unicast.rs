@@ -215,6 +215,12 @@ impl Engine {
         self.unicast
             .subscriptions
             .handle_answer(from, answer, self.now);
+        if answer.status == Status::Full
+            && self.node.followed_term().is_none()
+            && self.unicast.subscriptions.contains(from)
+        {
+            self.node.poll(from);
+        }
         if let Status::Active {
             leader: Some((leader, addr)),
         } = answer.status

@@ -264,7 +264,7 @@ fn two_plans_of_one_version(world: &mut World) {
 /// The source stops for a moment; what comes then is too late for the run that was on air, and an heir that has not heard of
 /// its end holds it.
 fn a_late_source(world: &mut World, (stall_us, then_us): (u64, u64), deaf_us: u64) {
-    world.starts_released = true; // or the heir would subscribe
+    world.muffles_copies = true;
     world.add_sender(&Feed {
         stall: Some((300, stall_us, then_us)),
         ..Feed::of(&[900])
@@ -275,7 +275,7 @@ fn a_late_source(world: &mut World, (stall_us, then_us): (u64, u64), deaf_us: u6
     }
 }
 
-/// Frame 300 is due 6.25 s after the start. An heir that hears nobody for a second knows that it is deaf, and covers no more.
+/// Frame 300 is due 6.25 s after the start.
 fn a_deaf_heir_and_a_slow_source(world: &mut World) {
     let stall_us = 5_850_000 + world.random(100_000);
     a_late_source(world, (stall_us, 400_000), 5_700_000);

@@ -255,6 +255,7 @@ fn unicast_only_station_multicasts_no_frame_even_after_a_takeover_in_a_pause() {
     let mut world = World::new(1);
     world.add_sender(&Feed::of(&[4_000]));
     world.hosts[0].engine.set_unicast_only();
+    world.add_listener(false);
     world.run_for(SECOND);
     world.command(0, Change::Pause);
     world.run_for(SECOND);

@@ -15,6 +15,8 @@ pub struct Expected {
     pub frames: bool,
     /// This node is waiting for a station.
     pub seeks: bool,
+    /// The leader takes no subscription, so only its heartbeats can show that frames are missing.
+    pub must_poll: bool,
 }
 
 /// What has arrived from the followed leader, or from a node that covers for it.

@@ -40,6 +40,7 @@ const ALIVE_FOR: Duration = Duration::from_secs(1);
 pub(super) struct Reception {
     frames: Stream,
     heartbeats: Stream,
+    must_poll: bool,
     newest: Option<FrameIndex>,
     /// The last heartbeat, by either way.
     leader_heard_at: Option<Instant>,
@@ -67,6 +68,7 @@ struct Outage {
 
 impl Reception {
     pub(super) fn set_expected(&mut self, expected: Expected, now: Instant) {
+        self.must_poll = expected.must_poll;
         self.frames.expect(expected.frames, now);
         self.heartbeats.expect(expected.heartbeats.is_some(), now);
     }
@@ -96,7 +98,10 @@ impl Reception {
                     self.heartbeats.heard_at = self.heartbeats.heard_at.max(at);
                 }
                 let is_late = |stream: &Stream| stream.is_silent(HEARTBEAT_LATE, at);
-                MAX_MISSES * u32::from(is_late(&self.frames) || is_late(&self.heartbeats))
+                MAX_MISSES
+                    * u32::from(
+                        self.must_poll && is_late(&self.frames) || is_late(&self.heartbeats),
+                    )
             }
         };
         if misses == 0 {

@@ -9,6 +9,7 @@ const PLAYING: Expected = Expected {
     heartbeats: Some(StationId(7)),
     frames: true,
     seeks: false,
+    must_poll: false,
 };
 const PAUSED: Expected = Expected {
     frames: false,
@@ -18,6 +19,7 @@ const WAITING: Expected = Expected {
     heartbeats: None,
     frames: false,
     seeks: true,
+    must_poll: false,
 };
 
 /// What the network does to the leader's multicast.

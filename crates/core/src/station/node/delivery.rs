@@ -26,7 +26,7 @@ impl Node {
             Role::Following(following) if !self.follows_itself() => Expected {
                 heartbeats: Some(self.config.station),
                 frames: !following.is_idle,
-                seeks: false,
+                ..Expected::default()
             },
             role => Expected {
                 seeks: matches!(role, Role::Waiting { station: None, .. }),

@@ -74,7 +74,10 @@ impl World {
             None => vec![plain; to.len()],
         };
         for (to, datagram) in to.iter().zip(datagrams) {
-            self.send(from, self.host_at(*to), Channel::Unicast, &datagram);
+            let to = self.host_at(*to);
+            if !(self.muffles_copies && self.muffled.contains(&(from, to))) {
+                self.send(from, to, Channel::Unicast, &datagram);
+            }
         }
     }
 

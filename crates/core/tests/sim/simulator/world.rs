@@ -91,6 +91,8 @@ pub(crate) struct World {
     pub(crate) flaw: Option<lanradio_core::station::node::Flaw>,
     pub(crate) cuts: Vec<(usize, usize)>,
     pub(crate) muffled: Vec<(usize, usize)>,
+    /// A subscription does not help a muffled host.
+    pub(crate) muffles_copies: bool,
     /// The hosts whose multicast is or has been bad.
     pub(crate) multicast: BTreeMap<usize, Multicast>,
     /// Hosts that start from now on take no subscriptions, like released nodes.
@@ -151,6 +153,7 @@ impl World {
             flaw: None,
             cuts: Vec::new(),
             muffled: Vec::new(),
+            muffles_copies: false,
             multicast: BTreeMap::new(),
             starts_released: false,
             stingy: Vec::new(),

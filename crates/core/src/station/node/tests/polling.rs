@@ -478,7 +478,7 @@ fn what_is_expected_depends_on_who_is_on_air() {
     let followed = Expected {
         heartbeats: Some(STATION),
         frames: true,
-        seeks: false,
+        ..Expected::default()
     };
     assert_eq!(pair.node.expected(), followed);
     assert_eq!(pair.leader.node.expected(), Expected::default());
