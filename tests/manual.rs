@@ -154,7 +154,11 @@ fn meant(expression: &str) -> Option<Amounts> {
 
 #[test]
 fn constants_of_the_protocol_are_those_of_the_code() {
-    let pages = ["docs/protocol.md", "docs/queue-protocol.md"];
+    let pages = [
+        "docs/protocol.md",
+        "docs/queue-protocol.md",
+        "docs/unicast-protocol.md",
+    ];
     let pages = pages.map(|page| fs::read_to_string(root().join(page)).unwrap());
     let lines = pages.iter().flat_map(|page| page.lines());
     let rows = lines.filter(|line| line.contains(".rs` |"));
