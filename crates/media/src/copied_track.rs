@@ -171,19 +171,17 @@ impl CopiedTrack {
 }
 
 fn put_together(packets: &[Option<Box<[u8]>>]) -> Block {
-    let bytes: Vec<u8> = packets
-        .iter()
-        .flatten()
-        .flat_map(|packet| packet.iter().copied())
-        .collect();
-    let ends = packets.iter().flatten().scan(0, |end, packet| {
-        *end += packet.len() as u16;
-        Some(*end)
+    let packets: Vec<&[u8]> = packets.iter().flatten().map(|packet| &**packet).collect();
+    let mut end = 0;
+    let ends = packets.iter().map(|packet| {
+        end += packet.len() as u16;
+        end
     });
+    // Both are allocated at their final size. Growing and then shrinking them would leave holes between the blocks on the heap.
     Block::Full {
         ends: ends.collect(),
-        bytes: bytes.into(),
-        digest: hash_of(packets.iter().flatten().map(|packet| &**packet)),
+        bytes: packets.concat().into(),
+        digest: hash_of(packets.iter().copied()),
     }
 }
 
