@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use super::json_list::JsonList;
 pub(crate) use super::songs::as_text;
 use super::songs::{Selection, SongState, Songs};
-use crate::monitor::status::{Role, Unavailable};
+use crate::monitor::status::{Delivery, Role, Unavailable};
 use lanradio_sys::wait::Waker;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
@@ -92,6 +92,8 @@ pub struct Room {
     pub muted: Option<bool>,
     /// Somebody there hears gaps, or nothing.
     pub suffers: bool,
+    /// How it gets its sound; none for the leader and for older releases.
+    pub delivery: Option<Delivery>,
 }
 
 fn node_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<NodeId, D::Error> {
@@ -311,9 +313,10 @@ mod tests {
             volume_percent: Some(80),
             muted: Some(false),
             suffers: false,
+            delivery: Some(Delivery::Unicast),
         };
         let rooms = serde_json::to_string(&Rooms { rooms: vec![room] }).unwrap();
-        let expected = r#"{"rooms":[{"id":"0000000000000007","name":"kitchen","page":"http://192.0.2.7:5008/","is_here":false,"role":"standby","listens":true,"volume_percent":80,"muted":false,"suffers":false}]}"#;
+        let expected = r#"{"rooms":[{"id":"0000000000000007","name":"kitchen","page":"http://192.0.2.7:5008/","is_here":false,"role":"standby","listens":true,"volume_percent":80,"muted":false,"suffers":false,"delivery":"unicast"}]}"#;
         assert_eq!(rooms, expected);
     }
 }

@@ -11,7 +11,7 @@ use super::artwork::Artwork;
 use super::listing;
 use super::news::{News, NewsBoard, Room, Rooms};
 use super::view::NodeView;
-use crate::monitor::status::Role;
+use crate::monitor::status::{Delivery, Role};
 use lanradio_core::station::Node;
 use lanradio_core::station::plan::OnAir;
 use lanradio_core::station::queue::Stamp;
@@ -114,6 +114,7 @@ pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
         volume_percent: volume.map(|volume| volume.percent),
         muted: volume.map(|volume| volume.is_muted),
         suffers,
+        delivery: Delivery::of(node, id),
     };
     let me = node.config();
     let (volume, suffers) = (node.volume(), node.report().suffers());

@@ -9,7 +9,7 @@ use super::news::ms_of;
 use super::view::NodeView;
 use crate::monitor::listener_health::health;
 use crate::monitor::status::{
-    Missing, NodeStatus, Playing, Role, SongSummary, StationStatus, TermStatus,
+    Delivery, Missing, NodeStatus, Playing, Role, SongSummary, StationStatus, TermStatus,
 };
 use lanradio_core::station::plan::{OnAir, Song};
 use lanradio_sys::clock::Clock;
@@ -120,6 +120,7 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
                 addr: addr.to_string(),
                 role: Role::of(id == leader, standby),
                 rank: heirs.iter().position(|heir| *heir == id),
+                delivery: Delivery::of(node, id),
                 volume_percent: volume.map(|volume| volume.percent),
                 muted: volume.map(|volume| volume.is_muted),
                 health,

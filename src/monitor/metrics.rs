@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use crate::control::listing::unavailable;
+use crate::monitor::status::Delivery;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::report::Report;
@@ -59,6 +60,11 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
             "listeners",
             "Number of nodes that are listening.",
             engine.listener_count() as f64,
+        ),
+        (
+            "subscribers",
+            "Number of nodes that have subscribed to this node for unicast delivery.",
+            engine.subscriber_count() as f64,
         ),
         (
             "heirs",
@@ -132,14 +138,24 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         } else {
             name
         };
-        reports.insert(labels, report);
+        reports.insert(labels, (id, report));
     }
     for (name, help, of) in OF_NODES {
         let samples = reports
             .iter()
-            .filter_map(|(labels, report)| Some((labels.clone(), of(report)?)));
+            .filter_map(|(labels, (_, report))| Some((labels.clone(), of(report)?)));
         family(&mut out, name, help, samples);
     }
+    let unicast = reports.into_iter().filter_map(|(labels, (id, _))| {
+        let is_unicast = Delivery::of(node, id)? == Delivery::Unicast;
+        Some((labels, is_unicast.into()))
+    });
+    family(
+        &mut out,
+        "unicast",
+        "Whether the listener gets its sound by unicast instead of multicast.",
+        unicast,
+    );
     out
 }
 

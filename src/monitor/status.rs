@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use lanradio_core::playout::histogram::BURST_BUCKETS;
+use lanradio_core::station::{Node, delivery};
 use lanradio_sys::clock::{Clock, local_time};
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::NodeId;
 use lanradio_wire::presence::Absence;
 use lanradio_wire::report::Report;
 
@@ -165,6 +167,37 @@ impl Role {
     }
 }
 
+/// How a room gets its sound.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Delivery {
+    /// From the station's multicast group.
+    Multicast,
+    /// In packets addressed to this room alone.
+    Unicast,
+    /// A way of a later release.
+    #[serde(other)]
+    Other,
+}
+
+impl Delivery {
+    /// What `node` knows of the node `id`. `None` for the leader, and for older releases, which do not report it.
+    pub(crate) fn of(node: &Node, id: NodeId) -> Option<Delivery> {
+        node.delivery_of(id).map(|delivery| match delivery {
+            delivery::Delivery::Multicast => Delivery::Multicast,
+            delivery::Delivery::Unicast => Delivery::Unicast,
+        })
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Delivery::Multicast => "multicast",
+            Delivery::Unicast => "unicast",
+            Delivery::Other => "other",
+        }
+    }
+}
+
 /// One node of the station.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -175,6 +208,7 @@ pub(crate) struct NodeStatus {
     pub(crate) role: Role,
     /// Its position in the takeover order.
     pub(crate) rank: Option<usize>,
+    pub(crate) delivery: Option<Delivery>,
     pub(crate) volume_percent: Option<u16>,
     pub(crate) muted: Option<bool>,
     #[serde(flatten)]

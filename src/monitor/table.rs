@@ -13,9 +13,11 @@ use crate::console::title_of;
 use lanradio_sys::terminal::sanitize;
 
 /// The columns of the table. The first one marks those that have trouble.
-const COLUMNS: [&str; 7] = ["", "name", "role", "copied", "buffer", "sync", "health"];
+const COLUMNS: [&str; 8] = [
+    "", "name", "role", "delivery", "copied", "buffer", "sync", "health",
+];
 /// Blanks after each of them.
-const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 0];
+const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 2, 0];
 /// Of what comes so many titles are named, unless everything is asked for.
 pub(crate) const TITLES: usize = 5;
 
@@ -131,6 +133,7 @@ fn row(node: &NodeStatus) -> [String; COLUMNS.len()] {
         if suffers(node) { "!" } else { "" }.into(),
         sanitize(&node.name),
         node.role.name().to_owned() + &place.unwrap_or_default(),
+        or_dash(node.delivery.map(|delivery| delivery.name().into())),
         or_dash(health.replica_percent.map(|percent| format!("{percent} %"))),
         or_dash(health.buffer_ms.map(|ms| format!("{ms} ms"))),
         or_dash(health.sync_us.map(|us| of_signed_ms(f64::from(us) / 1e3))),
@@ -159,6 +162,11 @@ mod tests {
             0.into()
         } else {
             Value::Null
+        };
+        node["delivery"] = match role {
+            "standby" => "multicast".into(),
+            _ if name == "bar" => "unicast".into(),
+            _ => Value::Null,
         };
         node
     }
@@ -221,20 +229,20 @@ mod tests {
             "nothing is playing",
             "sent by kitchen · 5 listening, 3 with problems (!)",
             "",
-            "  name     role       copied  buffer  sync      health",
-            "! porch    listener   0 %     500 ms  –         no sound: check its sound device or disk",
+            "  name     role       delivery   copied  buffer  sync      health",
+            "! porch    listener   –          0 %     500 ms  –         no sound: check its sound device or disk",
             "    frames         90000 received",
-            "! hall     listener   0 %     500 ms  –         loses 12 %, heard as gaps",
+            "! hall     listener   –          0 %     500 ms  –         loses 12 %, heard as gaps",
             "    frames         90000 received, 60 heard as gaps",
-            "! bar      listener   0 %     500 ms  -12 ms    loses 12 %, 0.2 % heard as gaps",
+            "! bar      listener   unicast    0 %     500 ms  -12 ms    loses 12 %, 0.2 % heard as gaps",
             "    frames         90000 received, 59 repaired, 1 heard as a gap",
             "    repaired       59 by unicast",
             "    lost in a row  longest 1 (20 ms)",
             "    sound device   drift -81.0 ppm",
-            "  kitchen  leader     0 %     0 ms    –         not listening",
-            "  attic    standby 1  0 %     500 ms  –         no gaps",
-            "  cellar   standby 1  0 %     500 ms  +0.04 ms  loses 4.8 %, all repaired",
-            "  new      listener   –       –       –         has not reported yet",
+            "  kitchen  leader     –          0 %     0 ms    –         not listening",
+            "  attic    standby 1  multicast  0 %     500 ms  –         no gaps",
+            "  cellar   standby 1  multicast  0 %     500 ms  +0.04 ms  loses 4.8 %, all repaired",
+            "  new      listener   –          –       –       –         has not reported yet",
         ];
         assert_eq!(lines, table);
     }
@@ -313,7 +321,7 @@ mod tests {
     fn the_answer_of_an_older_leader_is_shown_as_far_as_it_goes() {
         let old = json!({"name": "bar", "role": "listener", "rank": null, "replica_percent": 7, "received": 5, "lost": 0, "concealed": 1, "buffer_ms": 500});
         let lines = lines(&[old], false);
-        let row = " bar   listener  7 %     500 ms  –     –";
+        let row = " bar   listener  –         7 %     500 ms  –     –";
         assert_eq!(lines.last().unwrap(), row);
     }
 }

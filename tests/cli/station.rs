@@ -119,6 +119,7 @@ fn status_names_the_nodes_what_plays_and_what_comes() {
         "one",
         "two",
         "next: two",
+        "delivery",
         "copied",
         "sync",
         "sent by kitchen · 2 listening, all well",

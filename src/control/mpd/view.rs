@@ -266,6 +266,7 @@ pub(super) mod tests {
             volume_percent: percent,
             muted: percent.map(|_| false),
             suffers: false,
+            delivery: None,
         }
     }
 

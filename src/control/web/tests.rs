@@ -723,6 +723,7 @@ fn who_watches_is_told_what_changes() {
         volume_percent: None,
         muted: None,
         suffers: false,
+        delivery: None,
     };
     let rooms = Rooms { rooms: vec![room] };
     node.news.write(News {

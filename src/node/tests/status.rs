@@ -5,6 +5,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{Flags, World, flags, no_standby, node};
+use crate::control::request::RequestKind;
+use crate::monitor::metrics;
 use lanradio_core::playout::player::BufferChoice;
 
 fn buffer_ms(ms: u64) -> Flags {
@@ -122,4 +124,39 @@ fn new_listener_is_in_the_status_with_null_fields_until_it_reports() {
         hall["received"].is_u64()
     });
     assert!(was_unreported);
+}
+
+#[test]
+fn every_node_shows_how_each_room_gets_its_sound() {
+    for (delivery, is_unicast) in [("multicast", 0), ("unicast", 1)] {
+        let mut world = World::with(&["one"]);
+        let sender = world.send("kitchen", &["one"], &flags());
+        if is_unicast == 1 {
+            world[sender].member().engine.set_unicast_only();
+        }
+        let hall = world.listen("hall", &flags());
+        let bar = world.listen("bar", &no_standby());
+        world.run(10.0);
+        for id in [sender, hall, bar] {
+            let rooms = world.ask(id, RequestKind::Rooms).unwrap();
+            for listing in [world.status(id), json!({ "nodes": rooms["rooms"] })] {
+                assert_has(node(&listing, "kitchen"), &json!({ "delivery": null }));
+                for room in ["hall", "bar"] {
+                    assert_has(node(&listing, room), &json!({ "delivery": delivery }));
+                }
+            }
+        }
+        let of_room = |name| format!("lanradio_unicast{{name=\"{name}\"}} {is_unicast}\n");
+        let subscribers = format!("lanradio_subscribers {}\n", 2 * is_unicast);
+        for (id, line) in [
+            (sender, subscribers),
+            (sender, of_room("hall")),
+            (sender, of_room("bar")),
+            (bar, of_room("bar")),
+        ] {
+            let now = world.now;
+            let metrics = metrics::text(&world[id].member().engine, Default::default(), now);
+            assert!(metrics.contains(&line), "{line}is not in:\n{metrics}");
+        }
+    }
 }

@@ -77,6 +77,8 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     phone.click("#toggle");
     desk.wait(&format!("{TITLE} === 'second' && {plays}"));
 
+    // If a stall makes one of the rooms lead, only the other one has a delivery.
+    desk.wait("[...document.querySelectorAll('.room .delivery')].some(cell => /^(multi|uni)cast$/.test(cell.textContent))");
     desk.wait(&format!("{BAR} === 100"));
     phone.wait(&format!("{BAR} === 100"));
     phone.drag(".room:last-child .slider", -100);

@@ -55,7 +55,8 @@ function makeRoom({ id }) {
   const box = make('span', { className: 'slider' }, slider);
   turnable(box, slider, current);
   const mute = make('button', { type: 'button', onclick: () => setMuted(current(), !current().muted) }, makeIcon('loud'));
-  const names = make('div', { className: 'names' }, make('span', { className: 'wide' }), make('span', { className: 'soft small number' }));
+  const names = make('div', { className: 'names' }, make('span', { className: 'wide' }), make('span', { className: 'soft small delivery' }),
+    make('span', { className: 'soft small number' }));
   return make('li', { className: 'room' }, mute, make('div', { className: 'wide' }, names, box));
 }
 
@@ -100,6 +101,7 @@ function showRoom(row, room) {
   const { name, volume_percent: percent, muted, isGone = false } = room;
   const words = isGone ? 'offline' : muted ? 'muted' : `${percent} %`;
   setText(row.querySelector('.names .wide'), name);
+  setText(row.querySelector('.delivery'), isGone ? '' : room.delivery ?? '');
   setText(row.querySelector('.number'), room.suffers && !isGone ? `dropouts · ${words}` : words);
   row.querySelector('.number').classList.toggle('pending', isPending(wish => wish.lane === room.id));
   slider.max = Math.max(MOST, percent);
