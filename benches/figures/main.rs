@@ -1,6 +1,6 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast hour skip device queue edits
+//!     cargo bench --bench figures -- snapcast unicast hour skip device queue edits
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
@@ -21,6 +21,7 @@ mod page;
 mod queue;
 mod skip;
 mod snapcast;
+mod unicast;
 
 use std::process::ExitCode;
 
@@ -28,8 +29,9 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 6] = [
+const SCENES: [(&str, Scene); 7] = [
     ("snapcast", snapcast::scene),
+    ("unicast", unicast::scene),
     ("hour", hour::scene),
     ("skip", skip::scene),
     ("device", device::scene),

@@ -94,15 +94,7 @@ fn measure() -> Costs {
     let our_null = lan.start(2, "null", &["listen", "--output", "null"]);
     our_device.wait_joined();
     our_null.wait_joined();
-    let source =
-        format!("file://{raw}?name=radio&sampleformat=48000:16:2&codec=opus:BITRATE:128000");
-    let data = format!("--server.datadir={}", lan.dir.display());
-    let snapserver = lan.start_tool(
-        3,
-        "snapserver",
-        "snapserver",
-        &["-c", "/dev/null", &data, "--stream.source", &source],
-    );
+    let snapserver = start_snapserver(&lan, 3, &raw);
     let sender = lan.start(0, "sender", &["send", &wav]);
     let snapclient = |host: usize, name: &str, player: &str| {
         let mut command = on(&lan.hosts[host], "snapclient");
@@ -150,6 +142,15 @@ fn measure() -> Costs {
     }
 }
 
+/// Starts snapserver on `host`. It sends the samples in the file `raw` as Opus at 128 kbit/s.
+pub(crate) fn start_snapserver(lan: &Lan, host: usize, raw: &str) -> Process {
+    let source =
+        format!("file://{raw}?name=radio&sampleformat=48000:16:2&codec=opus:BITRATE:128000");
+    let data = format!("--server.datadir={}", lan.dir.display());
+    let arguments = ["-c", "/dev/null", &data, "--stream.source", &source];
+    lan.start_tool(host, "snapserver", "snapserver", &arguments)
+}
+
 fn assert_plays(server: &Server, sink: &str) {
     let recorder = server.record(sink);
     testkit::wait_until("a recording", || recorder.frames() > RATE / 2);
@@ -160,6 +161,7 @@ fn assert_plays(server: &Server, sink: &str) {
     );
 }
 
-fn percent(used: Duration, span: Duration) -> f64 {
+/// `used` in per cent of one core.
+pub(crate) fn percent(used: Duration, span: Duration) -> f64 {
     100.0 * used.as_secs_f64() / span.as_secs_f64()
 }

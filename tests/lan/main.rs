@@ -3,6 +3,7 @@
 //! The suites are one executable, so that they are linked once. cargo-nextest runs each test in a process of its own.
 //!
 //! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
+//! * `unicast`: rooms whose multicast is blocked, lossy or bursty
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `make test` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
@@ -33,3 +34,4 @@ mod sound;
 mod sources;
 mod systems;
 mod takeover;
+mod unicast;

@@ -37,6 +37,8 @@ pub mod seed;
 pub mod sound;
 pub mod sound_server;
 pub mod wav;
+#[cfg(target_os = "linux")]
+pub mod wifi;
 
 mod environment;
 #[cfg(target_os = "linux")]

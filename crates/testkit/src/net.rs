@@ -276,7 +276,7 @@ impl Host {
         self.lose("meta l4proto udp", per_mille);
     }
 
-    fn lose(&self, what: &str, per_mille: u32) {
+    pub(crate) fn lose(&self, what: &str, per_mille: u32) {
         // nft's own random numbers cannot be seeded, so it counts packets and drops those at positions that we draw.
         const PERIOD: u32 = 10_000;
         let mut rng = seed::rng();

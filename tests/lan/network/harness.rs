@@ -5,6 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use testkit::capture::Capture;
+use testkit::wifi::{AccessPoint, DTIM_3};
 use testkit::{Lan, on, wait_until};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
@@ -107,6 +108,22 @@ fn loss_of_all_reaches_every_udp_port() {
         heard + lan.hosts[1].lost() == 200
     });
     assert!((50..=150).contains(&heard), "{heard} of 200 at 50 %");
+}
+
+#[test]
+fn access_point_delivers_each_multicast_packet_once_and_only_with_a_burst() {
+    let lan = Lan::new(3);
+    lan.wait_links();
+    let ears = [1, 2].map(|host| lan.hosts[host].ear(GROUP, 5004));
+    let _never = AccessPoint::start(&lan, &lan.hosts[1..2], Duration::from_secs(3_600));
+    let _often = AccessPoint::start(&lan, &lan.hosts[2..], DTIM_3);
+    send_numbers(&lan.hosts[0].socket(), 100);
+    let mut heard = 0;
+    wait_until("a burst", || {
+        heard += drain(&ears[1]);
+        heard >= 100
+    });
+    assert_eq!([drain(&ears[0]), heard], [0, 100]);
 }
 
 #[test]

@@ -28,8 +28,8 @@ const SECOND: i64 = 1_000_000_000;
 const SONG_S: f64 = 50.0;
 /// The warning that ends a multicast outage.
 const HEALED: &str = "multicast works again on lan0";
-/// The warning of a node that receives no multicast at all.
-const NO_MULTICAST: &str = "nothing arrives by multicast on lan0, although";
+/// The warning of a node that has switched to unicast.
+const NO_MULTICAST: &str = "is missing, lossy or late on lan0: receiving the music by unicast";
 /// The sender's host.
 const SENDER: usize = 0;
 
@@ -38,12 +38,6 @@ const SENDER: usize = 0;
 pub(super) struct Measured {
     /// From each change of the network to a node's reaction.
     pub(super) reaction_ms: Vec<f64>,
-    /// The same for a sender that loses multicast, which first has to miss the hellos of the others.
-    pub(super) sender_reaction_ms: Vec<f64>,
-    /// Frames that a listener without a copy got wrong before it noticed that it had lost multicast.
-    pub(super) damaged_frames: Vec<f64>,
-    /// From the start of a listener that multicast never reaches to its first sound.
-    pub(super) tune_in_ms: Vec<f64>,
     /// From the return of a link to the last wrong block.
     pub(super) recovery_ms: Vec<f64>,
     /// Frames that were due while the sender had no address.
@@ -135,11 +129,7 @@ impl Bench {
     /// Like [`Bench::wait_warning`], and measures the reaction to a change made at `since_ns`.
     fn wait_notice(&mut self, host: usize, words: &str, since_ns: i64) -> i64 {
         let warned_ns = self.wait_warning(host, words);
-        let reactions = match host {
-            SENDER => &mut self.measured.sender_reaction_ms,
-            _ => &mut self.measured.reaction_ms,
-        };
-        reactions.push(ms(warned_ns - since_ns));
+        self.measured.reaction_ms.push(ms(warned_ns - since_ns));
         warned_ns
     }
 
@@ -161,17 +151,6 @@ impl Bench {
         assert_eq!(heard.len(), sent.len(), "host {host}: each frame once");
         let wrong = reference::different(&heard, &sent).into_iter();
         wrong.map(|index| frames[index].at_ns).collect()
-    }
-
-    /// Asserts that `host` played everything exactly, except while it was `unaware` that it had lost multicast.
-    fn assert_exact_except(&mut self, host: usize, frames: &[Frame], unaware: Range<i64>) {
-        let aware = [self.began_ns..unaware.start, unaware.end..i64::MAX];
-        self.assert_exact_during(host, frames, &aware);
-        let wrong = self.wrong_at(host, frames).len() as u64;
-        let concealed = self.node(host).last_stat("concealed");
-        self.measured
-            .damaged_frames
-            .push(concealed.max(wrong) as f64);
     }
 
     /// Asserts that `host` played everything exactly.
@@ -220,82 +199,55 @@ fn written_ns(host: &Host, event: &Value) -> i64 {
 }
 
 #[test]
-fn group_that_a_firewall_drops_is_noticed_and_said_and_the_stream_fetched_by_unicast() {
+fn rooms_switch_to_unicast_and_back_without_a_gap_when_multicast_stops_and_returns() {
     drop_the_group(BUFFER_MS);
 }
 
 pub(super) fn drop_the_group(buffer_ms: usize) -> Measured {
     let flags = [PLAIN, PLAIN, PLAIN, STANDBY, STANDBY];
     let mut bench = Bench::start(Lan::new(6), buffer_ms, &flags);
-    let cases = [
-        (1, "5004", "no music arrives by multicast on lan0, although"),
-        (
-            2,
-            "5006",
-            "music arrives by multicast on lan0, but heartbeats",
-        ),
-        (3, "5004-5006", NO_MULTICAST),
-        (4, "5004-5006", NO_MULTICAST),
-    ];
+    let cases = [(1, "5004"), (2, "5006"), (3, "5004-5006"), (4, "5004-5006")];
     wait_until("a whole copy at host 4", || bench.listeners[3].has_copy());
     let cut_ns = now_ns();
-    for (host, ports, _) in cases {
+    for (host, ports) in cases {
         bench.host(host).drop_group(ports);
     }
-    let noticed = cases.map(|(host, _, words)| bench.wait_notice(host, words, cut_ns));
-    // A node without multicast gives up its rank, and one with `--no-standby` keeps a temporary copy.
-    wait_until("the heir that hears goes first", || {
-        let status = status(&bench);
-        let of = |host: usize, what: &str| {
-            let addr = format!("{}:", bench.host(host).ip);
-            let nodes = status["nodes"].as_array().unwrap();
-            let at = |node: &&Value| node["addr"].as_str().unwrap().starts_with(&addr);
-            nodes.iter().find(at).and_then(|node| node[what].as_u64())
-        };
-        let copies = [1, 3].map(|host| of(host, "replica_percent"));
-        copies.iter().all(|copied| *copied > Some(0)) && of(5, "rank") == Some(0)
+    let noticed = cases.map(|(host, _)| bench.wait_notice(host, NO_MULTICAST, cut_ns));
+    // A standby without multicast keeps its place among the heirs.
+    wait_until("a status with four unicast rooms", || {
+        let nodes = nodes(&bench);
+        (1..=4).all(|host| nodes[host]["delivery"] == "unicast")
+            && nodes[5]["delivery"] == "multicast"
+            && nodes[4]["rank"].is_u64()
     });
-    // A node without a replica fetches from the others.
-    for (host, of_many) in [(1, "unicast"), (3, "unicast"), (4, "replica")] {
-        wait_until("two seconds are fetched", || {
-            repaired_by(&bench, host)[of_many].as_u64() > Some(100)
-        });
-    }
+    wait_frames(&bench.capture, 100);
     let healed_ns = now_ns();
-    for (host, ..) in cases {
+    for (host, _) in cases {
         bench.host(host).let_group_in();
     }
-    for (host, ..) in cases {
-        bench.wait_notice(host, HEALED, healed_ns);
+    for (host, _) in cases {
+        bench.wait_warning(host, HEALED);
     }
+    wait_until("a status without unicast rooms", || {
+        let nodes = nodes(&bench);
+        nodes[1..]
+            .iter()
+            .all(|node| node["delivery"] == "multicast")
+    });
     bench.end();
     assert_eq!(bench.warnings(5), [""; 0]);
     assert_eq!(bench.warnings(SENDER), [""; 0]);
-    for (host, ..) in cases {
+    for (host, _) in cases {
         assert_eq!(bench.warnings(host).len(), 2, "{:?}", bench.warnings(host));
     }
     let frames = bench.frames();
-    for host in [2, 4, 5] {
+    for host in 1..=5 {
         bench.assert_exact(host, &frames);
     }
-    // Until a node without a copy knows that it is deaf, it has repairs only.
-    for host in [1, 3] {
-        bench.assert_exact_except(host, &frames, cut_ns..noticed[host - 1]);
-        let by = repaired_by(&bench, host);
-        assert!(by["replica"].as_u64() == Some(0), "host {host}: {by}");
-    }
-    // The deaf heir covered until it knew better, and then no more; nobody took over.
-    let deaf_ip = bench.host(4).ip;
-    let while_deaf = |frame: &Frame| frame.from.ip() == deaf_ip && frame.at_ns < healed_ns;
-    let mut covers = capture::media(&bench.capture.so_far());
-    covers.retain(while_deaf);
-    let last = covers.iter().map(|frame| frame.at_ns).max().unwrap_or(0);
-    println!(
-        "{} covers, the last one {} ms after",
-        covers.len(),
-        (last - cut_ns) / 1_000_000
-    );
-    assert!(last < noticed[3] + SECOND, "a deaf node covers");
+    // The standby may cover until its subscription starts, but not for the whole outage.
+    let mut covers = capture::media_from(&bench.capture.so_far(), bench.host(4).ip);
+    covers.retain(|frame| (noticed[3]..healed_ns).contains(&frame.at_ns));
+    assert!(covers.len() < 50, "{} covers", covers.len());
     for event in ["took_over", "solo"] {
         assert_eq!(bench.listeners[3].events_named(event).len(), 0, "{event}");
     }
@@ -305,65 +257,17 @@ pub(super) fn drop_the_group(buffer_ms: usize) -> Measured {
     bench.measured
 }
 
-/// Where the listener on `host` got what had not come by the stream.
-fn repaired_by(bench: &Bench, host: usize) -> Value {
-    let stats = bench.listeners[host - 1].events_named("stats");
-    let last = stats.last().map(|stats| stats["repaired_by"].clone());
-    last.unwrap_or_default()
-}
-
-/// `lanradio status --json`, asked for on the host of the last listener.
-fn status(bench: &Bench) -> Value {
+/// Each host's entry in `lanradio status --json`, or null. The command runs on the host of the last listener.
+fn nodes(bench: &Bench) -> Vec<Value> {
     let status = bench.lan.run(bench.listeners.len(), "status --json");
-    serde_json::from_slice(&status.exits(0).stdout).unwrap()
-}
-
-#[test]
-fn listener_that_multicast_never_reached_finds_the_station_and_plays_by_unicast() {
-    listen_by_unicast_only(BUFFER_MS);
-}
-
-pub(super) fn listen_by_unicast_only(buffer_ms: usize) -> Measured {
-    let mut bench = Bench::start(Lan::new(4), buffer_ms, &[PLAIN]);
-    for host in [2, 3] {
-        bench.host(host).drop_group("5004-5006");
-    }
-    let started_ns = now_ns();
-    for (host, flags) in [(2, PLAIN), (3, STANDBY)] {
-        let listener = listen(&bench.lan, host, flags);
-        bench.listeners.push(listener);
-    }
-    let words = "nothing arrives by multicast on lan0, although kitchen";
-    let noticed = [2, 3].map(|host| bench.wait_notice(host, words, started_ns));
-    wait_frames(&bench.capture, 100);
-    for host in [2, 3] {
-        bench.host(host).let_group_in();
-        bench.wait_warning(host, HEALED);
-    }
-    bench.end();
-    let frames = bench.frames();
-    let sent = reference::decode(&frames);
-    for (host, noticed_ns) in [2, 3].into_iter().zip(noticed) {
-        let tuned_in = &bench.listeners[host - 1].events_named("tuned_in");
-        assert_eq!(tuned_in.len(), 1);
-        let first = tuned_in[0]["frame"].as_u64().unwrap() as usize;
-        let after_ms = (frames[first].at_ns + bench.buffer_ns - started_ns) / 1_000_000;
-        let heard = bench.heard(host);
-        assert_eq!(heard.len(), sent.len() - first, "host {host}: to the end");
-        let wrong = reference::different(&heard, &sent[first..]);
-        println!("host {host}: plays from {after_ms} ms after its start on, {wrong:?} differ");
-        // Until it knows that it is deaf, it has repairs only.
-        let noticed = (frames.iter()).position(|frame| frame.at_ns > noticed_ns);
-        let exact_from = noticed.unwrap().saturating_sub(first);
-        assert!(wrong.iter().all(|index| *index < exact_from), "{wrong:?}");
-        let concealed = bench.listeners[host - 1].last_stat("concealed");
-        bench
-            .measured
-            .damaged_frames
-            .push(concealed.max(wrong.len() as u64) as f64);
-        bench.measured.tune_in_ms.push(after_ms as f64);
-    }
-    bench.measured
+    let status: Value = serde_json::from_slice(&status.exits(0).stdout).unwrap();
+    let entry = |host: &Host| {
+        let addr = format!("{}:", host.ip);
+        let mut nodes = status["nodes"].as_array().unwrap().iter();
+        let found = nodes.find(|node| node["addr"].as_str().unwrap().starts_with(&addr));
+        found.cloned().unwrap_or_default()
+    };
+    bench.lan.hosts.iter().map(entry).collect()
 }
 
 /// The switch forgets a listener, and later the sender. `last` holds the flags of the last listener, and so decides whether there is an heir.
@@ -379,20 +283,19 @@ pub(super) fn forgetful(buffer_ms: usize, igmp_version: u8, last: &[&str]) -> Me
     }
     let forgotten_ns = now_ns();
     bench.host(1).be_forgotten(GROUP);
-    let noticed_ns = bench.wait_notice(1, NO_MULTICAST, forgotten_ns);
-    bench.wait_warning(1, HEALED);
-    assert!(bench.host(1).is_known(GROUP), "it has reported again");
-    // The sender misses the hellos, which come once a second from each, and the others answer its calls.
+    bench.wait_notice(1, NO_MULTICAST, forgotten_ns);
+    wait_until("a report", || bench.host(1).is_known(GROUP));
+    // The listeners' hellos also reach the sender by unicast. The wait for the recovery is longer than it takes to miss a listener.
     bench.host(SENDER).be_forgotten(GROUP);
-    let forgotten_there_ns = now_ns();
-    bench.wait_notice(SENDER, "arrives by multicast on lan0", forgotten_there_ns);
-    wait_until("a report", || bench.host(SENDER).is_known(GROUP));
-    bench.wait_warning(SENDER, HEALED);
+    bench.wait_warning(1, HEALED);
+    assert!(nodes(&bench).iter().all(Value::is_object));
+    assert_eq!(bench.sender.events_named("missing").len(), 0);
     bench.end();
     let frames = bench.frames();
-    bench.assert_exact_except(1, &frames, forgotten_ns..noticed_ns);
-    for host in [2, 3] {
+    for host in [1, 2, 3] {
         bench.assert_exact(host, &frames);
+    }
+    for host in [2, 3] {
         assert_eq!(bench.warnings(host), [""; 0]);
     }
     bench.measured
@@ -410,7 +313,7 @@ fn switch_that_forgets_a_node_is_reminded_in_the_old_version_of_igmp() {
 }
 
 #[test]
-fn deaf_sender_that_was_replaced_learns_of_it() {
+fn sender_without_multicast_learns_that_it_was_replaced() {
     replace_a_deaf_sender(BUFFER_MS);
 }
 
@@ -425,9 +328,7 @@ pub(super) fn replace_a_deaf_sender(buffer_ms: usize) -> Measured {
     let event = bench.sender.wait_event("stepped_down");
     let after_ns = written_ns(bench.host(SENDER), &event) - back_ns;
     bench.measured.reaction_ms.push(ms(after_ns));
-    bench.wait_warning(SENDER, "arrives by multicast on lan0");
-    bench.host(SENDER).let_group_in();
-    bench.wait_warning(SENDER, HEALED);
+    bench.wait_warning(SENDER, NO_MULTICAST);
     bench.end();
     let frames = bench.frames();
     for host in [1, 2] {

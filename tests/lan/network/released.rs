@@ -1,18 +1,19 @@
-//! Takeover between this build and an earlier release, in both directions.
+//! Takeover, and rooms without multicast, between this build and an earlier release in both directions.
 //!
 //! `LANRADIO_RELEASED` names the earlier binary. The tests read only events and recordings, because messages differ between releases.
 
-use testkit::{Lan, Process, binary, wav};
+use testkit::{Lan, Process, binary, reference, wav};
 
 use super::common::{BUFFER, song};
+use crate::repair::tuning::first_frame;
+use crate::takeover::song::Song;
 
 const SECONDS: f64 = 12.0;
 
 /// Starts one sender for each of `senders`, which says whether it is of the earlier release, and kills them all in the middle of the first
 /// song. The listener must play every song in full.
 fn take_over(senders: &[bool], listener_is_old: bool) {
-    let old = std::env::var("LANRADIO_RELEASED")
-        .expect("LANRADIO_RELEASED must name the binary of an earlier release");
+    let old = released_binary();
     let lan = Lan::new(1 + senders.len());
     let song = song(&lan, SECONDS);
     let program = |is_old| if is_old { old.as_str() } else { binary() };
@@ -37,6 +38,37 @@ fn take_over(senders: &[bool], listener_is_old: bool) {
         &wav::read_blocks(&lan.wav("listener")),
         senders.len(),
     );
+}
+
+/// A room whose firewall drops the group joins a sender of the other release, and must play the rest of the song.
+fn play_without_multicast(room_is_old: bool) {
+    /// A room that polls has only repairs until it has noticed that multicast is missing.
+    const SETTLING_BLOCKS: usize = 100;
+    let old = released_binary();
+    let program = |is_old| if is_old { old.as_str() } else { binary() };
+    let (lan, song) = (Lan::new(2), Song::of(SECONDS as usize));
+    lan.hosts[1].drop_group("5004-5006");
+    let send = ["send", BUFFER, &song.save(&lan, "song")];
+    let sender = lan.start_program(program(!room_is_old), 0, "sender", &send, |_| {});
+    sender.wait_event("track");
+    let output = format!("file:{}", lan.wav("room").display());
+    let listen = ["listen", "--once", "--output", &output];
+    let room = lan.start_program(program(room_is_old), 1, "room", &listen, |_| {});
+    room.wait_for_code(0);
+    let sent = reference::decode_payloads(song.payloads.iter());
+    reference::assert_same(
+        &wav::read_blocks(&lan.wav("room"))[SETTLING_BLOCKS..],
+        &sent[first_frame(&room) + SETTLING_BLOCKS..],
+        "room",
+    );
+    // A released node counts every message that it does not know.
+    let released = if room_is_old { &room } else { &sender };
+    assert_eq!(released.last_stat("rejected"), 0);
+}
+
+fn released_binary() -> String {
+    std::env::var("LANRADIO_RELEASED")
+        .expect("LANRADIO_RELEASED must name the binary of an earlier release")
 }
 
 fn judge(listener: &Process, heard: &[wav::Block], songs: usize) {
@@ -73,4 +105,16 @@ fn current_listener_plays_what_a_released_sender_added_to_a_current_leader() {
 #[ignore = "run by make release-check"]
 fn released_listener_plays_what_a_current_sender_added_to_a_released_leader() {
     take_over(&[true, false], true);
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn current_room_without_multicast_plays_under_a_released_leader() {
+    play_without_multicast(false);
+}
+
+#[test]
+#[ignore = "run by make release-check"]
+fn released_room_without_multicast_plays_under_a_current_leader() {
+    play_without_multicast(true);
 }

@@ -48,7 +48,8 @@ fn a_listener_that_loses_a_tenth_is_named_with_what_it_loses_and_the_others_are_
     for listener in &listeners {
         listener.wait_event("tuned_in");
     }
-    lan.hosts[1].start_loss(100);
+    // The listener subscribes, and a frame is lost only if both of its copies are: 0.32² is a tenth.
+    lan.hosts[1].start_loss_of_all(320);
     let enough = |counts: &Value| counted(counts) >= LOST;
     wait_until("a listener counts what it loses", || {
         let stats = listeners[0].events_named("stats");

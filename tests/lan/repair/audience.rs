@@ -1,4 +1,4 @@
-//! Several listeners that each lose 5 % of all packets share the leader's repair budget.
+//! Several listeners that each lose 3 % of all packets, too little to switch to unicast, share the leader's repair budget.
 
 use crate::repair::heard::{assert_heard_or_concealed, count};
 use crate::repair::losses::{Loss, Lossy};
@@ -9,9 +9,9 @@ use crate::takeover::song::Song;
 pub(crate) const INITIAL_BUDGET: usize = 100;
 
 #[test]
-fn six_lossy_listeners_are_all_helped_with_half_the_stream_at_most() {
-    let scene = Scene::start(&Song::of(14), Roster::of(0, 6));
-    let lossy = Lossy::start(&scene, Loss::Random(5));
+fn ten_lossy_listeners_are_all_helped_with_half_the_stream_at_most() {
+    let scene = Scene::start(&Song::of(14), Roster::of(0, 10));
+    let lossy = Lossy::start(&scene, Loss::Random(3));
     scene.end();
     let wire = scene.wire();
     wire.assert(&scene.expected(0));

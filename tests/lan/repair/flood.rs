@@ -147,7 +147,8 @@ fn stranger_that_requests_everything_takes_no_repair_from_the_listeners() {
     const EVERY: Duration = Duration::from_millis(50);
     let scene = Scene::start(&Song::of(14), ROSTER);
     scene.wait_copies_and_s(1.5);
-    let lossy = Lossy::start(&scene, Loss::Random(5));
+    // With more loss the listeners would subscribe, and have repair budgets of their own.
+    let lossy = Lossy::start(&scene, Loss::Random(3));
     let mut targets = own_sockets(&scene, &lossy.taps);
     targets.push((GROUP, 5006).into());
     let sockets = [(); PORTS].map(|()| scene.host(scene.spare(0)).socket());

@@ -55,9 +55,13 @@ impl Lossy {
                 .map(|field| count(&scene.nodes[*host], field));
             let lost = dropped.len();
             assert!(lost > 0, "host {host} dropped nothing");
+            // A frame that also came by unicast needed no repair, unless that copy was dropped too.
+            let streamed = self.taps.streamed_to(*host);
+            let had_one_copy = |index: &&usize| !streamed.contains(&wire.frame(**index).seq);
+            let least = dropped.iter().filter(had_one_copy).count();
             // A frame that was requested and then arrived after all counts as repaired, and its second copy as a duplicate.
             assert!(
-                (lost..=lost + duplicate).contains(&(repaired + concealed)),
+                (least..=lost + duplicate).contains(&(repaired + concealed)),
                 "host {host}: {lost} dropped, {repaired} repaired, {concealed} concealed, {duplicate} duplicates"
             );
             dropped
@@ -72,6 +76,13 @@ fn a_fifth_of_all_packets_lost_is_not_heard() {
     let lossy = Lossy::start(&scene, Loss::Random(20));
     let wire = scene.assert_plays_to_the_end(0);
     lossy.assert_accounted(&scene, &wire);
+    for host in scene.plain() {
+        let streamed = lossy.taps.streamed_to(host).len();
+        assert!(
+            streamed > wire.len() / 2,
+            "host {host}: {streamed} by unicast"
+        );
+    }
 }
 
 #[test]

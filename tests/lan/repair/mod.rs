@@ -7,7 +7,7 @@
 //! What depends on the speed of the machine is measured in `figures`: gaps at the default buffer, the cost of repairs, and the time to
 //! sound.
 
-mod growth;
+pub(crate) mod growth;
 mod heard;
 mod holes;
 mod traffic;

@@ -1,5 +1,6 @@
 //! A ledger of the datagrams that hosts sent, by kind.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use lanradio::wire::control::Message;
@@ -157,6 +158,19 @@ impl Taps {
     pub(crate) fn sent_by(&self, host: usize) -> Traffic {
         let (ip, tap) = &self.taps[host];
         Traffic::of(&tap.so_far(), &[*ip])
+    }
+
+    /// The sequence numbers of the frames that were sent to host number `host` as a subscriber.
+    pub(crate) fn streamed_to(&self, host: usize) -> BTreeSet<u16> {
+        let (ip, tap) = &self.taps[host];
+        let streamed = |packet: Packet| match Message::parse(&packet.payload) {
+            Ok(Message::Frame(frame)) if packet.to.ip() == *ip => {
+                let payload = frame.packet;
+                Some(Frame::read(&Packet { payload, ..packet }).seq)
+            }
+            _ => None,
+        };
+        tap.so_far().into_iter().filter_map(streamed).collect()
     }
 
     /// Everything that was on the cable of host number `host`.

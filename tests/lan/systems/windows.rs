@@ -106,7 +106,8 @@ fn what_is_lost_is_repaired_beside_another_station_on_the_port() {
         &["send", "--buffer", "2s", &lan.path("song.wav")],
     );
     windows.wait_event("tuned_in");
-    lan.hosts[0].start_loss(100);
+    // The listener subscribes, and needs a repair only if both copies of a frame are lost: 0.32² is a tenth.
+    lan.hosts[0].start_loss_of_all(320);
     windows.wait_for_code(0);
     linux.wait_for_code(0);
     assert!(windows.last_stat("repaired") > 20);

@@ -32,14 +32,18 @@ fn ffmpeg_plays_through_the_covers_of_standbys_that_lose_packets() {
     scene.wait_copies_and_s(0.0);
     // If ffmpeg's first packet were a cover, it would have missed the leader's next frames, which are on air by then.
     let ffmpeg = record(&scene);
-    // A standby covers when it misses two frames in a row: about twice a second at this rate.
+    // A standby covers when it misses two frames in a row. If it lost more than 5 %, it would switch to unicast and stop covering.
     for host in scene.standbys() {
-        scene.host(host).start_loss(200);
+        scene.host(host).nft(
+            "table inet short_bursts {
+                chain input {
+                    type filter hook input priority 0
+                    udp dport 5004 numgen inc mod 100 < 4 drop
+                }
+            }",
+        );
     }
     ffmpeg.wait();
-    for host in scene.standbys() {
-        scene.host(host).stop_loss();
-    }
     let wire = scene.assert_plays_to_the_end(0);
     let recorded = assert_recorded(&scene, &wire);
     let repeated = wire.repeated();
