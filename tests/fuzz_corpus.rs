@@ -369,12 +369,14 @@ fn control_seeds() -> Vec<Vec<u8>> {
         Message::Subscribe(Subscribe {
             station: StationId(7),
             cookie: Cookie([1; 8]),
+            nonce: Cookie([2; 8]),
             cancels: false,
         })
         .to_bytes(),
         Message::Subscription(Subscription {
             station: StationId(7),
             cookie: Cookie([1; 8]),
+            nonce: Cookie([2; 8]),
             status: Status::Active {
                 leader: Some((node, ([10, 0, 0, 1], 5_010).into())),
             },

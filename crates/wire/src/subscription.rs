@@ -33,6 +33,8 @@ pub struct Subscribe {
     pub station: StationId,
     /// The recipient's latest cookie; zeros if there is none yet.
     pub cookie: Cookie,
+    /// The sender's own cookie for the recipient, which answers must echo.
+    pub nonce: Cookie,
     /// The subscription is to end.
     pub cancels: bool,
 }
@@ -44,6 +46,8 @@ pub struct Subscription {
     pub station: StationId,
     /// The cookie for the next request.
     pub cookie: Cookie,
+    /// The nonce of the request; zeros if there was none.
+    pub nonce: Cookie,
     /// The outcome.
     pub status: Status,
     /// The station puts no media on multicast.

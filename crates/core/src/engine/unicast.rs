@@ -14,7 +14,7 @@ use lanradio_wire::control::Message;
 use lanradio_wire::frames::Replica;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::repair::{Nack, Repair};
-use lanradio_wire::subscription::{Forwarded, Status, Subscribe, Subscription};
+use lanradio_wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, NodeId, StationId};
 
@@ -41,7 +41,7 @@ pub(super) struct Unicast {
 impl Unicast {
     pub(super) fn new(secret: u64) -> Unicast {
         Unicast {
-            subscriptions: Subscriptions::default(),
+            subscriptions: Subscriptions::new(!secret),
             subscribers: Subscribers::new(secret),
             forwarder: Forwarder::default(),
             copies: Copies::default(),
@@ -186,17 +186,18 @@ impl Engine {
             .unicast
             .subscribers
             .handle_request(from, request, self.now);
+        let asker = (from, request.nonce);
         match outcome {
-            Outcome::Challenged => self.answer(from, Status::Challenge),
+            Outcome::Challenged => self.answer(asker, Status::Challenge),
             Outcome::Started | Outcome::Renewed => self.answer(
-                from,
+                asker,
                 Status::Active {
                     leader: self.node.leader(),
                 },
             ),
             Outcome::Full => {
                 self.node.count_rejected("subscribers_full");
-                self.answer(from, Status::Full);
+                self.answer(asker, Status::Full);
             }
             Outcome::Dropped => self.node.count_rejected("answer_flood"),
             Outcome::Cancelled => {}
@@ -212,27 +213,26 @@ impl Engine {
         if self.is_leader(from) && answer.is_unicast_only {
             self.unicast.forced_in = Some(answer.station);
         }
-        self.unicast
+        if !self
+            .unicast
             .subscriptions
-            .handle_answer(from, answer, self.now);
-        if answer.status == Status::Full
-            && self.node.followed_term().is_none()
-            && self.unicast.subscriptions.contains(from)
+            .handle_answer(from, answer, self.now)
         {
-            self.node.poll(from);
+            return;
         }
-        if let Status::Active {
-            leader: Some((leader, addr)),
-        } = answer.status
-            && self.unicast.subscriptions.contains(from)
-            && leader != self.node.config().node
-        {
-            let addr = on_link_of(from, addr);
-            if leader.is_current() {
-                self.handle_contact(addr, answer.station, self.now);
-            } else if self.node.needs_to_hear(addr, answer.station) {
-                self.node.poll(addr);
+        match answer.status {
+            Status::Full if self.node.followed_term().is_none() => self.node.poll(from),
+            Status::Active {
+                leader: Some((leader, addr)),
+            } if leader != self.node.config().node => {
+                let addr = on_link_of(from, addr);
+                if leader.is_current() {
+                    self.handle_contact(addr, answer.station, self.now);
+                } else if self.node.needs_to_hear(addr, answer.station) {
+                    self.node.poll(addr);
+                }
             }
+            _ => {}
         }
     }
 
@@ -309,7 +309,7 @@ impl Engine {
                 }
                 // Only this tells a node that joins during a pause.
                 if leads && self.is_unicast_only() && !self.unicast.subscribers.contains(from) {
-                    self.answer(from, Status::Challenge);
+                    self.answer((from, Cookie::default()), Status::Challenge);
                 }
             }
             _ => {}
@@ -395,7 +395,7 @@ impl Engine {
     fn refer_subscribers(&mut self) {
         let leader = self.node.leader();
         if std::mem::replace(&mut self.unicast.referred_to, leader) != leader && leader.is_some() {
-            for to in self.unicast.subscribers.addrs().collect::<Vec<_>>() {
+            for to in self.unicast.subscribers.nonces() {
                 self.answer(to, Status::Active { leader });
             }
         }
@@ -424,10 +424,11 @@ impl Engine {
         }
     }
 
-    fn answer(&mut self, to: SocketAddr, status: Status) {
+    fn answer(&mut self, (to, nonce): (SocketAddr, Cookie), status: Status) {
         let answer = Subscription {
             station: self.node.config().station,
             cookie: self.unicast.subscribers.cookie(to, self.now),
+            nonce,
             status,
             is_unicast_only: self.is_unicast_only(),
         };

@@ -76,7 +76,7 @@ fn without_a_pre_vote_two_deaf_nodes_depose_a_leader() {
 
 #[test]
 fn who_votes_twice_is_seen() {
-    catches(Flaw::VoteTwice, "S1", a_crowded_election, 0);
+    catches(Flaw::VoteTwice, "S1", a_crowded_election, 13);
 }
 
 #[test]
@@ -156,32 +156,32 @@ fn repairs_on_the_media_port_are_seen() {
 
 #[test]
 fn a_merge_that_drops_the_losing_sides_edits_is_seen() {
-    catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 8);
+    catches(Flaw::DropsLosingEdits, "Q3", model::run_in, 0);
 }
 
 #[test]
 fn dropping_unavailable_songs_is_seen() {
-    catches(Flaw::DropsUnavailableSongs, "Q6", model::run_in, 1);
+    catches(Flaw::DropsUnavailableSongs, "Q6", model::run_in, 2);
 }
 
 #[test]
 fn a_restarted_sender_that_adds_its_songs_again_is_seen() {
-    catches(Flaw::RestartAddsAgain, "Q6", model::run_in, 1);
+    catches(Flaw::RestartAddsAgain, "Q6", model::run_in, 0);
 }
 
 #[test]
 fn a_list_that_outlasts_clear_is_seen() {
-    catches(Flaw::ClearKeepsListing, "Q6", model::run_in, 4);
+    catches(Flaw::ClearKeepsListing, "Q6", model::run_in, 9);
 }
 
 #[test]
 fn an_encoding_id_that_is_used_twice_is_seen() {
-    catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 184);
+    catches(Flaw::ReusesEncodingId, "Q5", model::run_in, 16);
 }
 
 #[test]
 fn a_retried_command_that_is_carried_out_twice_is_seen() {
-    catches(Flaw::RepeatsRetries, "Q1", model::run_in, 105);
+    catches(Flaw::RepeatsRetries, "Q1", model::run_in, 437);
 }
 
 /// Trace 4: a listener is cut off, leads itself in a higher term, and comes back.
@@ -273,6 +273,7 @@ fn a_late_source(world: &mut World, (stall_us, then_us): (u64, u64), deaf_us: u6
     for (from, to) in [(0, 1), (1, 0), (2, 1)] {
         world.fault_in(deaf_us, Fault::Muffle(from, to));
     }
+    world.fault_in(deaf_us + SECOND, Fault::Heal);
 }
 
 /// Frame 300 is due 6.25 s after the start.

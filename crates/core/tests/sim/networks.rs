@@ -284,6 +284,7 @@ fn forged_subscription_aims_no_stream_and_a_real_one_expires() {
         let request = Subscribe {
             station,
             cookie: Cookie([n; 8]),
+            nonce: Cookie::default(),
             cancels: false,
         };
         (1..=2).for_each(|victim| {

@@ -47,6 +47,7 @@ pub(crate) struct Subscribers {
 #[derive(Debug, Default)]
 struct Subscriber {
     expires_at: Instant,
+    nonce: Cookie,
     /// Its repair budget, as the time at which the bucket is full again.
     repairs_full_at: Instant,
 }
@@ -85,7 +86,8 @@ impl Subscribers {
             false if self.by_addr.len() < MAX_SUBSCRIBERS => Outcome::Started,
             false => return Outcome::Full,
         };
-        self.by_addr.entry(from).or_default().expires_at = now + LIFETIME;
+        let subscriber = self.by_addr.entry(from).or_default();
+        (subscriber.expires_at, subscriber.nonce) = (now + LIFETIME, request.nonce);
         outcome
     }
 
@@ -116,6 +118,14 @@ impl Subscribers {
 
     pub(crate) fn contains(&self, addr: SocketAddr) -> bool {
         self.by_addr.contains_key(&addr)
+    }
+
+    /// Each subscriber with the nonce of its last request.
+    pub(crate) fn nonces(&self) -> Vec<(SocketAddr, Cookie)> {
+        self.by_addr
+            .iter()
+            .map(|(addr, subscriber)| (*addr, subscriber.nonce))
+            .collect()
     }
 
     pub(crate) fn addrs(&self) -> impl ExactSizeIterator<Item = SocketAddr> {

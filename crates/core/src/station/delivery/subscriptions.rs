@@ -19,8 +19,9 @@ const CONTACT_FOR: Duration = Duration::from_millis(500);
 const MAX_CONTACTS: usize = 8;
 
 /// See the module. A *publisher* is a node that this one subscribes to.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Subscriptions {
+    secret: u64,
     publishers: BTreeMap<SocketAddr, Publisher>,
     /// Leaders that this node has been told of, each with its station and the time until which it is tried.
     contacts: BTreeMap<SocketAddr, (StationId, Instant)>,
@@ -30,6 +31,7 @@ pub(crate) struct Subscriptions {
 struct Publisher {
     station: StationId,
     cookie: Cookie,
+    nonce: Cookie,
     state: State,
     /// Its last verdict, and when that arrived.
     answer: Option<(Answer, Instant)>,
@@ -54,6 +56,15 @@ enum Answer {
 }
 
 impl Subscriptions {
+    /// `secret` must not be predictable from anything that this node sends.
+    pub(crate) fn new(secret: u64) -> Subscriptions {
+        Subscriptions {
+            secret,
+            publishers: BTreeMap::new(),
+            contacts: BTreeMap::new(),
+        }
+    }
+
     /// A leader of `station` may be at this address.
     pub(crate) fn handle_contact(&mut self, addr: SocketAddr, station: StationId, now: Instant) {
         if self.contacts.len() < MAX_CONTACTS || self.contacts.contains_key(&addr) {
@@ -62,26 +73,20 @@ impl Subscriptions {
         }
     }
 
-    /// Records a publisher's answer.
-    pub(crate) fn handle_answer(&mut self, from: SocketAddr, answer: &Subscription, now: Instant) {
+    /// Records a publisher's answer. Returns false if it answers no request of this node.
+    pub(crate) fn handle_answer(
+        &mut self,
+        from: SocketAddr,
+        answer: &Subscription,
+        now: Instant,
+    ) -> bool {
         let publisher = self.publishers.get_mut(&from);
-        let Some(publisher) = publisher.filter(|publisher| publisher.station == answer.station)
-        else {
-            return;
-        };
-        let is_new_cookie =
-            std::mem::replace(&mut publisher.cookie, answer.cookie) != answer.cookie;
-        let State::Wanted { request_at, tries } = &mut publisher.state else {
-            return;
-        };
-        let verdict = match answer.status {
-            Status::Challenge if is_new_cookie => return *request_at = now,
-            Status::Challenge => return,
-            Status::Active { .. } => Answer::Accepted,
-            Status::Full => Answer::Refused,
-        };
-        (*request_at, *tries) = (now + RENEW_EVERY, 0);
-        publisher.answer = Some((verdict, now));
+        let publisher = publisher.filter(|publisher| {
+            (publisher.station, publisher.nonce) == (answer.station, answer.nonce)
+        });
+        publisher
+            .map(|publisher| publisher.handle_answer(answer, now))
+            .is_some()
     }
 
     /// The requests that are due, given the nodes of `station` that this one wants to subscribe to.
@@ -145,9 +150,10 @@ impl Subscriptions {
             request_at: now,
             tries: 0,
         };
-        let publisher = self.publishers.entry(addr).or_insert(Publisher {
+        let publisher = self.publishers.entry(addr).or_insert_with(|| Publisher {
             station,
             cookie: Cookie::default(),
+            nonce: Cookie::of(self.secret, addr, now.as_micros()),
             state,
             answer: None,
         });
@@ -158,6 +164,21 @@ impl Subscriptions {
 }
 
 impl Publisher {
+    fn handle_answer(&mut self, answer: &Subscription, now: Instant) {
+        let is_new_cookie = std::mem::replace(&mut self.cookie, answer.cookie) != answer.cookie;
+        let State::Wanted { request_at, tries } = &mut self.state else {
+            return;
+        };
+        let verdict = match answer.status {
+            Status::Challenge if is_new_cookie => return *request_at = now,
+            Status::Challenge => return,
+            Status::Active { .. } => Answer::Accepted,
+            Status::Full => Answer::Refused,
+        };
+        (*request_at, *tries) = (now + RENEW_EVERY, 0);
+        self.answer = Some((verdict, now));
+    }
+
     fn poll_request(&mut self, is_wanted: bool, now: Instant) -> Option<Subscribe> {
         match &mut self.state {
             State::Wanted { .. } if !is_wanted => {
@@ -180,6 +201,7 @@ impl Publisher {
         Some(Subscribe {
             station: self.station,
             cookie: self.cookie,
+            nonce: self.nonce,
             cancels: !is_wanted,
         })
     }

@@ -22,6 +22,7 @@ fn request(cookie: Cookie) -> Subscribe {
     Subscribe {
         station: STATION,
         cookie,
+        nonce: Cookie::default(),
         cancels: false,
     }
 }
@@ -106,18 +107,25 @@ fn each_subscriber_has_its_own_repair_budget() {
 
 #[test]
 fn subscription_is_requested_renewed_and_cancelled() {
-    let (mut subscriptions, cookie) = (Subscriptions::default(), Cookie([1; 8]));
+    let (mut subscriptions, cookie) = (Subscriptions::new(1), Cookie([1; 8]));
+    let wanted = (STATION, &[addr(1)][..]);
+    let [(_, first)] = subscriptions.handle_timeout(wanted, at(0))[..] else {
+        panic!("one request");
+    };
+    let request = |cookie| Subscribe { cookie, ..first };
     let answer = |status| Subscription {
         station: STATION,
         cookie,
+        nonce: first.nonce,
         status,
         is_unicast_only: false,
     };
-    let wanted = (STATION, &[addr(1)][..]);
-    assert_eq!(
-        subscriptions.handle_timeout(wanted, at(0)),
-        [(addr(1), request(Cookie::default()))]
-    );
+    let forged = Subscription {
+        nonce: Cookie::default(),
+        ..answer(Status::Active { leader: None })
+    };
+    assert!(!subscriptions.handle_answer(addr(1), &forged, at(0)));
+    assert_eq!(subscriptions.active(at(0)).count(), 0);
     assert_eq!(subscriptions.poll_timeout(), Some(at(25)));
     subscriptions.handle_answer(addr(1), &answer(Status::Challenge), at(1));
     assert_eq!(

@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use super::roles::Role;
 use super::{Event, Node};
 use crate::station::rejections::Doubt;
 use crate::station::room::RoomCommand;
@@ -42,13 +41,8 @@ impl Node {
         true
     }
 
-    /// Announces the volume to the group. The leader also gets it by unicast, in case multicast fails.
+    /// Announces the volume to the group.
     pub(super) fn announce_volume(&mut self) {
-        if let Role::Following(following) = &self.role
-            && following.addr.is_some()
-        {
-            self.send_volume(following.addr, self.room.scaled_by());
-        }
         self.send_volume(None, self.room.scaled_by());
     }
 

@@ -209,7 +209,10 @@ impl World {
                 .watch
                 .own_media_at
                 .max(host.watch.disturbed_at.unwrap_or(0));
-            if host.is_awake(now) && plays && holds && now > since + 350_000 {
+            if !holds {
+                // A hole in its music is no failure to send.
+                self.hosts[number].watch.own_media_at = since.max(now);
+            } else if host.is_awake(now) && plays && now > since + 350_000 {
                 self.hosts[number].watch.own_media_at = now + 60_000_000;
                 let node = &self.hosts[number].engine.node;
                 let (next, run) = (node.next(), node.plan().timeline.last_run());
