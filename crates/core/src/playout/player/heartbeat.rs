@@ -39,7 +39,13 @@ impl Player {
             self.heard_at = self.now;
         }
         let is_newest = known != Some(beat.term) || self.told_next <= Some(beat.next);
-        if is_newest && self.high > Some(beat.next.plus(MAX_LEAD)) && !is_catching_up(beat) {
+        // After a stall, frames can be read before a heartbeat that arrived long before them.
+        let is_fresh = self.now.since(arrived) < FRAME * (MAX_LEAD / 2) as u32;
+        if is_newest
+            && is_fresh
+            && self.high > Some(beat.next.plus(MAX_LEAD))
+            && !is_catching_up(beat)
+        {
             self.rewind();
         }
         if let Some(run) = beat.run.filter(|_| known != Some(beat.term)) {

@@ -75,3 +75,20 @@ fn a_takeover_by_covers_and_a_claim_is_inaudible() {
     assert_eq!(listener.stretches(), [(0, 30, true)]);
     assert_eq!(listener.player.statistics().rejected_total(), 0);
 }
+
+#[test]
+fn heartbeat_that_waited_in_the_socket_does_not_rewind_the_player() {
+    let mut listener = following();
+    (10..100).for_each(|n| listener.on_time(packet(n).term(2)));
+    let old = Heartbeat {
+        term: term(2),
+        ..beat(10)
+    };
+    assert_eq!(
+        listener.player.handle_heartbeat(&old, due(10), due(99)),
+        Ok(())
+    );
+    (100..150).for_each(|n| listener.on_time(packet(n).term(2)));
+    listener.run_until(play(149));
+    assert_eq!(listener.stretches(), [(0, 150, true)]);
+}
