@@ -100,8 +100,9 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     let file = station.studio.path("phone.wav");
     std::fs::write(&file, song).unwrap();
     phone.enter("#files", file.to_str().unwrap());
+    // The answer comes as soon as one computer has a copy.
     phone.wait(
-        "document.querySelector('#uploads').textContent.includes('copied to 2 other computers')",
+        "/copied to (one|2) other computer/.test(document.querySelector('#uploads').textContent)",
     );
     desk.wait("document.querySelector('#songs').textContent.includes('from a phone')");
 }
