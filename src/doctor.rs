@@ -1,7 +1,9 @@
 //! The `doctor` command: diagnoses this computer and its network, and suggests remedies.
 //!
 //! * `computer`: interfaces, buffers, sound device, clock and disk
+//! * `rooms`: how each room gets its sound, according to the leader
 //! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
+//! * `stream`: loss and bursts of the music
 //! * `network`: what those results imply about firewalls, switches and the other computers
 //!
 //! The command does not join the station, plays nothing, and reads no firewall rules. It judges only by the packets that arrive.
@@ -10,7 +12,9 @@ mod computer;
 pub mod devices;
 mod finding;
 mod network;
+mod rooms;
 mod sounding;
+mod stream;
 
 use std::time::Duration;
 
@@ -21,6 +25,7 @@ use crate::node::target::Target;
 use crate::output::writer::OutputConfig;
 pub use finding::Findings;
 use lanradio_sys::sockets::Join;
+use rooms::Rooms;
 
 /// Examines this computer with its sound device `output`, and for the `duration` its network.
 ///
@@ -36,14 +41,21 @@ pub fn run(
     let mut findings = Findings::default();
     computer::interfaces(config, &mut findings)?;
     let mut is_playing_here = false;
-    match Session::begin(config, target, Join::ALL, console) {
+    // Unicast queries are meant for a node that runs on this computer.
+    let join = Join {
+        host: false,
+        ..Join::ALL
+    };
+    match Session::begin(config, target, join, console) {
         Ok(mut session) => {
             findings.ok("membership", format!("joined the group {} on {}", session.group, session.interface()));
             computer::buffers(&session, &mut findings);
             console.note(&format!("testing the network for {duration:?}"));
-            let sounding = sounding::take(&mut session, duration)?;
+            let rooms = Rooms::fetch(&mut session, console);
+            let sounding = sounding::take(&mut session, &rooms, duration)?;
             is_playing_here = sounding.has_listener_at(session.sockets.local_addr().ip());
-            network::judge(&sounding, &session, &mut findings);
+            rooms.report(&mut findings);
+            network::judge(&sounding, &rooms, &session, &mut findings);
         }
         Err(AppError::Interface(_)) => {} // found above
         Err(AppError::Sockets(error)) => findings.problem(

@@ -185,6 +185,12 @@ pub struct SendArgs {
     /// that music within seconds, whoever sent it. Music whose `send` is still running is kept.
     #[arg(long, env = "LANRADIO_REPLACE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub replace: bool,
+    /// Send the music to each room separately, never by multicast.
+    ///
+    /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
+    /// and other RTP players cannot play such a station.
+    #[arg(long, env = "LANRADIO_UNICAST", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub unicast: bool,
     /// What comes before the queue, and after it.
     #[command(flatten)]
     pub order: OrderArgs,

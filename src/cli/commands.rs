@@ -15,14 +15,14 @@ use crate::console::Console;
 use crate::control::leader::{Form, Status};
 use crate::control::remotes::{Control, Remotes, ServerAt};
 use crate::control::{leader, page_address, queue, rooms};
-use crate::discovery::{describe, stations};
+use crate::discovery::{describe, peers, stations};
 use crate::doctor::{self, devices};
 use crate::error::AppError;
 use crate::key::command;
 use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::node::listen::{ListenConfig, Room};
-use crate::node::send::{Input, Options, Place, SendConfig, Speech};
+use crate::node::send::{Extras, Input, Options, Place, SendConfig, Speech};
 use crate::node::session::CommonConfig;
 use crate::node::target::{Station, Target};
 use crate::node::{listen, send};
@@ -48,6 +48,7 @@ pub(super) fn run(
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let config = &common_config(command.common());
+    peers::configure(&command.common().peer);
     let target = || target(command, source);
     let room = |args: &RemoteArgs, begins_anew| Room {
         most: args.max_volume,
@@ -74,11 +75,15 @@ pub(super) fn run(
                 remotes: remotes(&args.remotes, &args.encoder.loudness),
                 ..options(&args.encoder)
             };
-            send::run_with_format(
+            let extras = Extras {
+                live_format: order.live_format,
+                is_unicast_only: args.unicast,
+            };
+            send::run_with_extras(
                 &send_config(args, console)?,
                 &target()?,
                 &options,
-                order.live_format,
+                extras,
                 console,
             )
         }

@@ -11,6 +11,7 @@ use clap::{ArgMatches, CommandFactory};
 use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
 use super::settings::{Settings, Source};
 use super::values::Buffer;
+use crate::discovery::peers::MAX_PEERS;
 use crate::outlets::relay::Mount;
 use crate::output::writer::OutputConfig;
 use lanradio_core::playout::player::LEAST_WAIT;
@@ -53,6 +54,11 @@ pub(super) fn loudness(
 pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
     let usage = |text: &str| Err(error_of(name, ErrorKind::ValueValidation, text));
     let is_stdout = |path: &Path| path.as_os_str() == "-";
+    if command.common().peer.len() > MAX_PEERS {
+        return usage(&format!(
+            "--peer takes at most {MAX_PEERS} computers; one that takes part in the station is enough"
+        ));
+    }
     match command {
         Command::Send(SendArgs { files, .. }) | Command::Add(AddArgs { files, .. }) => {
             match files.iter().filter(|file| is_stdout(file)).count() {

@@ -44,8 +44,9 @@ fn usual_flags(command: &str) -> Option<&'static [&'static str]> {
             "color",
         ],
         "bridge" => &["station", "interface", "ttl", "quiet"],
-        "doctor" => &["station", "group", "interface"],
-        "stations" | "devices" => &["group", "interface"],
+        "doctor" => &["station", "group", "interface", "peer"],
+        "stations" => &["group", "interface", "peer"],
+        "devices" => &["group", "interface"],
         "status" => &["station", "verbose"],
         "key" => &["key_file", "quiet"],
         _ => &["station", "quiet"],
@@ -57,6 +58,7 @@ fn has_no_effect(command: &str, flag: &str) -> bool {
         ("send" | "add" | "listen" | "announce", _) | ("relay", "http") => false,
         ("key", _) => !matches!(flag, "key_file" | "quiet" | "color"),
         ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
+        ("devices", "peer") => true,
         _ => matches!(flag, "buffer" | "quorum" | "http"),
     }
 }
@@ -75,7 +77,8 @@ fn hide_shared(command: Command, is_hidden: impl Fn(&str) -> bool) -> Command {
 fn with_heading(flag: Arg) -> Arg {
     let heading = match flag.get_id().as_str() {
         "page" | "http_name" | "max_volume" | "control" | "mpd" => "Remote control",
-        "station" | "group" | "interface" | "ttl" | "name" | "quorum" | "http" => "Network",
+        "station" | "group" | "interface" | "peer" | "unicast" | "ttl" | "name" | "quorum"
+        | "http" => "Network",
         "key_file" | "ask_key" | "no_key" => "Passphrase",
         "events" | "verbose" | "quiet" | "color" => "Logging",
         _ => return flag,
@@ -90,8 +93,8 @@ mod tests {
     use super::super::args::Cli;
     use super::*;
 
-    /// The released flags that every command accepts, each with a valid value if it takes one.
-    const SHARED: [&str; 15] = [
+    /// The flags that every command accepts, each with a valid value if it takes one.
+    const SHARED: [&str; 16] = [
         "--buffer=1s",
         "--station=hall",
         "--group=239.1.2.3",
@@ -99,6 +102,7 @@ mod tests {
         "--ask-key",
         "--no-key",
         "--interface=lo",
+        "--peer=kitchen",
         "--ttl=2",
         "--name=bar",
         "--quorum=2",

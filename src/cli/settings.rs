@@ -264,6 +264,7 @@ mod tests {
                 "http_name",
                 "a.example|b.example",
             ),
+            ("peer = hall,10.0.0.1", "peer", "hall|10.0.0.1"),
             ("no-standby", "no_standby", "on"),
             ("mpd", "mpd", "on"),
             ("mpd = Yes", "mpd", "Yes"),

@@ -15,6 +15,7 @@ use crate::output::writer::OutputConfig;
 use lanradio_sys::system::files;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
+use lanradio_wire::search::is_remote_host;
 
 /// The group of a station that nobody configured (administratively scoped, RFC 2365).
 pub const DEFAULT_GROUP: &str = "239.255.77.77:5004";
@@ -370,9 +371,56 @@ pub fn http_name(text: &str) -> Result<String, String> {
     }
 }
 
+/// Parses `--peer`: a host name, or an IP address with optional brackets and zone. The zone is always that of the interface in use.
+///
+/// # Errors
+/// For a port, a URL, and an address that is not one computer's.
+pub fn peer(text: &str) -> Result<String, String> {
+    let text = text.trim();
+    let bare = text
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'));
+    let bare = bare.unwrap_or(text);
+    let address = bare.split_once('%').map_or(bare, |(address, _)| address);
+    let is_label = |label: &str| {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
+        (1..=63).contains(&label.len()) && label.chars().all(is_allowed)
+    };
+    // The resolver would read a mistyped address such as 192.168.1 as 192.168.0.1.
+    let is_name = text
+        .strip_suffix('.')
+        .unwrap_or(text)
+        .split('.')
+        .all(is_label)
+        && !text.chars().all(|c| c.is_ascii_digit() || c == '.');
+    match address.parse::<IpAddr>() {
+        Ok(address) if is_remote_host(address) || address.is_loopback() => Ok(address.to_string()),
+        Err(_) if is_name => Ok(text.into()),
+        _ => Err(format!(
+            "'{text}' is not the name or address of a computer; use a value such as kitchen.local or 192.168.1.20, without a port"
+        )),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn peer_is_a_name_or_one_computers_address() {
+        for (text, host) in [
+            (" kitchen.local.", "kitchen.local."),
+            ("10.0.0.1", "10.0.0.1"),
+            ("[fd77::1]", "fd77::1"),
+            ("fe80::1%eth0", "fe80::1"),
+        ] {
+            assert_eq!(peer(text).as_deref(), Ok(host));
+        }
+        let wrong = " a..b a:5004 10.0.0.1:5004 http://a 192.168.1 1.2.3.256 239.1.1.1 0.0.0.0 255.255.255.255";
+        for text in wrong.split(' ') {
+            assert!(peer(text).unwrap_err().contains("without a port"), "{text}");
+        }
+    }
 
     #[test]
     fn a_volume_may_have_a_room() {

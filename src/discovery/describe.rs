@@ -18,6 +18,8 @@ use lanradio_wire::sdp::Description;
 const DESCRIBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// When the question is asked again, in case it was lost.
 const AGAIN: Duration = Duration::from_millis(100);
+/// Where multicast works, the regular heartbeats make more tries needless. Unicast is repeated until the end.
+const MULTICAST_TRIES: u32 = 2;
 
 /// Twice a frame index.
 const FRAME_BITS: u32 = 41;
@@ -69,36 +71,36 @@ pub(crate) fn ask(
     patience: Duration,
     console: &mut dyn Console,
 ) -> Option<(Heartbeat, SocketAddr)> {
-    let hello = Message::Hello(Hello {
+    let hello = Hello {
         node: session.node,
         name: session.name.clone(),
         founding: false,
         station: None,
         standing: TakeoverReadiness::default(),
         held_to: None,
-    });
+    };
     let begun = session.clock.now();
-    let (mut again, end) = (Some(begun), begun + patience);
+    let (mut again, mut tries, end) = (begun, 0, begun + patience);
     // What has waited here since the last question may be of a leader that is gone.
     session.sockets.wait(&session.waiter, Some(begun));
     session.drain(|_| {});
     let mut answer = None;
     while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
-        if again.is_some_and(|at| session.clock.now() >= at) {
-            again = (again == Some(begun)).then_some(begun + AGAIN);
-            if again.is_none() {
+        if session.clock.now() >= again {
+            (again, tries) = (session.clock.now() + AGAIN, tries + 1);
+            if tries == MULTICAST_TRIES {
                 session.send_notice(&Notice::Query); // perhaps another station is meant
             }
-            if let Err(error) = session.send_control(&hello) {
+            if tries > MULTICAST_TRIES {
+                session.greet_leaders(&hello);
+            } else if let Err(error) = session.send_control(&Message::Hello(hello.clone())) {
                 console.warn(&format!(
                     "cannot query the station on {}: {error}",
                     session.interface()
                 ));
             }
         }
-        session
-            .sockets
-            .wait(&session.waiter, Some(again.map_or(end, |at| at.min(end))));
+        session.sockets.wait(&session.waiter, Some(again.min(end)));
         session.drain(|datagram| {
             if let Ok(datagram) = datagram
                 && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)

@@ -6,7 +6,10 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::finding::Findings;
-use super::sounding::{Node, Sounding, Stream};
+use super::rooms::Rooms;
+use super::sounding::{Node, Sounding};
+use super::stream::Stream;
+use crate::control::neighbours::is_neighbour;
 use crate::monitor::health_details::{clock, of_ms};
 use crate::node::http_client::{self, FetchError};
 use crate::node::session::Session;
@@ -29,14 +32,22 @@ const TCP_TIMEOUT: Duration = Duration::from_secs(1);
 const TCP_TRIES: usize = 3;
 
 const SWITCH: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
+const FILTER: &str = "on the access point, turn off multicast filters";
+const DTIM: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
 const WEAK: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
-pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findings) {
+pub(super) fn judge(
+    sounding: &Sounding,
+    rooms: &Rooms,
+    session: &Session,
+    findings: &mut Findings,
+) {
     if session.sockets.interface().link(session.group.ip()) != Link::There {
         return; // that was found, and explains all the rest
     }
-    querier(sounding, session, findings);
-    if !session.hears_itself {
+    let has_multicast = !session.sockets.interface().lacks_multicast();
+    let has_querier = has_multicast && querier(sounding, session, findings);
+    if has_multicast && !session.hears_itself {
         findings.problem(
             "firewall",
             "this computer does not receive its own multicast packets: its firewall drops them",
@@ -48,7 +59,7 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
     }
     if sounding.nodes.is_empty() && session.strangers.untold.is_empty() {
         let start = format!(
-            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall; {SWITCH}"
+            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH}"
         );
         let tell = if session.sockets.interface().loopback {
             Findings::note
@@ -58,7 +69,7 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
         tell(
             findings,
             "others",
-            "no other computer answers: either none is running lanradio, or the network drops multicast",
+            "no other computer answers: either none is running lanradio, or the network drops multicast and broadcast",
             &session.other_stations().unwrap_or(start),
         );
     }
@@ -78,6 +89,9 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
             who: format!("{} ({})", node.name, at.ip()),
             at: *at,
             node,
+            delivery: rooms.delivery_at(*at),
+            is_responder: session.responders().contains(at),
+            has_querier,
             session,
         };
         if node.has_left(sounding.ended) {
@@ -94,9 +108,12 @@ pub(super) fn judge(sounding: &Sounding, session: &Session, findings: &mut Findi
     }
 }
 
-fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) {
+/// Returns whether there is a querier.
+fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) -> bool {
     let interface = session.sockets.interface();
-    if sounding.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface) {
+    let is_there =
+        sounding.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface);
+    if is_there {
         findings.ok(
             "querier",
             "there is a querier, so switches keep track of which computers listen",
@@ -106,29 +123,62 @@ fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) {
             Some(_) => "no querier was heard; a querier sends a query only about every two minutes",
             None => "cannot check for a querier: that needs root on Linux",
         };
-        let remedy = "if the music stops after a few minutes, check with `sudo -E lanradio doctor --duration 130s`, and turn on the router's IGMP querier";
+        let remedy = "if multicast stops after a few minutes, check with `sudo -E lanradio doctor --duration 130s`, and turn on the router's IGMP querier";
         findings.note("querier", text, remedy);
     }
+    is_there
+}
+
+/// Whether a leader was found that can send by unicast: only such leaders answer queries.
+fn offers_unicast(session: &Session) -> bool {
+    session.search.leaders_of_group().next().is_some()
+}
+
+fn is_unicast_only(session: &Session) -> bool {
+    let mut leaders = session.search.leaders_of_group();
+    leaders.any(|(_, here)| here.is_unicast_only)
 }
 
 fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
     let (sent, arrived) = stream.frames();
+    if is_unicast_only(session) {
+        return findings.ok(
+            "delivery",
+            "the station sends its music only by unicast (--unicast)",
+        );
+    }
     if sent < ENOUGH {
         return;
     }
+    let instead = match offers_unicast(session) {
+        true => "; a room here gets the music by unicast instead",
+        false => "",
+    };
     let text = format!("{arrived} of {sent} audio packets arrived by multicast");
     match loss_percent(sent, arrived) {
         _ if arrived == 0 => {
             let text = format!(
-                "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}",
+                "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}{instead}",
                 session.group.port()
             );
             findings.problem("firewall", text, &let_in("udp", session));
         }
-        loss if loss > BAD_LOSS => {
-            findings.problem("loss", format!("{text}: a loss of {loss:.0} %"), WEAK)
-        }
+        loss if loss > BAD_LOSS => findings.problem(
+            "loss",
+            format!("{text}: a loss of {loss:.0} %{instead}"),
+            WEAK,
+        ),
         _ => findings.ok("loss", text),
+    }
+    if let Some(interval) = stream.burst_interval() {
+        let text = format!(
+            "multicast arrives in bursts every {} ms, as from an access point that holds it for sleeping devices",
+            interval.as_millis()
+        );
+        match 2 * interval > stream.buffer {
+            true => findings.problem("bursts", text + instead, DTIM),
+            false => findings.note("bursts", text, DTIM),
+        }
     }
 }
 
@@ -137,6 +187,11 @@ struct Other<'a> {
     who: String,
     at: SocketAddr,
     node: &'a Node,
+    /// How it gets its sound, if the leader says.
+    delivery: Option<&'a str>,
+    /// It answers queries, so it can subscribe to a station that starts later.
+    is_responder: bool,
+    has_querier: bool,
     session: &'a Session,
 }
 
@@ -189,18 +244,54 @@ impl Other<'_> {
             (outbound.unicast, "unicast", "to", "on that computer"),
         ];
         for (_, way, direction, end) in ways.iter().filter(|(works, ..)| !works) {
-            let remedy = format!("{end}, {firewall}. If it has no firewall: {SWITCH}");
-            findings.problem(
-                way,
-                format!("{way} {direction} {who} does not arrive"),
-                &remedy,
-            );
+            let text = format!("{way} {direction} {who} does not arrive");
+            let firewall = format!("{end}, {firewall}");
+            match inbound.unicast && outbound.unicast {
+                true => self.missing_multicast(&text, &firewall, findings),
+                false => findings.problem(
+                    way,
+                    text,
+                    &format!("{firewall}. If it has no firewall: {SWITCH}"),
+                ),
+            }
         }
         if ways.iter().all(|(works, ..)| *works) {
             findings.ok(
                 "others",
                 format!("{who} is reachable in both directions, by multicast and unicast"),
             );
+        }
+    }
+
+    /// Reports that multicast fails in one direction, although unicast works in both.
+    fn missing_multicast(&self, text: &str, firewall: &str, findings: &mut Findings) {
+        let session = self.session;
+        let text = match offers_unicast(session) || self.is_responder {
+            true => format!("{text}, but unicast does, and makes up for it"),
+            false => text.to_owned(),
+        };
+        let expected = [
+            (
+                session.sockets.interface().lacks_multicast(),
+                "this interface carries no multicast",
+            ),
+            (
+                !is_neighbour(self.at.ip()) && session.config.ttl == 1,
+                "that computer is behind a router",
+            ),
+            (is_unicast_only(session), "the station runs with --unicast"),
+        ];
+        match expected.into_iter().find(|(applies, _)| *applies) {
+            Some((_, why)) => findings.note(
+                "multicast",
+                text,
+                &format!("nothing needs to change: {why}"),
+            ),
+            None => {
+                let network = if self.has_querier { FILTER } else { SWITCH };
+                let remedy = format!("{network}. If that does not help: {firewall}");
+                findings.problem("multicast", text, &remedy);
+            }
         }
     }
 
@@ -219,7 +310,7 @@ impl Other<'_> {
         // Another doctor leaves when its own time is over.
         let loss = (node.http_port != 0).then(|| loss_percent(node.pings, times.len()));
         findings.nodes.push(json!({
-            "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound,
+            "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound, "delivery": self.delivery,
             "loss_percent": loss, "round_trip_ms": median, "jitter_ms": median.map(|_| jitter),
             "version": node.pong.as_ref().map(|(pong, _)| &pong.version),
         }));

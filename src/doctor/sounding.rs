@@ -1,25 +1,28 @@
 //! Network probe of `doctor`: records which packets arrive, from which node and by which path.
 //!
 //! A ping goes to the group or to one node, and is answered by unicast or by both unicast and multicast. Each of the four paths between two
-//! computers is therefore tested separately.
+//! computers is therefore tested separately. Nodes that multicast does not reach are found by broadcast, by `--peer`, and in the
+//! leader's list of rooms.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use super::rooms::Rooms;
+use super::stream::Stream;
 use crate::error::AppError;
 use crate::node::session::Session;
 use lanradio_core::engine::Datagram;
 use lanradio_core::station::roster::MAX_NODES;
 use lanradio_sys::querier::QueryWatch;
 use lanradio_sys::random;
+use lanradio_sys::sockets::setup::scoped;
+use lanradio_wire::Channel;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::directory::Notice;
-use lanradio_wire::ids::Numbering;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::presence::{Ping, Pong};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{Channel, FrameIndex, StationId};
 
 /// From one round of pings to the next; with many nodes, so much for each.
 const ROUND: Duration = Duration::from_millis(100);
@@ -30,19 +33,21 @@ const GROUP_ROUNDS: u64 = 4;
 const LAST_ANSWERS: Duration = Duration::from_millis(700);
 /// A node says hello more often, and answers several rounds meanwhile.
 const GONE_AFTER: Duration = Duration::from_millis(1_500);
-/// Pings and frames that are kept: more than ten minutes bring.
+/// Pings that are kept: more than ten minutes bring.
 const MAX_KEPT: usize = 1 << 17;
 
 /// All that was seen.
 #[derive(Debug, Default)]
 pub(super) struct Sounding {
     pub(super) nodes: BTreeMap<SocketAddr, Node>,
-    /// The first station that was heard.
+    /// The first station that was heard by multicast.
     pub(super) stream: Option<Stream>,
     /// Whether a querier was heard; none if nobody could listen for one.
     pub(super) querier: Option<bool>,
     /// When the last round was over.
     pub(super) ended: Instant,
+    /// Addresses that may be nodes, and the pings sent to each. One with another passphrase never answers, and is no network fault.
+    candidates: BTreeMap<SocketAddr, usize>,
     /// Pings by number: when, and to whom if not to the group.
     sent: BTreeMap<u64, (Instant, Option<SocketAddr>)>,
 }
@@ -71,27 +76,33 @@ pub(super) struct Ways {
     pub(super) unicast: bool,
 }
 
-/// The frames of one station.
-#[derive(Debug)]
-pub(super) struct Stream {
-    station: StationId,
-    pub(super) buffer: Duration,
-    /// What its heartbeats say was sent while they were heard.
-    sent: (FrameIndex, FrameIndex),
-    arrived: BTreeSet<FrameIndex>,
-}
-
 /// Pings for the `duration`, or until Ctrl-C. Another doctor's pings are answered meanwhile.
-pub(super) fn take(session: &mut Session, duration: Duration) -> Result<Sounding, AppError> {
+pub(super) fn take(
+    session: &mut Session,
+    rooms: &Rooms,
+    duration: Duration,
+) -> Result<Sounding, AppError> {
     let mut sounding = Sounding::default();
     let mut queries = QueryWatch::open(session.group.ip(), session.sockets.interface()).ok();
     let (first_number, end) = (random::seed()? >> 1, session.clock.now() + duration);
+    for at in rooms.addresses() {
+        sounding.add_candidate(scoped(at, session.sockets.interface()));
+    }
+    // Even where broadcast fails, the leader's answer to a query says whether the station is meant to use multicast.
+    (session.search.hosts.remembered).extend(rooms.leader.map(|leader| leader.ip()));
     for round in 0.. {
         if session.clock.now() >= end || session.signals.stop_asked() {
             break;
         }
         let to_all = round % GROUP_ROUNDS == 0;
-        let each = sounding.nodes.keys().copied().map(Some);
+        if to_all {
+            session.search.ask(session.clock.now());
+            session.search.ask_everyone();
+            session.flush_search();
+        }
+        (session.responders().iter()).for_each(|at| sounding.add_candidate(*at));
+        let each = sounding.nodes.keys().chain(sounding.candidates.keys());
+        let each = each.copied().map(Some);
         for to in each.chain(to_all.then_some(None)).collect::<Vec<_>>() {
             let number = first_number + sounding.sent.len() as u64;
             sounding.ping(session, to, Ping { number, to_all });
@@ -111,6 +122,12 @@ impl Sounding {
         there.any(|(_, node)| node.pong.as_ref().is_some_and(|(pong, _)| pong.listens))
     }
 
+    fn add_candidate(&mut self, at: SocketAddr) {
+        if !self.nodes.contains_key(&at) && self.candidates.len() < MAX_NODES {
+            self.candidates.entry(at).or_default();
+        }
+    }
+
     fn ping(&mut self, session: &mut Session, to: Option<SocketAddr>, ping: Ping) {
         if self.sent.len() >= MAX_KEPT {
             return;
@@ -118,7 +135,10 @@ impl Sounding {
         self.sent.insert(ping.number, (session.clock.now(), to));
         match to {
             Some(to) => {
-                self.nodes.entry(to).or_default().pings += 1;
+                match self.nodes.get_mut(&to) {
+                    Some(node) => node.pings += 1,
+                    None => *self.candidates.entry(to).or_default() += 1,
+                }
                 session.send_to(to, &Message::Ping(ping));
             }
             None => _ = session.send_control(&Message::Ping(ping)),
@@ -135,6 +155,7 @@ impl Sounding {
             });
             for (from, ping) in pings {
                 session.answer_ping(from, ping, 0, false);
+                self.add_candidate(from);
             }
         }
     }
@@ -148,7 +169,7 @@ impl Sounding {
             bytes,
         } = *datagram;
         if channel == Channel::Media {
-            self.stream.as_mut()?.hear(&MediaPacket::parse(bytes).ok()?);
+            (self.stream.as_mut()?).handle_media(&MediaPacket::parse(bytes).ok()?, arrived);
             return None;
         }
         let (name, http_port, pong) = match Message::parse(bytes).ok()? {
@@ -159,15 +180,9 @@ impl Sounding {
                 (hello.name, hello.standing.http_port, None)
             }
             Message::Heartbeat(beat) if !matches!(beat.state, State::Over(_)) => {
-                let stream = self.stream.get_or_insert_with(|| Stream {
-                    station: beat.station,
-                    buffer: Duration::from_millis(beat.buffer_ms.into()),
-                    // The sockets are read in turn, so frames may have been read before this.
-                    sent: (beat.next.plus(2), beat.next),
-                    arrived: BTreeSet::new(),
-                });
-                if stream.station == beat.station {
-                    stream.sent.1 = beat.next.minus(2);
+                if channel == Channel::Control {
+                    let stream = self.stream.get_or_insert_with(|| Stream::new(&beat));
+                    stream.handle_heartbeat(&beat);
                 }
                 (beat.name, beat.succession.http_port, None)
             }
@@ -177,6 +192,7 @@ impl Sounding {
             return None;
         }
         let node = self.nodes.entry(from).or_default();
+        node.pings += self.candidates.remove(&from).unwrap_or(0);
         (node.name, node.http_port) = (name, http_port);
         node.heard_at = arrived;
         node.inbound.note(channel == Channel::Unicast);
@@ -204,23 +220,5 @@ impl Ways {
     fn note(&mut self, is_unicast: bool) {
         self.unicast |= is_unicast;
         self.multicast |= !is_unicast;
-    }
-}
-
-impl Stream {
-    /// How many frames were sent, and how many of them have come.
-    pub(super) fn frames(&self) -> (usize, usize) {
-        let (first, end) = self.sent;
-        (
-            end.since(first) as usize,
-            self.arrived.range(first..end.max(first)).count(),
-        )
-    }
-
-    fn hear(&mut self, packet: &MediaPacket<'_>) {
-        if packet.station == self.station && self.arrived.len() < MAX_KEPT {
-            self.arrived
-                .insert(Numbering::of(self.station).index(packet.element.index_high, packet.seq));
-        }
     }
 }

@@ -5,6 +5,7 @@
 
 mod publicity;
 mod relays;
+mod searching;
 mod servers;
 mod tuning;
 
@@ -246,6 +247,7 @@ impl<'a> Driver<'a> {
         if std::mem::take(&mut self.session.has_listings) {
             self.retune();
         }
+        self.take_contacts();
         self.refresh();
     }
 
@@ -285,6 +287,7 @@ impl<'a> Driver<'a> {
             self.carry_out(output);
         }
         self.advertise();
+        self.announce();
         if let Some(speaker) = &mut self.speaker {
             speaker.follow(&mut self.participant.member.engine.selector);
         }
@@ -371,6 +374,7 @@ impl<'a> Driver<'a> {
             .show_status(|status| self.console.status(status));
         self.retune();
         self.ask_for_stations();
+        self.keep_searching();
     }
 
     fn watch_link(&mut self) {

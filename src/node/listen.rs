@@ -8,13 +8,13 @@ use super::session::{CommonConfig, Session};
 use super::target::Target;
 use crate::console::Console;
 use crate::control::remotes::Remotes;
+use crate::discovery::peers;
 use crate::error::AppError;
 use crate::output::loudspeaker::Loudspeaker;
 pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{BufferChoice, Config};
-use lanradio_sys::sockets::Join;
 
 /// What to do about a device that is not there.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
@@ -71,7 +71,13 @@ pub fn in_room(
 ) -> Result<(), AppError> {
     config.output.check()?;
     let mut memory = room.memory(&config.output);
-    let begun = Session::await_network(&config.common, target, Join::ALL, config.timeout, console)?;
+    let begun = Session::await_network(
+        &config.common,
+        target,
+        peers::configured(),
+        config.timeout,
+        console,
+    )?;
     let Some(session) = begun else {
         return Ok(());
     };

@@ -11,6 +11,7 @@ use super::session::{CommonConfig, Session};
 use super::target::Target;
 use crate::console::Console;
 use crate::control::remotes::Remotes;
+use crate::discovery::peers;
 use crate::error::AppError;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::loudspeaker::Loudspeaker;
@@ -27,7 +28,6 @@ use crate::sources::voice::Voice;
 use crate::sources::workers::Threads;
 use lanradio_core::playout::player;
 use lanradio_media::opus::EncoderConfig;
-use lanradio_sys::sockets::Join;
 use lanradio_sys::{host, random, system};
 use lanradio_wire::TrackId;
 
@@ -78,6 +78,15 @@ impl Options {
     }
 }
 
+/// The settings of `send` beyond [`Options`], which is released and cannot gain fields either.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Extras {
+    /// The sample format of raw PCM in a live pipe.
+    pub(crate) live_format: SampleFormat,
+    /// The station puts no media on multicast.
+    pub(crate) is_unicast_only: bool,
+}
+
 /// Runs until the music has been heard to its end, or until Ctrl-C.
 ///
 /// # Errors
@@ -96,24 +105,18 @@ pub fn run_with(
     options: &Options,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    run_with_format(config, target, options, SampleFormat::default(), console)
+    run_with_extras(config, target, options, Extras::default(), console)
 }
 
-/// The same with the sample format of raw PCM in a live pipe. [`Options`] and [`Input`] are released, so they cannot gain a field for it.
-pub(crate) fn run_with_format(
+/// The same with the settings that only the command line has.
+pub(crate) fn run_with_extras(
     config: &SendConfig,
     target: &Target,
     options: &Options,
-    live_format: SampleFormat,
+    extras: Extras,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(
-        config,
-        target,
-        options,
-        (Role::Send, None, live_format),
-        console,
-    )
+    start(config, target, options, (Role::Send, None, extras), console)
 }
 
 /// Adds the files to the queue, and returns when other nodes have copied them. If nothing is on air, it starts a station.
@@ -131,7 +134,7 @@ pub fn add(
         config,
         target,
         options,
-        (Role::Add(place), None, SampleFormat::default()),
+        (Role::Add(place), None, Extras::default()),
         console,
     )
 }
@@ -153,7 +156,7 @@ pub fn announce(
         config,
         target,
         options,
-        (Role::Announce, Some(announcement), SampleFormat::default()),
+        (Role::Announce, Some(announcement), Extras::default()),
         console,
     )
 }
@@ -162,7 +165,7 @@ fn start(
     config: &SendConfig,
     target: &Target,
     options: &Options,
-    (role, announcement, live_format): (Role, Option<Announcement>, SampleFormat),
+    (role, announcement, extras): (Role, Option<Announcement>, Extras),
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut sources = Sources::new(options.encoding(config.encoder), Rc::new(Threads));
@@ -176,14 +179,15 @@ fn start(
     sources.announcement = announcement;
     let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
-    let Some(session) = Session::await_network(&config.common, target, Join::ALL, None, console)?
+    let Some(session) =
+        Session::await_network(&config.common, target, peers::configured(), None, console)?
     else {
         return Ok(());
     };
     if let Some(input) = &options.live {
         sources.live = Some(LiveSource::start(
             input,
-            live_format,
+            extras.live_format,
             config.listens,
             console,
         )?);
@@ -207,6 +211,9 @@ fn start(
     };
     let mut driver = Driver::start(session, node, role, sources, console)?;
     driver.participant.check_buffer(config.buffer);
+    if extras.is_unicast_only {
+        driver.participant.member.engine.set_unicast_only();
+    }
     let node = &mut driver.participant.member.engine.node;
     if speaker.is_some() {
         node.set_volume(volume, room.most);

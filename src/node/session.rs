@@ -4,6 +4,7 @@
 //! network.
 
 mod datagrams;
+mod searching;
 mod starting;
 mod strangers;
 mod tuning;
@@ -14,10 +15,12 @@ use std::time::Duration;
 
 use super::target::Target;
 use crate::console::Console;
+use crate::discovery::bucket::Bucket;
+use crate::discovery::peers;
+use crate::discovery::search::Search;
 use crate::error::AppError;
 use crate::monitor::events::Events;
 use crate::node::http_client::{Client, FetchError, Home, Job};
-use datagrams::Bucket;
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
 use lanradio_core::station::multicast_health::Link;
@@ -31,6 +34,7 @@ use lanradio_sys::wait::Waiter;
 use lanradio_sys::{host, random};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
+use searching::Searching;
 use starting::{Network, Start};
 #[cfg(test)]
 pub(crate) use strangers::Mismatch;
@@ -100,6 +104,9 @@ pub struct Session {
     pub strangers: Strangers,
     /// The stations of this network.
     pub directory: Directory,
+    /// Finds stations without multicast.
+    pub(crate) search: Search,
+    searching: Searching,
     /// One was listed since somebody last looked.
     pub has_listings: bool,
     /// Somebody waits for this one's listing.
@@ -170,7 +177,7 @@ impl Session {
     ) -> Result<Session, AppError> {
         let start = Start::new(config)?;
         let network = starting::find(&at_first(config, target), join)?;
-        Session::on(start, network, config, target, console)
+        Session::on(start, network, config, target, peers::configured(), console)
     }
 
     /// The same for a command that stays: it waits for a network that may still come, for `timeout` at most, and says so. None if it
@@ -181,17 +188,17 @@ impl Session {
     pub fn await_network(
         config: &CommonConfig,
         target: &Target,
-        join: Join,
+        peers: &[String],
         timeout: Option<Duration>,
         console: &mut dyn Console,
     ) -> Result<Option<Session>, AppError> {
         let mut start = Start::new(config)?;
         let Some(network) =
-            start.await_network(&at_first(config, target), join, timeout, console)?
+            start.await_network(&at_first(config, target), Join::ALL, timeout, console)?
         else {
             return Ok(None);
         };
-        let mut session = Session::on(start, network, config, target, console)?;
+        let mut session = Session::on(start, network, config, target, peers, console)?;
         let interface = session.sockets.interface();
         if interface.loopback && config.interface.is_none() {
             session.warn(console, &why_alone(config.group.ip()));
@@ -208,6 +215,7 @@ impl Session {
         (choice, sockets): Network,
         config: &CommonConfig,
         target: &Target,
+        peers: &[String],
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
         let name = config
@@ -244,12 +252,15 @@ impl Session {
             gate,
             strangers: Strangers::default(),
             directory: Directory::new(config.group),
+            search: Search::new(group, random::seed()?),
+            searching: Searching::default(),
             has_listings: false,
             is_queried: false,
             hears_itself: false,
             pongs: Bucket::default(),
             greetings: Bucket::default(),
         };
+        session.start_search(peers, console)?;
         session.look_up(console);
         let key = if session.gate.is_some() {
             ", with a passphrase"
@@ -344,6 +355,9 @@ impl Session {
         let is_other = !self.sockets.is_on(self.selection.current());
         let joins = is_usable && (is_other || self.sockets.needs_rejoin());
         let moved = joins.then(|| self.rejoin(console)).flatten();
+        if is_usable {
+            self.sockets.open_search_ports();
+        }
         self.link = link;
         Some((link, moved))
     }

@@ -5,6 +5,7 @@
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
 use crate::console::{Console, Status};
+use crate::discovery::peers;
 use crate::error::AppError;
 use crate::node::driver::{Driver, NodeConfig};
 use crate::node::participant::{BridgeSide, Role, Sources};
@@ -13,7 +14,6 @@ use crate::node::target::Target;
 use crate::notice::Notice;
 use crate::sources::encoder::Encoding;
 use lanradio_core::station::outlet::Crossing;
-use lanradio_sys::sockets::Join;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{interface, system, thread};
 
@@ -56,6 +56,7 @@ pub fn run(
         if let Err(error) = side(
             &second,
             &its_target,
+            &[],
             &to_first,
             &at_second,
             &mut Forwarder(&to_first),
@@ -63,7 +64,17 @@ pub fn run(
             let _first_has_ended = to_first.send(BridgeMessage::Failed(error));
         }
     })?;
-    system::awake(|| side(&first, target, &to_second, &at_first, console))
+    // Only the first side asks the peers. Otherwise both sides could join the same station.
+    system::awake(|| {
+        side(
+            &first,
+            target,
+            peers::configured(),
+            &to_second,
+            &at_first,
+            console,
+        )
+    })
 }
 
 fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
@@ -95,11 +106,12 @@ fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], A
 fn side(
     config: &CommonConfig,
     target: &Target,
+    peers: &[String],
     to_other: &Sender<BridgeMessage>,
     messages: &Receiver<BridgeMessage>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let Some(session) = Session::await_network(config, target, Join::ALL, None, console)? else {
+    let Some(session) = Session::await_network(config, target, peers, None, console)? else {
         return Ok(());
     };
     let (clock, waker) = (session.clock, session.waiter.waker());

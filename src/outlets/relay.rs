@@ -4,6 +4,7 @@ use std::io::Read;
 use std::path::Path;
 
 use crate::console::Console;
+use crate::discovery::peers;
 use crate::error::AppError;
 use crate::node::driver::{Driver, NodeConfig};
 use crate::node::participant::{Role, Sources};
@@ -11,7 +12,6 @@ use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 pub use crate::outlets::icecast::Mount;
 use crate::sources::encoder::Encoding;
-use lanradio_sys::sockets::Join;
 use lanradio_sys::{system, terminal};
 
 /// Where the password is, unless the address or a file has it.
@@ -31,7 +31,8 @@ pub fn run(
     if mount.password.is_none() {
         mount.password = Some(password(&mount, password_file).map_err(AppError::Refused)?);
     }
-    let Some(mut session) = Session::await_network(config, target, Join::ALL, None, console)?
+    let Some(mut session) =
+        Session::await_network(config, target, peers::configured(), None, console)?
     else {
         return Ok(());
     };

@@ -21,6 +21,8 @@ fn bad_value_in_a_variable_is_a_usage_error_that_names_it() {
         ("LANRADIO_MAX_BUFFER", "2x", "listen --output null"),
         ("LANRADIO_GROUP", "10.0.0.1", "sdp"),
         ("LANRADIO_GROUP", "239.1.1.1:5005", "listen --output null"),
+        ("LANRADIO_PEER", "kitchen,239.1.1.1", "status"),
+        ("LANRADIO_UNICAST", "maybe", "send a.wav"),
         ("LANRADIO_TTL", "256", "listen --output null"),
         ("LANRADIO_OUTPUT", "file:", "listen"),
         ("LANRADIO_VOLUME", "201", "listen --output null"),

@@ -55,3 +55,12 @@ fn an_unknown_key_ends_a_command_but_not_its_help() {
         .says(&["lanradio.conf, line 2", "'volme'", "'volume'"]);
     studio.run("listen --help").exits(0);
 }
+
+#[test]
+fn peers_from_a_file_are_not_asked_on_loopback() {
+    let studio = studio_with("peer = localhost, 127.0.0.2\n");
+    studio
+        .run("stations")
+        .exits(0)
+        .says(&["--peer has no effect on the loopback interface"]);
+}

@@ -20,6 +20,11 @@ const VALUES: &[Refusal] = &[
     ("send a.wav --buffer 500m", &["--buffer", "40ms to 5s"]),
     ("send a.wav --buffer 500x", &["--buffer", "250ms or 1.5s"]),
     ("send a.wav --buffer=-1s", &["--buffer"]),
+    ("status --peer kitchen:5004", &["--peer", "without a port"]),
+    (
+        "status --peer a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q",
+        &["--peer", "at most 16"],
+    ),
     ("send a.wav --ttl 256", &["--ttl"]),
     ("send a.wav --color sometimes", &["--color", "always"]),
     ("listen --output null --buffer 39ms", &["--buffer"]),

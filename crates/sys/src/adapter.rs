@@ -94,6 +94,11 @@ impl Interface {
         first.map(|(_, reason)| reason)
     }
 
+    /// Whether multicast is expected to fail here, as on most VPNs. Such failures are not errors, because unicast takes over.
+    pub fn lacks_multicast(&self) -> bool {
+        !self.loopback && (!self.multicast || self.point_to_point)
+    }
+
     /// True if it would do for `group` without being asked for.
     pub(crate) fn is_suitable(&self, group: IpAddr) -> bool {
         self.why_skipped(group).is_none()

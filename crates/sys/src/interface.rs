@@ -235,11 +235,16 @@ fn checked(
     })
 }
 
-/// The kernel's route to `group`. It is asked for by connecting a UDP socket, which sends nothing.
+/// The kernel's route to `group`.
 pub fn kernel_route(group: IpAddr) -> Option<Route> {
-    let group = SocketAddr::new(system::routed_like(group), 9);
-    let socket = Socket::new(Domain::for_address(group), Type::DGRAM, Some(Protocol::UDP)).ok()?;
-    socket.connect(&SockAddr::from(group)).ok()?;
+    route_to(system::routed_like(group))
+}
+
+/// The kernel's route to `address`. It is asked for by connecting a UDP socket, which sends nothing.
+pub fn route_to(address: IpAddr) -> Option<Route> {
+    let to = SocketAddr::new(address, 9);
+    let socket = Socket::new(Domain::for_address(to), Type::DGRAM, Some(Protocol::UDP)).ok()?;
+    socket.connect(&SockAddr::from(to)).ok()?;
     match socket.local_addr().ok()?.as_socket()? {
         SocketAddr::V4(local) => Some(Route {
             source: IpAddr::V4(*local.ip()),

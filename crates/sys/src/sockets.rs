@@ -1,7 +1,7 @@
 //! The UDP sockets of a node.
 //!
 //! The media (group:port), RTCP (group:port+1), control (group:port+2) and station directory sockets only receive. One unicast socket sends
-//! everything and identifies the node; [`ports`] chooses its port.
+//! everything and identifies the node; [`ports`] chooses its port. Two more sockets receive the directory by broadcast and unicast.
 //!
 //! One thread owns all sockets and drains them before it acts (`docs/architecture.md`). They are drained in turn, so that a flood of media
 //! cannot starve control. A socket counts as drained at the first datagram that arrived after the wait ended, so that a flood cannot make
@@ -12,6 +12,7 @@
 mod membership;
 mod port;
 pub mod ports;
+mod search;
 pub mod setup;
 
 use std::io::{self, ErrorKind};
@@ -48,12 +49,16 @@ const MEDIA: usize = 0;
 const RTCP: usize = 1;
 const CONTROL: usize = 2;
 const DIRECTORY: usize = 3;
-const UNICAST: usize = 4;
-const PORTS: usize = 5;
+const BROADCAST: usize = 4;
+const HOST: usize = 5;
+const UNICAST: usize = 6;
+const PORTS: usize = 7;
 const CHANNELS: [Channel; PORTS] = [
     Channel::Media,
     Channel::Rtcp,
     Channel::Control,
+    Channel::Directory,
+    Channel::Directory,
     Channel::Directory,
     Channel::Unicast,
 ];
@@ -69,6 +74,8 @@ pub struct Join {
     pub control: bool,
     /// The directory of stations. If it cannot be had, no other station is known.
     pub directory: bool,
+    /// Unicast to the directory's port, which only one node on a computer receives.
+    pub host: bool,
 }
 
 impl Join {
@@ -78,6 +85,7 @@ impl Join {
         rtcp: true,
         control: true,
         directory: true,
+        host: true,
     };
     /// No sound.
     pub const CONTROL: Join = Join {
@@ -85,6 +93,7 @@ impl Join {
         rtcp: false,
         control: true,
         directory: true,
+        host: false,
     };
 }
 
@@ -207,9 +216,10 @@ pub struct Received {
 pub struct StationSockets {
     config: SocketConfig,
     clock: Clock,
-    /// By [`MEDIA`], [`RTCP`], [`CONTROL`], [`DIRECTORY`], [`UNICAST`]. The last is always there.
+    /// Indexed from [`MEDIA`] to [`UNICAST`]. The last is always there.
     ports: [Option<Port>; PORTS],
     local: SocketAddr,
+    subnet: Option<(IpAddr, IpAddr)>,
     /// Media, RTCP and control, ready to send to.
     targets: [SockAddr; 3],
     /// A packet on the media port ends a wait.
@@ -234,7 +244,8 @@ impl StationSockets {
         let unicast = Port::new(setup::unicast(config, first)?)?;
         let mut sockets = StationSockets {
             local: unicast.address,
-            ports: [None, None, None, None, Some(unicast)],
+            subnet: None,
+            ports: [None, None, None, None, None, None, Some(unicast)],
             targets: targets(config),
             config: config.clone(),
             clock,
@@ -246,6 +257,7 @@ impl StationSockets {
             half_joined: false,
         };
         sockets.open_receivers()?;
+        sockets.open_search_ports();
         Ok(sockets)
     }
 
@@ -385,7 +397,7 @@ impl StationSockets {
                         || self.unstamped >= MAX_UNSTAMPED;
                     port.ready = !drained;
                     self.turn = (index + 1) % PORTS;
-                    if to.is_some_and(|to| to != self.config.group_of(index).ip()) {
+                    if to.is_some_and(|to| !self.is_destination(index, to)) {
                         continue;
                     }
                     let channel = CHANNELS[index];

@@ -11,7 +11,7 @@ use super::system::wait::{Event, Source, poll};
 use lanradio_wire::time::Instant;
 
 /// Most descriptors of one wait, besides the waker's own.
-pub const MAX_FDS: usize = 7;
+pub const MAX_FDS: usize = 8;
 
 /// Waits for descriptors, a deadline or a [`Waker`]. One per thread that waits.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ struct WakerShared {
 pub struct Ready {
     /// A [`Waker`] (or a signal that is connected to it) called.
     pub woken: bool,
-    bits: u8,
+    bits: u16,
 }
 
 impl Ready {

@@ -49,6 +49,8 @@ pub mod rtcp;
 pub mod sap;
 pub mod sdp;
 pub mod seal;
+#[doc(hidden)]
+pub mod search;
 pub mod signature;
 pub mod subscription;
 pub mod time;

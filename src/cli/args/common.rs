@@ -40,6 +40,11 @@ pub struct CommonArgs {
     /// The network interface to use, by name or address (see `lanradio devices`).
     #[arg(short, long, env = "LANRADIO_INTERFACE", value_name = "NAME|ADDR")]
     pub interface: Option<String>,
+    /// Also look for the station at this computer, by name or address; can be repeated.
+    ///
+    /// Use it across a router or VPN, or if the network drops both multicast and broadcast. Any computer that runs `send` or `listen` will do.
+    #[arg(long, env = "LANRADIO_PEER", value_name = "HOST", value_parser = values::peer, value_delimiter = ',')]
+    pub peer: Vec<String>,
     /// Multicast TTL: 1 stays on this network; add 1 for each router on the way.
     #[arg(long, env = "LANRADIO_TTL", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ttl: u8,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::Driver;
 use super::servers::port_for_others;
 use crate::discovery::mdns::Responder;
+use crate::discovery::search::Destination;
 use crate::node::session::Session;
 use lanradio_core::station::directory::LIST_EVERY;
 use lanradio_sys::terminal::sanitize;
@@ -27,6 +28,8 @@ pub(super) struct Publicity {
     /// While this node leads: what it listed last, and when.
     listed: Option<(Listing, Instant)>,
     announce_at: Instant,
+    /// Players were told of the station. They cannot receive one that sends only unicast.
+    is_announced: bool,
     /// On which interface and address it was started; none if that has failed.
     responder: Option<((u32, IpAddr), Option<Responder>)>,
 }
@@ -39,14 +42,12 @@ impl Driver<'_> {
             // After a hand-over it goes on, and is the successor's to announce.
             let has_ended = node.state().is_some() || node.followed_term().is_none();
             if let Some((listing, _)) = self.publicity.listed.take().filter(|_| has_ended) {
-                publish(
-                    &Listing {
-                        is_over: true,
-                        ..listing
-                    },
-                    true,
-                    &mut self.session,
-                );
+                let listing = Listing {
+                    is_over: true,
+                    ..listing
+                };
+                publish(&listing, self.publicity.is_announced, &mut self.session);
+                self.session.send_listing(Destination::Broadcast, &listing);
             }
             return;
         }
@@ -55,7 +56,12 @@ impl Driver<'_> {
         if is_due || self.session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY)
         {
             let listing = self.listing();
-            publish(&listing, is_due, &mut self.session);
+            self.publicity.is_announced = !self.participant.member.engine.is_unicast_only();
+            publish(
+                &listing,
+                is_due && self.publicity.is_announced,
+                &mut self.session,
+            );
             (self.publicity.listed, self.session.is_queried) = (Some((listing, now)), false);
         }
         if is_due {
@@ -110,7 +116,7 @@ impl Driver<'_> {
         }
     }
 
-    fn listing(&self) -> Listing {
+    pub(super) fn listing(&self) -> Listing {
         let session = &self.session;
         let node = &self.participant.member.engine.node;
         let (title, artist) = node

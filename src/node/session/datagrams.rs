@@ -4,60 +4,48 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use super::Session;
 use crate::node::target::Station;
 use lanradio_core::engine::Datagram;
 use lanradio_core::engine::gate::{Admitted, Refusal};
 use lanradio_sys::sockets::{MAX_DATAGRAM, Received};
-use lanradio_wire::Channel;
 use lanradio_wire::control::Message;
 use lanradio_wire::directory::Notice;
 use lanradio_wire::presence::{Ping, Pong};
-use lanradio_wire::time::Instant;
+use lanradio_wire::search::SearchMessage;
+use lanradio_wire::{Channel, seal};
 
 /// Pings that are answered in a second: those of some doctors at a time.
 const MAX_PONGS_PER_SECOND: u32 = 64;
 /// So many greetings leave from the node's own socket, where a stateful firewall lets the answer in. Three seconds of them fit its buffer.
 const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
 
-/// A token bucket that holds a second's worth, as the time at which it is full again.
-#[derive(Default)]
-pub(super) struct Bucket(Instant);
-
-impl Bucket {
-    fn spend(&mut self, per_second: u32, now: Instant) -> bool {
-        let second = Duration::from_secs(1);
-        let has_token = self.0 < now + second;
-        if has_token {
-            self.0 = self.0.max(now) + second / per_second;
-        }
-        has_token
-    }
-}
-
 impl Session {
     /// Hands all that other nodes have sent since the last wait to `take`; of what does not get in, the reason.
     pub fn drain(&mut self, mut take: impl FnMut(Result<Datagram<'_>, &'static str>)) {
         let mut buffer = [0; MAX_DATAGRAM];
         while let Some(received) = self.sockets.receive(&mut buffer) {
-            let Received {
-                channel,
-                from,
-                arrived,
-                ..
-            } = received;
+            let Received { from, arrived, .. } = received;
+            let bytes = &buffer[..received.len];
+            let channel = match received.channel {
+                Channel::Unicast if is_for_directory(bytes) => Channel::Directory,
+                channel => channel,
+            };
             let datagram = Datagram {
                 channel,
                 from,
                 arrived,
-                bytes: &buffer[..received.len],
+                bytes,
             };
             if from == self.sockets.local_addr() {
                 self.hears_itself |= channel == Channel::Control;
             } else if received.truncated {
                 take(Err("oversized"));
+            } else if channel == Channel::Directory && SearchMessage::is_one(bytes) {
+                if let Err(reason) = self.hear_search(&datagram) {
+                    take(Err(reason));
+                }
             } else if channel == Channel::Directory
                 && Notice::parse(datagram.bytes) == Ok(Notice::Query)
             {
@@ -74,6 +62,7 @@ impl Session {
                 }
             }
         }
+        self.flush_search();
     }
 
     /// Sends an RTP packet to the group.
@@ -82,7 +71,7 @@ impl Session {
     /// What the system says.
     pub fn send_media(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Media, None, packet);
-        self.sockets.send_media(&packet)
+        self.unless_expected(self.sockets.send_media(&packet))
     }
 
     /// The same with RTCP.
@@ -91,16 +80,22 @@ impl Session {
     /// As above.
     pub fn send_rtcp(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Rtcp, None, packet);
-        self.sockets.send_rtcp(&packet)
+        self.unless_expected(self.sockets.send_rtcp(&packet))
     }
 
-    /// The same with a control message.
+    /// The same with a control message. A hello that asks for a station also looks for one without multicast.
     ///
     /// # Errors
     /// As above.
     pub fn send_control(&mut self, message: &Message) -> io::Result<()> {
         let datagram = self.seal(Channel::Control, None, message.to_bytes());
-        self.sockets.send_control(&datagram)
+        let sent = self.sockets.send_control(&datagram);
+        if let Message::Hello(hello) = message
+            && hello.station.is_none()
+        {
+            self.greet_leaders(hello);
+        }
+        self.unless_expected(sent)
     }
 
     /// Sends to one node. One that cannot be reached says nothing of the network, and may be of the network before.
@@ -143,6 +138,14 @@ impl Session {
         }
     }
 
+    /// Drops the error of a multicast send on an interface that lacks multicast.
+    fn unless_expected(&self, sent: io::Result<()>) -> io::Result<()> {
+        match self.sockets.interface().lacks_multicast() {
+            true => Ok(()),
+            false => sent,
+        }
+    }
+
     fn admit<'a>(&mut self, datagram: &Datagram<'a>) -> Result<Option<Admitted<'a>>, Refusal> {
         let Datagram {
             channel,
@@ -150,8 +153,10 @@ impl Session {
             arrived,
             bytes,
         } = *datagram;
+        let is_of_group = channel == Channel::Directory
+            && self.search.leaders_of_group().any(|(at, _)| at == from);
         let Some(gate) = &mut self.gate else {
-            self.strangers.note(None, datagram);
+            self.strangers.note(None, datagram, is_of_group);
             return Ok(Some(Admitted {
                 channel,
                 from,
@@ -168,9 +173,9 @@ impl Session {
         }
         // Stations on other groups matter only to who has yet to choose.
         if let Err(refusal) = admitted
-            && (channel != Channel::Directory || self.target.station == Station::Any)
+            && (channel != Channel::Directory || self.target.station == Station::Any || is_of_group)
         {
-            self.strangers.note(Some(refusal), datagram);
+            self.strangers.note(Some(refusal), datagram, is_of_group);
         }
         admitted
     }
@@ -186,4 +191,10 @@ impl Session {
             None => plain,
         }
     }
+}
+
+/// Whether a datagram at the node's own socket answers a query of the search.
+fn is_for_directory(bytes: &[u8]) -> bool {
+    let notice = Notice::parse(seal::unchecked(bytes).unwrap_or(bytes));
+    SearchMessage::is_one(bytes) || matches!(notice, Ok(Notice::Listing(_)))
 }

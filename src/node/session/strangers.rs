@@ -106,8 +106,14 @@ impl Strangers {
             .take_if(|_| now.since(self.heard_at) > OFF_AIR_AFTER);
     }
 
-    /// Looks at a datagram that the gate has refused; without a gate, at each.
-    pub(super) fn note(&mut self, refusal: Option<Refusal>, datagram: &Datagram<'_>) {
+    /// Looks at a datagram that the gate has refused; without a gate, at each. `leads_group` marks a listing from a leader of this
+    /// node's group, which is all that a node without multicast hears of a stranger.
+    pub(super) fn note(
+        &mut self,
+        refusal: Option<Refusal>,
+        datagram: &Datagram<'_>,
+        leads_group: bool,
+    ) {
         let bytes = datagram.bytes;
         let (mismatch, message) = match refusal {
             None => (Mismatch::HasKey, seal::overhear(bytes)),
@@ -126,6 +132,9 @@ impl Strangers {
         };
         match message {
             Some(Message::Heartbeat(beat)) if !matches!(beat.state, State::Over(_)) => {
+                (self.on_air, self.heard_at) = (Some(stranger), datagram.arrived)
+            }
+            None if leads_group && (refusal.is_some() || seal::unchecked(bytes).is_some()) => {
                 (self.on_air, self.heard_at) = (Some(stranger), datagram.arrived)
             }
             // Who asks, and not each member of somebody else's station.

@@ -36,19 +36,24 @@ impl Session {
         }
     }
 
-    /// Says something on the directory's group. It is all said again, so a failure is not told.
+    /// Says something on the directory's group; a query also goes out without multicast. It is all said again, so a failure is not told.
     pub fn send_notice(&mut self, notice: &Notice) {
         let bytes = match notice {
             Notice::Query => notice.to_bytes(),
             Notice::Listing(_) => self.seal(Channel::Directory, None, notice.to_bytes()),
         };
         let _unheard = self.sockets.send_to(directory_of(self.group), &bytes);
+        if *notice == Notice::Query {
+            self.search.ask(self.clock.now());
+            self.flush_search();
+        }
     }
 
     /// Goes over to another group.
     pub fn tune(&mut self, group: SocketAddr) {
         self.sockets.move_to(group);
         self.group = group;
+        self.search.set_group(group);
         self.strangers = super::Strangers::default();
         self.tell_gate();
     }
@@ -84,6 +89,9 @@ impl Session {
     pub(super) fn hear_listing(&mut self, datagram: &Datagram<'_>) {
         let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
         if let Ok(Notice::Listing(listing)) = Notice::parse(bytes) {
+            if listing.is_over {
+                self.search.forget_leader(datagram.from);
+            }
             self.directory.handle_listing(listing, datagram.arrived);
             self.has_listings = true;
         }

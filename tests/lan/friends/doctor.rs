@@ -9,9 +9,9 @@ use lanradio::wire::control::Message;
 use lanradio::wire::presence::Pong;
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use testkit::{Finished, Lan, Studio, inside, ip_inside};
+use testkit::{Finished, Lan, Studio, inside, ip_inside, wait_until};
 
-use super::{OWN_MOUNTS, json, listener, run_under, sender};
+use super::{MULTICAST, OWN_MOUNTS, filter, json, listener, run_under, sender, text};
 use testkit::sound_server::Server;
 
 const DOCTOR: &str = "doctor --json --duration 2s";
@@ -166,6 +166,34 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
     let loss =
         examine(&lan).says("problem", "round-trip loss").0["nodes"][0]["loss_percent"].as_f64();
     assert!((25.0..45.0).contains(&loss.unwrap()));
+}
+
+#[test]
+fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
+    let lan = Lan::new(3);
+    lan.hosts.iter().for_each(|host| filter(host, MULTICAST));
+    let room = listener(&lan, 2, "room", "");
+    examine(&lan).fails(&["multicast"]).says(
+        "problem",
+        "from room (10.77.0.3) does not arrive, but unicast does",
+    );
+    let _studio = sender(&lan, 0, "studio", "--buffer 5s");
+    room.wait_stderr("by unicast");
+    wait_until("the leader's list", || {
+        text(lan.run(0, "status --json")).contains("\"unicast\"")
+    });
+    let found = examine(&lan)
+        .fails(&["multicast"])
+        .says("problem", "multicast to studio")
+        .says("ok", "room (10.77.0.3) gets its sound by unicast");
+    assert_eq!(found.0["nodes"][1]["delivery"], "unicast");
+}
+
+#[test]
+fn a_unicast_station_is_no_firewall_problem() {
+    let lan = Lan::new(2);
+    let _studio = sender(&lan, 0, "studio", "--buffer 5s --unicast");
+    examine(&lan).fails(&[]).says("ok", "only by unicast");
 }
 
 #[test]

@@ -1,9 +1,10 @@
-//! The passphrase, station names, discovery, the `doctor` command and monitoring.
+//! The passphrase, station names, discovery with and without multicast, the `doctor` command and monitoring.
 
 mod adversary;
 mod discovery;
 mod doctor;
 mod passphrase;
+mod searching;
 mod stations;
 mod watching;
 
@@ -12,7 +13,9 @@ use std::net::TcpStream;
 
 use serde_json::Value;
 use testkit::sound::{tone, wav};
-use testkit::{Finished, Lan, Process, binary, on};
+use testkit::{Finished, Host, Lan, Process, binary, on};
+
+const MULTICAST: &str = "ip daddr 224.0.0.0/4";
 
 /// Runs a script with mounts of its own. In a chroot `/` is no mount point, at which `unshare` would give up.
 const OWN_MOUNTS: [&str; 6] = [
@@ -71,6 +74,14 @@ fn listener(lan: &Lan, host: usize, name: &str, flags: &str) -> Process {
     let node = lan.start(host, name, &words);
     node.wait_stderr("on lan0");
     node
+}
+
+/// Drops the packets from other hosts that `rule` matches, as an access point would.
+fn filter(host: &Host, rule: &str) {
+    host.nft(&format!(
+        "table inet filtered {{ chain input {{ type filter hook input priority 0; ip saddr {} accept; {rule} drop; }}; }}",
+        host.ip
+    ));
 }
 
 /// The word after `text` in what a process says.

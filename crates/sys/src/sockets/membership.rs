@@ -41,6 +41,7 @@ impl StationSockets {
         self.targets = targets(&self.config);
         // Hearing the others is worth something even if we cannot send yet (a new IPv6 address takes a second).
         let unicast = self.renew_unicast();
+        self.open_search_ports();
         self.open_receivers().and(unicast)?;
         self.half_joined = false;
         Ok(())

@@ -18,7 +18,7 @@ pub const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
 /// the next frame of the stream must not find it full. (A packet counts for 1.3 kB and more; the system may give less.)
 const SEND_BUFFER_BYTES: usize = 1 << 20;
 
-/// A socket that receives `group` (with its port) on `interface`.
+/// A socket that receives `group` (with its port) on `interface`. A broadcast address works as well.
 pub fn receiver(group: SocketAddr, interface: &Interface) -> Result<Socket, SocketError> {
     let open = |source| SocketError::Open {
         address: group,
@@ -34,7 +34,17 @@ pub fn receiver(group: SocketAddr, interface: &Interface) -> Result<Socket, Sock
             source,
         },
     })?;
-    join(&socket, group.ip(), interface)?;
+    if group.ip().is_multicast() {
+        join(&socket, group.ip(), interface)?;
+    }
+    Ok(socket)
+}
+
+/// A socket that receives unicast at `address`, which other nodes on this computer may bind too.
+pub(crate) fn shared(address: SocketAddr) -> io::Result<Socket> {
+    let socket = udp(address)?;
+    set_receive_buffer(&socket);
+    system::bind_shared(&socket, address)?;
     Ok(socket)
 }
 
@@ -72,7 +82,7 @@ pub fn send_on(socket: &Socket, source: IpAddr, interface: &Interface, ttl: u32)
     }
 }
 
-/// Joins `group` on `interface`.
+/// Joins `group` on `interface`. A failure is no error on an interface that lacks multicast.
 pub(crate) fn join(
     socket: &Socket,
     group: IpAddr,
@@ -84,6 +94,9 @@ pub(crate) fn join(
             .or_else(|error| socket.join_multicast_v4(&v4, &address_of(interface).ok_or(error)?)),
         IpAddr::V6(v6) => socket.join_multicast_v6(&v6, interface.index),
     };
+    if interface.lacks_multicast() {
+        return Ok(());
+    }
     let interface = &interface.name;
     joined.map_err(|source| SocketError::Join {
         group,

@@ -109,6 +109,11 @@ pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
     socket.bind(&group.into())
 }
 
+/// Binds to an address of this computer, beside its other nodes.
+pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()> {
+    bind_to_group(socket, address)
+}
+
 /// Lets a TCP socket have a port on which connections have just ended.
 pub fn reuse_port_at_once(socket: &Socket) -> io::Result<()> {
     socket.set_reuse_address(true)

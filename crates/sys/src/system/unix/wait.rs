@@ -46,13 +46,13 @@ impl Event {
     }
 }
 
-/// Waits for eight `sources` at most, and returns a bit for each that is ready: none after `timeout`, or a signal.
-pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u8 {
+/// Waits for sixteen `sources` at most, and returns a bit for each that is ready: none after `timeout`, or a signal.
+pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     let Some(first) = sources.first() else {
         return 0;
     };
     let to_poll = |at| PollFd::new(*sources.get(at).unwrap_or(first), PollFlags::POLLIN);
-    let mut polled: [_; u8::BITS as usize] = std::array::from_fn(to_poll);
+    let mut polled: [_; u16::BITS as usize] = std::array::from_fn(to_poll);
     let polled = &mut polled[..sources.len()];
     // An error is EINTR, or memory pressure: either way the caller looks at its deadlines and comes back.
     if kernel::poll(polled, timeout).is_err() {
@@ -60,5 +60,5 @@ pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u8 {
     }
     // Unknown flags count: whatever happened, a read will tell.
     let ready = polled.iter().map(|fd| fd.any().unwrap_or(true));
-    ready.rfold(0, |bits, is_ready| bits << 1 | u8::from(is_ready))
+    ready.rfold(0, |bits, is_ready| bits << 1 | u16::from(is_ready))
 }

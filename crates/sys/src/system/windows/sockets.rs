@@ -174,6 +174,12 @@ pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
     })
 }
 
+/// Binds to an address of this computer, beside its other nodes. Unicast prefers this socket to those that are bound to any address.
+pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()> {
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())
+}
+
 /// A port on which connections have just ended is free anyway. `SO_REUSEADDR` would take one that another program listens on.
 pub fn reuse_port_at_once(_: &Socket) -> io::Result<()> {
     Ok(())

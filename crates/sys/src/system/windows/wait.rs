@@ -46,8 +46,8 @@ impl Event {
     }
 }
 
-/// Waits for eight `sources` at most, and returns a bit for each that is ready: none after `timeout`.
-pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u8 {
+/// Waits for sixteen `sources` at most, and returns a bit for each that is ready: none after `timeout`.
+pub(crate) fn poll(sources: &[Source<'_>], timeout: Option<Duration>) -> u16 {
     thread_local!(static TIMER: Option<Timer> = Timer::new());
     let mut next = TIMER.with(|timer| match (timer, timeout) {
         (Some(timer), Some(time)) if !time.is_zero() && timer.set(time) => {

@@ -1,0 +1,174 @@
+//! The computers that took part in earlier stations on a network.
+//!
+//! Each network has one small file in the user's state directory. A separate thread reads and writes it, because a disk may hang. The
+//! file is only a hint, so every error is ignored.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::net::IpAddr;
+use std::path::Path;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+
+use lanradio_sys::system::files::state_folder;
+use lanradio_sys::thread;
+use lanradio_wire::search::is_remote_host;
+
+/// Computers per network. Any one of them that is running leads to the station.
+const MAX_HOSTS: usize = 16;
+/// A computer that has not been seen for this many days is forgotten.
+const KEEP_DAYS: u64 = 30;
+const SECONDS_PER_DAY: u64 = 86_400;
+/// A full file is a quarter as long.
+const MAX_BYTES: u64 = 4_096;
+/// How long a command waits for the file at its start.
+const READ_TIMEOUT: Duration = Duration::from_millis(100);
+/// The shortest time between two writes, which spares SD cards.
+const WRITE_PAUSE: Duration = Duration::from_secs(2);
+
+/// Each computer with the day on which it was last seen, counted from 1970.
+type Seen = BTreeMap<IpAddr, u64>;
+
+/// The remembered computers of one network.
+#[derive(Debug)]
+pub(crate) struct Remembered {
+    seen: Seen,
+    /// What the file holds; `None` until it has been read.
+    saved: Option<Seen>,
+    loaded: Receiver<Seen>,
+    saves: Sender<Seen>,
+}
+
+impl Remembered {
+    /// Starts to read the file of the network with this address and mask.
+    pub(crate) fn of((network, mask): (IpAddr, IpAddr)) -> Remembered {
+        let sum = blake3::hash(format!("{network}/{mask}").as_bytes()).to_hex();
+        let name = format!("peers-{}.json", &sum[..16]);
+        let ((load, loaded), (saves, to_save)) = (bounded(1), bounded::<Seen>(1));
+        let work = move || {
+            let path = state_folder().map(|folder| folder.join(name));
+            let _session_has_ended = load.send(path.as_deref().and_then(read).unwrap_or_default());
+            let Some(path) = path else { return };
+            for seen in to_save {
+                if let Err(error) = write(&path, &seen) {
+                    tracing::debug!(%error, "peers are not remembered");
+                }
+                thread::rest(WRITE_PAUSE);
+            }
+        };
+        if let Err(error) = thread::spawn("remembered", work) {
+            tracing::debug!(%error, "peers are not remembered");
+        }
+        Remembered {
+            seen: Seen::new(),
+            saved: None,
+            loaded,
+            saves,
+        }
+    }
+
+    /// Waits briefly until the file has been read.
+    pub(crate) fn await_file(&mut self) {
+        self.load(READ_TIMEOUT);
+    }
+
+    /// The computers, as far as the file has been read.
+    pub(crate) fn hosts(&self) -> Vec<IpAddr> {
+        self.seen.keys().copied().collect()
+    }
+
+    /// Notes the other computers of this node's station. The file is written only if it changes, which a steady station does once a day.
+    pub(crate) fn update(&mut self, members: &BTreeSet<IpAddr>, wall_seconds: u64) {
+        self.load(Duration::ZERO);
+        let Some(saved) = &mut self.saved else { return };
+        self.seen = merged(&self.seen, members, wall_seconds / SECONDS_PER_DAY);
+        if *saved != self.seen && self.saves.try_send(self.seen.clone()).is_ok() {
+            saved.clone_from(&self.seen);
+        }
+    }
+
+    fn load(&mut self, timeout: Duration) {
+        if self.saved.is_none()
+            && let Ok(seen) = self.loaded.recv_timeout(timeout)
+        {
+            (self.saved, self.seen) = (Some(seen.clone()), seen);
+        }
+    }
+}
+
+/// Members come first, then the most recently seen. A known member keeps its place, so a large station does not rewrite the file.
+fn merged(seen: &Seen, members: &BTreeSet<IpAddr>, today: u64) -> Seen {
+    let mut all = seen.clone();
+    all.retain(|_, day| today.saturating_sub(*day) <= KEEP_DAYS);
+    all.extend(members.iter().map(|member| (*member, today)));
+    let mut all: Vec<_> = all.into_iter().collect();
+    all.sort_by_key(|(host, day)| Reverse((members.contains(host), *day, seen.contains_key(host))));
+    all.into_iter().take(MAX_HOSTS).collect()
+}
+
+fn read(path: &Path) -> Option<Seen> {
+    let file = File::open(path).ok()?.take(MAX_BYTES);
+    let seen: Seen = serde_json::from_reader(io::BufReader::new(file)).ok()?;
+    let usable = seen.into_iter().filter(|(host, _)| is_remote_host(*host));
+    Some(usable.take(MAX_HOSTS).collect())
+}
+
+/// Replaces the file atomically.
+fn write(path: &Path, seen: &Seen) -> io::Result<()> {
+    let text = serde_json::to_string(seen)? + "\n";
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+    let new = path.with_extension(format!("{}.new", std::process::id()));
+    let written = fs::write(&new, text).and_then(|()| fs::rename(&new, path));
+    written.inspect_err(|_| drop(fs::remove_file(&new)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hosts(numbers: impl IntoIterator<Item = u8>) -> BTreeSet<IpAddr> {
+        let host = |number| IpAddr::from([10, 0, 0, number]);
+        numbers.into_iter().map(host).collect()
+    }
+
+    #[test]
+    fn members_replace_the_oldest_and_the_absent_expire() {
+        let keys = |seen: &Seen| seen.keys().copied().collect::<BTreeSet<_>>();
+        let old = merged(&Seen::new(), &hosts(1..=8), 100);
+        let both = merged(&old, &hosts(11..=18), 110);
+        let full = merged(&both, &hosts(21..=28), 120);
+        assert_eq!(keys(&full), hosts((11..=18).chain(21..=28)));
+        assert_eq!(keys(&merged(&full, &hosts([]), 141)), hosts(21..=28));
+        // A clock that has not been set yet forgets nothing.
+        assert_eq!(merged(&full, &hosts([]), 0), full);
+    }
+
+    #[test]
+    fn large_station_keeps_the_same_hosts() {
+        let first = merged(&Seen::new(), &hosts(50..90), 100);
+        assert_eq!(first.len(), MAX_HOSTS);
+        assert_eq!(merged(&first, &hosts(1..90), 100), first);
+    }
+
+    #[test]
+    fn damaged_file_counts_as_empty_and_a_failed_write_leaves_nothing() {
+        let folder = std::env::temp_dir().join(format!("lr-peers-{}", std::process::id()));
+        let path = folder.join("below/peers.json");
+        let seen = merged(&Seen::new(), &hosts(1..=3), 100);
+        write(&path, &seen).unwrap();
+        assert_eq!(read(&path).as_ref(), Some(&seen));
+        let endless = " ".repeat(5_000) + r#"{"10.0.0.1":1}"#;
+        for text in ["", "[]", r#"{"x":1}"#, r#"{"239.1.1.1":1}"#, &endless] {
+            fs::write(&path, text).unwrap();
+            assert!(read(&path).unwrap_or_default().is_empty(), "{text}");
+        }
+        assert!(write(&folder.join("below"), &seen).is_err());
+        assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+        fs::remove_dir_all(folder).unwrap();
+    }
+}

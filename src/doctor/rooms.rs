@@ -1,0 +1,91 @@
+//! The station's rooms as its leader lists them, and how each gets its sound.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use super::finding::Findings;
+use crate::console::Console;
+use crate::discovery::describe;
+use crate::node::http_client::Job;
+use crate::node::session::Session;
+use lanradio_wire::at_port;
+use lanradio_wire::link::Link;
+
+/// How long a leader has to answer a hello.
+const HELLO_TIMEOUT: Duration = Duration::from_millis(300);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
+/// The status of a thousand rooms.
+const MAX_STATUS_BYTES: usize = 4 << 20;
+
+/// What the leader knows. It is empty if no leader answers, and the network checks then report why.
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Rooms {
+    #[serde(skip)]
+    pub(super) leader: Option<SocketAddr>,
+    nodes: Vec<Room>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Room {
+    name: String,
+    addr: String,
+    /// `multicast` or `unicast`; none for the leader and for released nodes.
+    delivery: Option<String>,
+}
+
+impl Rooms {
+    /// Asks the leader.
+    pub(super) fn fetch(session: &mut Session, console: &mut dyn Console) -> Rooms {
+        let is_up = session.sockets.interface().link(session.group.ip()) == Link::There;
+        let answer = is_up.then(|| describe::ask(session, HELLO_TIMEOUT, console));
+        let Some((beat, leader)) = answer.flatten() else {
+            return Rooms::default();
+        };
+        let job = Job {
+            key: 0,
+            addr: at_port(leader, beat.succession.http_port),
+            path: "/status?limit=0".into(),
+            body: None,
+            limit_bytes: MAX_STATUS_BYTES,
+            patience: STATUS_TIMEOUT,
+        };
+        let status = (job.addr.port() != 0).then(|| session.fetch(&job).ok());
+        let rooms = (status.flatten()).and_then(|body| serde_json::from_slice(&body).ok());
+        Rooms {
+            leader: Some(leader),
+            ..rooms.unwrap_or_default()
+        }
+    }
+
+    /// The nodes that can be pinged even if nothing is heard from them.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = SocketAddr> {
+        let current = self.nodes.iter().filter(|room| room.delivery.is_some());
+        current.filter_map(Room::addr).chain(self.leader)
+    }
+
+    /// How the room at this address gets its sound.
+    pub(super) fn delivery_at(&self, addr: SocketAddr) -> Option<&str> {
+        let is_there = |at: SocketAddr| (at.ip(), at.port()) == (addr.ip(), addr.port());
+        let mut rooms = self.nodes.iter();
+        let room = rooms.find(|room| room.addr().is_some_and(is_there))?;
+        room.delivery.as_deref()
+    }
+
+    /// Reports each room's delivery. Why a room needs unicast is a finding of the network checks.
+    pub(super) fn report(&self, findings: &mut Findings) {
+        for room in &self.nodes {
+            if let (Some(delivery), Some(addr)) = (&room.delivery, room.addr()) {
+                let text = format!("{} ({}) gets its sound by {delivery}", room.name, addr.ip());
+                findings.ok("delivery", text);
+            }
+        }
+    }
+}
+
+impl Room {
+    fn addr(&self) -> Option<SocketAddr> {
+        self.addr.parse().ok()
+    }
+}

@@ -1,0 +1,69 @@
+//! The node's part in the search for stations without multicast: it passes found leaders to the engine, and announces its own station.
+
+use super::Driver;
+use crate::control::neighbours::is_neighbour;
+use crate::discovery::search::Role;
+use lanradio_wire::control::State;
+use lanradio_wire::search::{Here, SearchMessage};
+
+impl Driver<'_> {
+    /// Tells the engine which leaders were found, and which computers on this network have asked for one.
+    pub(super) fn take_contacts(&mut self) {
+        let (engine, now) = (
+            &mut self.participant.member.engine,
+            self.session.clock.now(),
+        );
+        while let Some((leader, station)) = self.session.search.poll_contact() {
+            engine.handle_contact(leader, station, now);
+        }
+        while let Some(asker) = self.session.poll_asker() {
+            // Only the leader is asked to stop the music, and the check costs a system call.
+            if engine.node.term().is_some() && is_neighbour(asker) {
+                engine.note_asker(asker, now);
+            }
+        }
+    }
+
+    /// Sends this leader's announcements, each with a listing.
+    pub(super) fn announce(&mut self) {
+        let (role, now) = (self.search_role(), self.now());
+        self.session.search.set_role(role, now);
+        while let Some((to, here)) = self.session.search.poll_announcement() {
+            let listing = self.listing();
+            (self.session).send_search(to, &SearchMessage::Here(here).to_bytes());
+            self.session.send_listing(to, &listing);
+        }
+    }
+
+    /// Once a second: remembers the station's computers, and repeats queries and announcements.
+    pub(super) fn keep_searching(&mut self) {
+        let roster = self.participant.member.engine.node.roster();
+        let members = roster.peers().map(|(_, peer)| peer.addr.ip()).collect();
+        self.session.update_hosts(members, self.console);
+        self.session.search.handle_tick(self.session.clock.now());
+        self.session.flush_search();
+    }
+
+    fn search_role(&self) -> Role {
+        let engine = &self.participant.member.engine;
+        let node = &engine.node;
+        let awaits_quorum = node.is_candidate_founder();
+        if awaits_quorum || matches!(node.state(), Some(State::Playing | State::Idle)) {
+            return Role::Leading {
+                here: Here {
+                    group: self.session.group,
+                    station: node.config().station,
+                    is_unicast_only: engine.is_unicast_only(),
+                },
+                doubts_multicast: awaits_quorum || engine.uses_unicast(),
+            };
+        }
+        match node.leader() {
+            // A bridge passes on its leader's id, but does not answer queries.
+            Some((id, at)) => {
+                Role::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
+            }
+            None => Role::Waiting,
+        }
+    }
+}
