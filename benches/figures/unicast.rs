@@ -1,6 +1,7 @@
 //! CPU of a leader with many unicast rooms, beside snapserver with as many clients.
 //!
-//! Each host runs one room and one snapclient, and both servers send the same song at the same time.
+//! Each host runs one room and one snapclient, and both servers send the same song at the same time. Like a snapclient, a room keeps no
+//! copy. A standby would take over when the hundred clients stall the machine, and the sender would then cost nothing.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use crate::snapcast::{percent, start_snapserver};
 const FEW: usize = 10;
 const MANY: usize = 50;
 const SONG: Duration = Duration::from_secs(40);
-/// By then the song is encoded and copied.
+/// By then the song is encoded.
 const SETTLING: Duration = Duration::from_secs(15);
 /// The cost of delivery alone is measured for this long, which ends before the song does.
 const SPAN: Duration = Duration::from_secs(20);
@@ -23,7 +24,7 @@ const SPAN: Duration = Duration::from_secs(20);
 struct Costs {
     leader: f64,
     snapserver: f64,
-    /// The leader's, without encoding and copying.
+    /// The leader's, without encoding.
     delivery: f64,
 }
 
@@ -36,8 +37,8 @@ pub(crate) fn scene() -> Vec<Figure> {
         values: vec![costs.leader],
         goal: Some(Goal::AtMost(costs.snapserver)),
         method: format!(
-            "The whole cost of `send --unicast` for a {SONG:?} song, including encoding and the copies of {rooms} standbys. The bound is \
-             snapserver's CPU with {rooms} clients, at the same time and on the same hosts."
+            "The whole cost of `send --unicast` for a {SONG:?} song, including encoding, to rooms with `--no-standby`. The bound is \
+             snapserver's CPU with {rooms} clients, at the same time and on the same hosts. Both servers run at nice -10."
         ),
     };
     vec![
@@ -50,7 +51,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             values: vec![many.delivery / few.delivery],
             goal: Some(Goal::AtMost((MANY / FEW) as f64)),
             method: format!(
-                "The same runs, over {SPAN:?} after encoding and copying have ended: {:.2} % and {:.2} %. The bound is linear growth.",
+                "The same runs, over {SPAN:?} after encoding has ended: {:.2} % and {:.2} %. The bound is linear growth.",
                 few.delivery, many.delivery
             ),
         },
@@ -67,7 +68,7 @@ fn measure(count: usize) -> Costs {
         lan.start(
             host,
             &format!("room-{host}"),
-            &["listen", "--output", "null"],
+            &["listen", "--output", "null", "--no-standby"],
         )
     };
     let rooms: Vec<Process> = hosts.clone().map(listen).collect();
@@ -86,6 +87,8 @@ fn measure(count: usize) -> Costs {
     let clients: Vec<Process> = hosts.map(snapclient).collect();
     let snapserver = start_snapserver(&lan, 1, &raw);
     let leader = lan.start(0, "sender", &["send", "--unicast", &wav]);
+    snapserver.prioritise();
+    leader.prioritise();
 
     sleep(SETTLING);
     let before: Vec<_> = clients.iter().map(Process::cpu_time).collect();

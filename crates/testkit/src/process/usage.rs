@@ -3,12 +3,14 @@
 //! The process's CPU clock counts nanoseconds and includes threads that have ended. `/proc/PID/stat` counts ticks of 10 ms, which is
 //! too coarse for 0.8 % of a core, and `/proc/PID/schedstat` covers only the first thread.
 
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::time::{ClockId, clock_gettime};
 
 use super::Process;
+use crate::environment::run;
 use crate::wait::wait_until_within;
 
 impl Process {
@@ -38,6 +40,11 @@ impl Process {
             waitid(Id::Pid(self.unix_pid()), flags) != Ok(WaitStatus::StillAlive)
         });
         self.cpu_time()
+    }
+
+    /// Raises the priority of its main thread, so that a crowd of clients on the same machine cannot starve it. Needs root.
+    pub fn prioritise(&self) {
+        run(Command::new("renice").args(["-n", "-10", "-p", &self.pid.to_string()]));
     }
 
     /// The most memory that the running process has ever had resident, in KiB.

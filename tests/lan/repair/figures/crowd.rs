@@ -19,6 +19,7 @@ fn fifty_listeners_without_a_copy_at_10_percent_loss() {
         ..Roster::of(0, LISTENERS)
     };
     let scene = Scene::measured(&Song::of(70), roster, &[]);
+    scene.nodes[SENDER].prioritise();
     for host in scene.plain() {
         scene.host(host).start_loss_of_all(100);
     }
@@ -49,7 +50,8 @@ fn fifty_listeners_without_a_copy_at_10_percent_loss() {
         goal: Some(Goal::AtMost(0.1)),
         method: format!(
             "{LISTENERS} listeners with `--no-standby` each drop a random 10 % of incoming UDP, multicast and unicast alike. The figure \
-             is the share of all their frames that were not repaired in time, over 30 s from 3 s after the loss began."
+             is the share of all their frames that were not repaired in time, over 30 s from 3 s after the loss began. The sender \
+             runs at nice -10, because it shares the machine with them."
         ),
     }
     .record();
