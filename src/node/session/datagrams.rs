@@ -42,6 +42,8 @@ impl Session {
                 self.hears_itself |= channel == Channel::Control;
             } else if received.truncated {
                 take(Err("oversized"));
+            } else if channel == Channel::Unicast && self.search.has_left(from, arrived) {
+                take(Err("other_group"));
             } else if channel == Channel::Directory && SearchMessage::is_one(bytes) {
                 if let Err(reason) = self.hear_search(&datagram) {
                     take(Err(reason));

@@ -53,7 +53,7 @@ impl Session {
     pub fn tune(&mut self, group: SocketAddr) {
         self.sockets.move_to(group);
         self.group = group;
-        self.search.set_group(group);
+        self.search.set_group(group, self.clock.now());
         self.strangers = super::Strangers::default();
         self.tell_gate();
     }

@@ -9,6 +9,7 @@ use lanradio::wire::control::Message;
 use lanradio::wire::presence::Pong;
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use testkit::wifi::{AccessPoint, DTIM_3};
 use testkit::{Finished, Lan, Studio, inside, ip_inside, wait_until};
 
 use super::{MULTICAST, OWN_MOUNTS, filter, json, listener, run_under, sender, text};
@@ -180,13 +181,23 @@ fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
     let _studio = sender(&lan, 0, "studio", "--buffer 5s");
     room.wait_stderr("by unicast");
     wait_until("the leader's list", || {
-        text(lan.run(0, "status --json")).contains("\"unicast\"")
+        text(lan.run(0, "status --json")).contains(r#""delivery":"unicast""#)
     });
     let found = examine(&lan)
         .fails(&["multicast"])
         .says("problem", "multicast to studio")
         .says("ok", "room (10.77.0.3) gets its sound by unicast");
     assert_eq!(found.0["nodes"][1]["delivery"], "unicast");
+}
+
+#[test]
+fn multicast_in_bursts_is_found() {
+    let lan = Lan::new(2);
+    let _access_point = AccessPoint::start(&lan, &lan.hosts[HERE..], DTIM_3);
+    let _studio = sender(&lan, 0, "studio", "");
+    examine(&lan)
+        .says("problem", "arrives in bursts")
+        .says("problem", "DTIM");
 }
 
 #[test]
