@@ -196,11 +196,16 @@ impl Planning<'_> {
         let Some(((asset, from), span_end)) = span.packet_at(span.first).zip(span.end()) else {
             return;
         };
-        // There may be more beyond a hole.
-        let held = span
-            .first
-            .plus(asset.held_end(self.frames).saturating_sub(from))
-            .max(ready);
+        // A short hole is played through. A long one would be a silence, so the song ends there.
+        let hole = from + ready.since(span.first);
+        let is_short =
+            (hole..hole + PLANNED_FRAMES).any(|k| asset.packet(k, self.frames).is_some());
+        let held = match is_short {
+            true => span
+                .first
+                .plus(asset.held_end(self.frames).saturating_sub(from)),
+            false => ready,
+        };
         let run = self.plan.timeline.last_run();
         let is_announced =
             self.air.is_announced && run.is_some_and(|run| run.end.is_none_or(|end| ready < end));

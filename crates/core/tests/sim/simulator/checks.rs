@@ -19,6 +19,8 @@ use crate::simulator::world::{Channel, Packet, World};
 const LISTENS_US: u64 = 44_950; // 45 ms on a clock that is 200 ppm fast, and a little
 /// How long a higher term may be ignored.
 const IGNORED_US: u64 = 450_000;
+/// How far a frame may be ahead of the last one seen.
+const PLAUSIBLE_FRAMES: u64 = 200;
 /// How long an heir holds what plays next: 5 s.
 const NEXT_FRAMES: u64 = 250;
 
@@ -225,7 +227,10 @@ impl World {
         if host.engine.node.config().station == media.station && !media.element.flags.stands_in() {
             host.watch
                 .hear_leader(media.element.term, index, self.now_us);
-            self.heard_term(number, media.element.term);
+            // Frames that are implausibly far ahead must be dropped, so only heartbeats, which can be lost, announce such a leader.
+            if index <= host.engine.node.play_position().plus(PLAUSIBLE_FRAMES) {
+                self.heard_term(number, media.element.term);
+            }
         }
     }
 
