@@ -170,7 +170,7 @@ impl Node {
             .is_in_step(&self.session.plan, following.term);
         let Some(to) = following.http.filter(|_| is_in_step) else {
             self.decide_songs();
-            return self.warn_if_unheeded(false);
+            return self.warn_if_unheeded(self.follows_itself());
         };
         if let Some(proposal) = self.poll_proposal() {
             let plan = &self.session.plan;
