@@ -1,14 +1,18 @@
-//! Fuzz target for notices on the directory group.
+//! Fuzz target for notices and search messages on the directory port.
 //!
 //! A notice is parsed or rejected, and can map a station name only to one of that name's own groups.
 #![no_main]
 
 use lanradio_core::station::directory::Directory;
 use lanradio_wire::directory::{Notice, groups_of};
+use lanradio_wire::search::SearchMessage;
 use lanradio_wire::time::Instant;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {
+    if let Ok(message) = SearchMessage::parse(bytes) {
+        assert_eq!(SearchMessage::parse(&message.to_bytes()), Ok(message));
+    }
     let Ok(notice) = Notice::parse(bytes) else {
         return;
     };

@@ -248,7 +248,7 @@ impl World {
             }
             10 => match bytes.byte()? % 3 {
                 0 => self.partner_lives = !self.partner_lives,
-                1 => self.subject.node.ask_who_leads(true),
+                1 => self.subject.handle_contact(addr(1), STATION, self.now),
                 _ => self.subject.node.handle_frames(true, self.now),
             },
             _ => {
