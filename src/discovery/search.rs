@@ -47,9 +47,9 @@ const WAITING_TICKS: u64 = 2;
 /// Ticks between the repetitions that are least urgent.
 const SLOW_TICKS: u64 = 5;
 
-/// What this node is to the search.
+/// What the node is doing, as far as it matters to the search. The driver derives it from the node on every turn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Role {
+pub(crate) enum Activity {
     /// A short command, which answers nothing.
     #[default]
     Command,
@@ -103,7 +103,7 @@ pub(crate) struct Search {
     pub(crate) hosts: Hosts,
     token: u64,
     group: SocketAddr,
-    role: Role,
+    activity: Activity,
     leaders: BTreeMap<SocketAddr, Leader>,
     /// The leaders of the previous group, and when this node left it.
     left: (Vec<SocketAddr>, Instant),
@@ -144,7 +144,7 @@ impl Search {
             hosts: Hosts::default(),
             token,
             group,
-            role: Role::Command,
+            activity: Activity::Command,
             leaders: BTreeMap::new(),
             left: Default::default(),
             hello: None,
@@ -172,23 +172,25 @@ impl Search {
         leaders.contains(&from) && now.since(*left_at) < LEFT_FOR
     }
 
-    /// The node has moved to another network or address. It searches there at once, and a leader announces itself as if it were new.
-    pub(crate) fn handle_move(&mut self, now: Instant) {
-        self.set_role(Role::Waiting, now);
+    /// A node that started without a network has got one. It searches there at once, and a leader announces itself as if it were new.
+    pub(crate) fn handle_network(&mut self, now: Instant) {
+        self.set_activity(Activity::Waiting, now);
         self.ask(now);
     }
 
     /// Call this on every turn. A leader turns at least once per heartbeat, so the search needs no deadline of its own.
-    pub(crate) fn set_role(&mut self, role: Role, now: Instant) {
-        let before = std::mem::replace(&mut self.role, role);
-        match (before, role) {
-            (Role::Leading { here: old, .. }, Role::Leading { here, .. }) if old == here => {
+    pub(crate) fn set_activity(&mut self, activity: Activity, now: Instant) {
+        let before = std::mem::replace(&mut self.activity, activity);
+        match (before, activity) {
+            (Activity::Leading { here: old, .. }, Activity::Leading { here, .. })
+                if old == here =>
+            {
                 if let Some((_, left)) = self.young.take_if(|(at, _)| now >= *at) {
                     self.young = (left > 1).then_some((now + YOUNG_EVERY, left - 1));
                     self.announcements.push_back(Destination::Broadcast);
                 }
             }
-            (_, Role::Leading { .. }) => {
+            (_, Activity::Leading { .. }) => {
                 (self.young, self.hello) = (Some((now + YOUNG_EVERY, YOUNG_REPEATS)), None);
                 self.announce(true, true);
             }
@@ -252,11 +254,11 @@ impl Search {
         self.leaders
             .retain(|_, leader| now.since(leader.heard_at) < FORGET_AFTER);
         let is_slow_tick = self.ticks.is_multiple_of(SLOW_TICKS);
-        match self.role {
-            Role::Waiting => {
+        match self.activity {
+            Activity::Waiting => {
                 self.query(self.ticks.is_multiple_of(WAITING_TICKS), is_slow_tick, now);
             }
-            Role::Leading {
+            Activity::Leading {
                 doubts_multicast, ..
             } => {
                 self.announce(
@@ -268,7 +270,7 @@ impl Search {
                     self.query(false, false, now);
                 }
             }
-            Role::Command | Role::Following(_) => {}
+            Activity::Command | Activity::Following(_) => {}
         }
     }
 
@@ -279,8 +281,8 @@ impl Search {
 
     /// The next place to which this leader sends its announcement and its listing.
     pub(crate) fn poll_announcement(&mut self) -> Option<(Destination, Here)> {
-        match self.role {
-            Role::Leading { here, .. } => Some((self.announcements.pop_front()?, here)),
+        match self.activity {
+            Activity::Leading { here, .. } => Some((self.announcements.pop_front()?, here)),
             _ => None,
         }
     }
@@ -330,8 +332,8 @@ impl Search {
 
     /// Answers a query; `token` is that of one that wants a referral.
     fn answer(&mut self, asker: SocketAddr, token: Option<u64>, now: Instant) {
-        let leads = matches!(self.role, Role::Leading { .. });
-        if self.role == Role::Command || !leads && token.is_none() {
+        let leads = matches!(self.activity, Activity::Leading { .. });
+        if self.activity == Activity::Command || !leads && token.is_none() {
             return;
         }
         let limits = &mut self.limits;
@@ -358,8 +360,8 @@ impl Search {
 
     /// This node's own leader first, then leaders on this computer, then the most recently heard.
     fn referrals(&self, asker: SocketAddr) -> Vec<SocketAddr> {
-        let followed = match self.role {
-            Role::Following(leader) => leader,
+        let followed = match self.activity {
+            Activity::Following(leader) => leader,
             _ => None,
         };
         let mut heard: Vec<_> = self.leaders.iter().collect();

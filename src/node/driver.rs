@@ -398,8 +398,10 @@ impl<'a> Driver<'a> {
         if let Some(moved) = moved {
             let (member, now) = (&mut self.participant.member, self.session.clock.now());
             member.handle_moved(&moved, now);
-            self.session.search.handle_move(now);
-            self.session.flush_search();
+            if moved.left.is_some_and(|left| left.was_loopback) {
+                self.session.search.handle_network(now);
+                self.session.flush_search();
+            }
             (member.engine.node).set_http_port(self.servers.api_port(member.network.addr.ip()));
         }
     }

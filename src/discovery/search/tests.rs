@@ -28,8 +28,8 @@ fn here(group: u8) -> Here {
     }
 }
 
-fn leading(doubts_multicast: bool) -> Role {
-    Role::Leading {
+fn leading(doubts_multicast: bool) -> Activity {
+    Activity::Leading {
         here: here(1),
         doubts_multicast,
     }
@@ -62,11 +62,11 @@ fn hello() -> Hello {
 }
 
 /// A search on group 1 at host 1, with the peer 2 and the remembered host 3.
-fn search(role: Role) -> Search {
+fn search(activity: Activity) -> Search {
     let mut search = Search::new(here(1).group, TOKEN);
     search.hosts.own = Some(host(1));
     (search.hosts.peers, search.hosts.remembered) = (vec![host(2)], vec![host(3)]);
-    search.set_role(role, at(0));
+    search.set_activity(activity, at(0));
     search
 }
 
@@ -80,7 +80,7 @@ fn announced(search: &mut Search) -> Vec<Destination> {
 
 #[test]
 fn hello_comes_with_queries_and_reaches_each_leader_of_the_group_once() {
-    let mut search = search(Role::Command);
+    let mut search = search(Activity::Command);
     search.ask(at(0));
     search.handle_own_hello(&hello(), at(1));
     let queries = [
@@ -101,7 +101,7 @@ fn hello_comes_with_queries_and_reaches_each_leader_of_the_group_once() {
 
 #[test]
 fn leader_of_another_group_becomes_a_contact_after_tuning_unless_it_is_gone() {
-    let mut search = search(Role::Waiting);
+    let mut search = search(Activity::Waiting);
     for (leader, ms) in [(4, 0), (5, 9_000), (6, 9_000)] {
         search.handle_message(node(leader), &SearchMessage::Here(here(2)), at(ms));
     }
@@ -115,7 +115,7 @@ fn leader_of_another_group_becomes_a_contact_after_tuning_unless_it_is_gone() {
 
 #[test]
 fn leader_of_the_previous_group_is_ignored_for_a_while() {
-    let mut search = search(Role::Waiting);
+    let mut search = search(Activity::Waiting);
     for leader in [1, 2] {
         search.handle_message(node(leader), &SearchMessage::Here(here(leader)), at(0));
     }
@@ -125,11 +125,11 @@ fn leader_of_the_previous_group_is_ignored_for_a_while() {
 }
 
 #[test]
-fn leader_announces_itself_anew_on_another_network() {
+fn leader_announces_itself_anew_when_the_network_comes() {
     let mut search = search(leading(false));
     let first = announced(&mut search);
-    search.handle_move(at(9_000));
-    search.set_role(leading(false), at(9_000));
+    search.handle_network(at(9_000));
+    search.set_activity(leading(false), at(9_000));
     assert_eq!(
         (announced(&mut search), sent(&mut search).len()),
         (first, 3)
@@ -138,7 +138,7 @@ fn leader_announces_itself_anew_on_another_network() {
 
 #[test]
 fn follower_refers_only_when_asked_to_and_a_command_never() {
-    let mut follower = search(Role::Following(Some(node(5))));
+    let mut follower = search(Activity::Following(Some(node(5))));
     for leader in [1, 5, 6, 9] {
         let announcement = SearchMessage::Here(here(leader));
         follower.handle_message(node(leader), &announcement, at(leader.into()));
@@ -148,14 +148,14 @@ fn follower_refers_only_when_asked_to_and_a_command_never() {
     let answer = Transmit::Search(Node(node(9)), referral(TOKEN, &[5, 1, 6]));
     assert_eq!(sent(&mut follower), [answer]);
 
-    let mut command = search(Role::Command);
+    let mut command = search(Activity::Command);
     command.handle_message(node(9), &query(true), at(0));
     assert_eq!(sent(&mut command), []);
 }
 
 #[test]
 fn referral_is_followed_once_and_only_with_the_token() {
-    let mut search = search(Role::Waiting);
+    let mut search = search(Activity::Waiting);
     for message in [
         referral(1, &[4]),
         referral(TOKEN, &[5]),
@@ -169,8 +169,11 @@ fn referral_is_followed_once_and_only_with_the_token() {
 
 #[test]
 fn waiting_node_keeps_asking_and_a_follower_does_not() {
-    for (role, expected) in [(Role::Waiting, [5, 10, 2]), (Role::Following(None), [0; 3])] {
-        let mut search = search(role);
+    for (activity, expected) in [
+        (Activity::Waiting, [5, 10, 2]),
+        (Activity::Following(None), [0; 3]),
+    ] {
+        let mut search = search(activity);
         (1..=10).for_each(|second| search.handle_tick(at(second * 1_000)));
         let sent = sent(&mut search);
         let counts = [Broadcast, Host(host(2)), Host(host(3))].map(|wanted| {
@@ -187,7 +190,7 @@ fn leader_announces_often_at_first_and_where_multicast_is_doubtful() {
         let mut search = search(leading(doubts_multicast));
         let first = [Broadcast, Host(host(1)), Host(host(2)), Host(host(3))];
         assert_eq!(announced(&mut search), first);
-        (1..100).for_each(|turn| search.set_role(leading(doubts_multicast), at(turn * 20)));
+        (1..100).for_each(|turn| search.set_activity(leading(doubts_multicast), at(turn * 20)));
         assert_eq!(announced(&mut search), [Broadcast; 3]);
 
         search.hosts.members.insert(host(2));

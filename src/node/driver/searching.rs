@@ -2,7 +2,7 @@
 
 use super::Driver;
 use crate::control::neighbours::is_neighbour;
-use crate::discovery::search::Role;
+use crate::discovery::search::Activity;
 use lanradio_wire::control::State;
 use lanradio_wire::search::{Here, SearchMessage};
 
@@ -26,8 +26,8 @@ impl Driver<'_> {
 
     /// Sends this leader's announcements, each with a listing.
     pub(super) fn announce(&mut self) {
-        let (role, now) = (self.search_role(), self.now());
-        self.session.search.set_role(role, now);
+        let (activity, now) = (self.search_activity(), self.now());
+        self.session.search.set_activity(activity, now);
         while let Some((to, here)) = self.session.search.poll_announcement() {
             let listing = self.listing();
             (self.session).send_search(to, &SearchMessage::Here(here).to_bytes());
@@ -44,12 +44,12 @@ impl Driver<'_> {
         self.session.flush_search();
     }
 
-    fn search_role(&self) -> Role {
+    fn search_activity(&self) -> Activity {
         let engine = &self.participant.member.engine;
         let node = &engine.node;
         let awaits_quorum = node.is_candidate_founder();
         if awaits_quorum || matches!(node.state(), Some(State::Playing | State::Idle)) {
-            return Role::Leading {
+            return Activity::Leading {
                 here: Here {
                     group: self.session.group,
                     station: node.config().station,
@@ -61,9 +61,9 @@ impl Driver<'_> {
         match node.leader() {
             // A bridge passes on its leader's id, but does not answer queries.
             Some((id, at)) => {
-                Role::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
+                Activity::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
             }
-            None => Role::Waiting,
+            None => Activity::Waiting,
         }
     }
 }
