@@ -31,7 +31,7 @@ impl Keys {
     /// # Errors
     /// If the system has no event or thread for it.
     pub fn start(signals: &Signals, waker: Waker) -> io::Result<Option<Keys>> {
-        const ONLY_INPUT: u8 = 0b10;
+        const ONLY_INPUT: u16 = 0b10;
         if !terminal::stdin_is_terminal() {
             return Ok(None);
         }
