@@ -58,6 +58,9 @@ impl Plausibility {
         arrived: Instant,
     ) -> Result<Order, Doubt> {
         let number = beat.number;
+        if self.suspect == Some((number, from)) {
+            return Ok(Order::Late); // a subscriber gets each heartbeat twice
+        }
         let doubt = match self.newest {
             None => None,
             Some(_) if has_moved => Some(Doubt::Sender),

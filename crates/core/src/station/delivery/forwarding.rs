@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::station::roster::MAX_NODES;
 use lanradio_wire::control::{MAX_BYTES, Message};
 use lanradio_wire::subscription::Forwarded;
 use lanradio_wire::time::Instant;
@@ -18,6 +17,8 @@ const GATHER: Duration = Duration::from_millis(100);
 const MAX_PENDING: usize = 256;
 /// A node's multicast counts as arriving for this long after it was last heard.
 const HEARD_FOR: Duration = Duration::from_secs(20);
+/// The most nodes for which that is remembered: as many as a station can have.
+const MAX_HEARD: usize = 1_024;
 /// The most bytes that a bundle adds to a datagram: an IPv6 address, a port and a length.
 const OVERHEAD_BYTES: usize = 24;
 
@@ -43,10 +44,10 @@ pub(crate) struct Batch {
 impl Forwarder {
     /// A node's message has arrived on the group.
     pub(crate) fn handle_multicast(&mut self, from: SocketAddr, now: Instant) {
-        if self.heard_at.len() >= MAX_NODES {
+        if self.heard_at.len() >= MAX_HEARD {
             self.heard_at.retain(|_, at| now < *at + HEARD_FOR);
         }
-        if self.heard_at.len() < MAX_NODES {
+        if self.heard_at.len() < MAX_HEARD {
             self.heard_at.insert(from, now);
         }
     }
