@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use lanradio::wire::control::Message;
-use lanradio::wire::seal::overhear;
+use lanradio::wire::directory::Notice;
+use lanradio::wire::seal::{overhear, unchecked};
+use lanradio::wire::search::SearchMessage;
 use testkit::Host;
 use testkit::capture::{Capture, Frame, MEDIA_PORT, Packet};
 
@@ -64,6 +66,7 @@ impl Traffic {
             port if port == MEDIA_PORT + 1 => self.rest.add(packet),
             // The directory, mDNS and SAP.
             5_007 | 5_353 | 9_875 => self.rest.add(packet),
+            _ if is_search(&packet.payload) => self.rest.add(packet),
             _ => match Message::parse(&packet.payload)
                 .or_else(|error| overhear(&packet.payload).ok_or(error))
             {
@@ -131,6 +134,11 @@ impl Traffic {
             assert!(sent.any(same), "another frame than was sent: {frame:?}");
         }
     }
+}
+
+/// Whether this is part of a search for stations. The answers go to the searching node's own port.
+fn is_search(payload: &[u8]) -> bool {
+    SearchMessage::is_one(payload) || Notice::parse(unchecked(payload).unwrap_or(payload)).is_ok()
 }
 
 /// Captures at the cable's end of several hosts: each sees what its host sends, also by unicast, and what comes there.
