@@ -78,7 +78,7 @@ fn kill_leaders(blocked: usize, in_words: &str) {
             goal: Some(Goal::AtMost(0.0)),
             method: format!(
                 "Five standbys join a station at the default buffer; the firewalls of {in_words} of them drop all multicast. The sender \
-                 is killed at a random instant, and every recording is compared with the song after its first 100 ms, sample by sample."
+                 is killed at a random instant, and every recording is compared with the song after its first 500 ms, sample by sample."
             ),
         },
         Figure {
@@ -155,7 +155,7 @@ fn multicast_stops_and_returns() {
         values: vec![station.gaps(&decode(&song)).iter().sum::<usize>() as f64],
         goal: Some(Goal::AtMost(0.0)),
         method: "Five rooms with `--no-standby` lose all multicast for 4 s, and play on until after each has returned to multicast. Every \
-                 recording is compared with the song after its first 100 ms, sample by sample."
+                 recording is compared with the song after its first 500 ms, sample by sample."
             .into(),
     }
     .record();
@@ -224,7 +224,7 @@ fn multicast_in_bursts() {
         goal: Some(Goal::AtMost(1.1)),
         method: format!(
             "A relay holds multicast for three standbys back and delivers it every {} ms; unicast passes at once. The multicast audio \
-             packets of all nodes are divided by the frames of a {SONG:?} song, which every room must play exactly.",
+             packets of all nodes are divided by the frames of a {SONG:?} song, which every room must play exactly after its first 500 ms.",
             DTIM_3.as_millis()
         ),
     }

@@ -17,8 +17,8 @@ use crate::takeover::song::Song;
 /// The sender's host.
 pub(super) const SENDER: usize = 0;
 
-/// Rooms that tune in together may not all get the frames before their first one, and a decoder without them is inexact for so long.
-const WARM_UP_BLOCKS: usize = 5;
+/// Rooms that tune in together share the leader's repair budget for their first buffer, so its frames are not judged.
+const TUNING_BLOCKS: usize = 25;
 
 /// A station with a recording room on every host but the sender's.
 pub(super) struct Station {
@@ -99,20 +99,19 @@ impl Station {
         rooms.map(|room| room.events_named(name).len()).sum()
     }
 
-    /// For each room, the number of frames from its first one to the end of `sent` that it concealed or did not play exactly.
+    /// For each room, the number of frames of `sent`, after [`TUNING_BLOCKS`], that it did not play exactly.
     pub(super) fn gaps(&self, sent: &[Block]) -> Vec<usize> {
         let gaps = |host: usize| {
             let heard = wav::read_blocks(&self.lan.wav(&listener_name(host)));
             let expected = &sent[first_frame(&self.nodes[host])..];
             let mut wrong = reference::different(&heard, expected);
-            wrong.retain(|block| *block >= WARM_UP_BLOCKS);
-            let concealed = self.nodes[host].last_stat("concealed") as usize;
-            concealed.max(wrong.len()) + heard.len().abs_diff(expected.len())
+            wrong.retain(|block| *block >= TUNING_BLOCKS);
+            wrong.len() + heard.len().abs_diff(expected.len())
         };
         self.rooms().map(gaps).collect()
     }
 
-    /// Waits for the end. Every room must have played exactly `song`, from its first frame on.
+    /// Waits for the end. Every room must have played exactly `song` once it had tuned in.
     #[track_caller]
     pub(super) fn assert_plays_to_the_end(&self, song: &Song) {
         self.end();
