@@ -368,7 +368,9 @@ fn missing_music<'a>(
         .spans_from(wanted.from)
         .filter_map(move |span| {
             let (asset, from) = span.packet_at(wanted.from)?;
-            let entry = plan.entry_of(asset)?;
+            let Some(entry) = plan.entry_of(asset) else {
+                return missing_superseded(plan, span, (asset, from), frames);
+            };
             let length = if span.joint().is_some() {
                 span.frames
             } else {
@@ -404,6 +406,27 @@ fn missing_music<'a>(
             .chain(later)
             .take_while(move |_| wanted.until.is_none()),
     )
+}
+
+/// A song that is encoded afresh while it is scheduled still plays its old packets, which only the timeline names.
+fn missing_superseded(
+    plan: &Plan,
+    span: &Span,
+    (asset, from): (Asset, u64),
+    frames: &dyn Frames,
+) -> Option<Missing> {
+    let entry = plan
+        .queue()
+        .get(span.entry()?)
+        .filter(|_| !plan.is_released())?;
+    let end = span.packet_at(span.first)?.1 + span.frames?;
+    let first = from + asset.held_from(from, frames);
+    (first < end).then_some(Missing {
+        asset,
+        first,
+        encoder: entry.owner,
+        is_growing: false,
+    })
 }
 
 fn missing_voices<'a>(

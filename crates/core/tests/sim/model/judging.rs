@@ -129,9 +129,15 @@ impl Model<'_> {
             let song = model.node(model.leader()).current_song();
             let song = song.and_then(|(song, _)| queue.get(song.song()?));
             let song = song.filter(|song| song.turn != Turn::Fallback || queue.next().is_none());
+            // A song that is encoded afresh while it is on air keeps playing its old packets.
+            let spans = model.node(model.leader()).plan().timeline.spans();
+            let is_of = |track: u32, song: EntryId| {
+                let own = spans.iter().filter(|span| span.entry() == Some(song));
+                own.filter_map(|span| span.asset()).any(|asset| name(asset.id()) == track)
+            };
             let plays = |host: usize| {
                 let new = &model.world.hosts[host].heard[heard[host]..];
-                matches!((new.last(), song), (Some(Heard::Played(_, (track, _))), Some(song)) if *track == name(song.encoding))
+                matches!((new.last(), song), (Some(Heard::Played(_, (track, _))), Some(song)) if is_of(*track, song.id))
             };
             let mut listeners = model.survivors().filter(|host| model.world.hosts[*host].engine.plays());
             queue.is_paused() || listeners.all(plays)
