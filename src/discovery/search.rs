@@ -53,11 +53,11 @@ pub(crate) enum Activity {
     /// A short command, which answers nothing.
     #[default]
     Command,
-    /// A node without a station.
+    /// A node without a station, or whose leader is overdue.
     Waiting,
     /// A follower, with its leader's address if that leader understands queries.
     Following(Option<SocketAddr>),
-    /// A leader, or a founder that waits for its quorum.
+    /// A leader, or a candidate that waits for its quorum.
     Leading {
         here: Here,
         /// Multicast may not reach every node, so broadcasts are more frequent.

@@ -47,7 +47,7 @@ impl Driver<'_> {
     fn search_activity(&self) -> Activity {
         let engine = &self.participant.member.engine;
         let node = &engine.node;
-        let awaits_quorum = node.is_candidate_founder();
+        let awaits_quorum = node.awaits_quorum();
         if awaits_quorum || matches!(node.state(), Some(State::Playing | State::Idle)) {
             return Activity::Leading {
                 here: Here {
@@ -58,7 +58,7 @@ impl Driver<'_> {
                 doubts_multicast: awaits_quorum || engine.uses_unicast(),
             };
         }
-        match node.leader() {
+        match node.leader().filter(|_| !node.is_leader_overdue()) {
             // A bridge passes on its leader's id, but does not answer queries.
             Some((id, at)) => {
                 Activity::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))

@@ -343,3 +343,39 @@ fn room_without_multicast_follows_a_released_heir() {
         assert_one_leader(&world);
     }
 }
+
+#[test]
+fn room_without_multicast_finds_the_station_of_a_restarted_sender() {
+    let mut world = station(World::new(1), &[Missing; 2], false);
+    world.strike(&Fault::Crash(0));
+    world.run_for(7 * SECOND);
+    world.strike(&Fault::Restart(0));
+    world.run_for(SECOND);
+    assert_one_leader(&world);
+    assert_gapless(&mut world, 2);
+}
+
+#[test]
+fn station_without_multicast_resumes_when_it_has_its_quorum_again() {
+    for seed in seeds() {
+        let mut world = World::new(seed);
+        world.quorum = 3;
+        let mut world = station(world, &[Missing; 3], true);
+        world.strike(&Fault::Crash(2));
+        world.run_for(7 * SECOND);
+        assert!(world.leaders().is_empty());
+        world.strike(&Fault::Restart(2));
+        world.run_for(5 * SECOND);
+        assert_one_leader(&world);
+    }
+}
+
+#[test]
+fn fifty_standbys_without_multicast_keep_one_leader_through_a_stall_and_a_crash() {
+    let mut world = station(World::new(1), &[Missing; 51], true);
+    for fault in [Fault::Pause(0, 600_000), Fault::Crash(0)] {
+        world.strike(&fault);
+        assert_gapless(&mut world, 2);
+        assert_one_leader(&world);
+    }
+}

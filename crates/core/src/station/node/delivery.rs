@@ -74,6 +74,14 @@ impl Node {
         matches!(&self.role, Role::Following(following) if self.latest.since(following.heard_at) > following.claim_after() + HEARTBEAT)
     }
 
+    /// Whether this node stands for election in a station that lacks its quorum. Nodes that start later must be able to find it.
+    pub fn awaits_quorum(&self) -> bool {
+        let has_no_leader = self.follows_itself() || self.is_leader_overdue();
+        has_no_leader
+            && self.config.standby
+            && matches!(&self.role, Role::Following(following) if following.quorum > 1)
+    }
+
     /// Whether this node is sending frames in its leader's place.
     pub fn is_covering(&self) -> bool {
         matches!(&self.role, Role::Following(following) if following.cover_state != CoverState::Listening)
@@ -90,7 +98,8 @@ impl Node {
         match &self.role {
             Role::Founding { .. } | Role::Waiting { .. } => true,
             Role::Following(following) => {
-                self.is_candidate_founder() || is_same && following.addr != Some(addr)
+                let is_other = following.addr != Some(addr);
+                self.is_candidate_founder() || is_other && (is_same || self.is_leader_overdue())
             }
             Role::Leading(leader) => is_same || leader.may_yield(self.latest),
             Role::Over { .. } | Role::Gone => false,

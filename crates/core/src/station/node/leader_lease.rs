@@ -89,7 +89,7 @@ impl Node {
     }
 
     /// Whether this node founds a station with a quorum, and is not elected yet.
-    pub fn is_candidate_founder(&self) -> bool {
+    pub(super) fn is_candidate_founder(&self) -> bool {
         self.follows_itself()
             && matches!(&self.role, Role::Following(following) if following.term.counter == 0)
     }

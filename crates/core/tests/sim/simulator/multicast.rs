@@ -100,5 +100,5 @@ impl World {
 }
 
 fn is_findable(node: &Node) -> bool {
-    node.config().node.is_current() && (node.term().is_some() || node.is_candidate_founder())
+    node.config().node.is_current() && (node.term().is_some() || node.awaits_quorum())
 }
