@@ -289,7 +289,8 @@ impl Engine {
         while let Some(output) = self.multicast.poll_output() {
             match output {
                 Seek => self.node.seek_station(),
-                Tell(Told::Outage | Told::Again { .. }) if self.is_unicast_only() => {}
+                Tell(Told::Outage | Told::Again { .. })
+                    if !self.plays || self.is_unicast_only() => {}
                 other => self.outputs.push_back(Output::Multicast(other)),
             }
         }

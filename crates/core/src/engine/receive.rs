@@ -112,6 +112,9 @@ impl Engine {
         let verdict = self.node.handle_media(packet, arrived, self.now);
         if verdict == Verdict::Followed {
             self.multicast.handle_heard(heard, arrived);
+            if channel == Channel::Media && !packet.element.flags.stands_in() {
+                self.handle_multicast_frame();
+            }
         }
         self.keep(packet, replica);
         match verdict {

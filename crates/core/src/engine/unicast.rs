@@ -34,6 +34,10 @@ pub(super) struct Unicast {
     used_in: Option<StationId>,
     /// The leader that the subscribers have been referred to.
     referred_to: Option<(NodeId, SocketAddr)>,
+    /// The last leader's address, for the goodbye of a node that has left its station.
+    last_leader: Option<SocketAddr>,
+    /// The user has been warned that `--unicast` does not have its full effect.
+    has_warned: bool,
     /// The leader's refusal has been reported.
     is_refused: bool,
 }
@@ -50,6 +54,8 @@ impl Unicast {
             forced_in: None,
             used_in: None,
             referred_to: None,
+            last_leader: None,
+            has_warned: false,
             is_refused: false,
         }
     }
@@ -303,7 +309,12 @@ impl Engine {
             {
                 self.handle_contact(from, station, self.now);
             }
-            Message::Hello(hello) if hello.station == Some(station) && hello.node.is_current() => {
+            Message::Hello(hello) if hello.station == Some(station) && !hello.node.is_current() => {
+                if leads && self.is_unicast_only() {
+                    self.warn_once(format!("{} runs an older lanradio, which does not support --unicast: it has no live sound, and sends some music by multicast; update it", hello.name));
+                }
+            }
+            Message::Hello(hello) if hello.station == Some(station) => {
                 if Delivery::of(hello.node, &hello.standing) == Some(Delivery::Unicast) {
                     self.unicast.used_in = Some(station);
                 }
@@ -331,6 +342,22 @@ impl Engine {
         }
     }
 
+    /// The leader itself has sent a frame by multicast.
+    pub(super) fn handle_multicast_frame(&mut self) {
+        if self.unicast.is_forced {
+            self.warn_once("--unicast has no effect, because this station is already on air by multicast; run lanradio stop, and send again".into());
+        }
+    }
+
+    fn warn_once(&mut self, text: String) {
+        if !std::mem::replace(&mut self.unicast.has_warned, true) {
+            self.outputs
+                .push_back(Output::Node(node::Output::Event(node::Event::Warning(
+                    text,
+                ))));
+        }
+    }
+
     fn is_station_unicast_only(&self) -> bool {
         self.unicast.forced_in == Some(self.node.config().station)
     }
@@ -351,7 +378,9 @@ impl Engine {
         let mut to: BTreeSet<SocketAddr> = subscribers
             .chain(self.unicast.subscriptions.active(self.now))
             .collect();
-        if is_forwarded(message) {
+        if matches!(message, Message::Goodbye(_)) {
+            to.extend(self.unicast.last_leader);
+        } else if is_forwarded(message) {
             to.extend(self.node.leader().map(|(_, addr)| addr));
         }
         to.into_iter().collect()
@@ -394,6 +423,7 @@ impl Engine {
     /// Tells the subscribers whom this node follows now, since they may have no other way to hear of a new leader.
     fn refer_subscribers(&mut self) {
         let leader = self.node.leader();
+        self.unicast.last_leader = leader.map(|(_, addr)| addr).or(self.unicast.last_leader);
         if std::mem::replace(&mut self.unicast.referred_to, leader) != leader && leader.is_some() {
             for to in self.unicast.subscribers.nonces() {
                 self.answer(to, Status::Active { leader });

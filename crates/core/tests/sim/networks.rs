@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use lanradio_core::engine::Output;
 use lanradio_core::station::delivery::{Delivery, MAX_SUBSCRIBERS};
 use lanradio_core::station::multicast_health::Told;
 use lanradio_wire::Channel;
@@ -12,6 +13,7 @@ use lanradio_wire::subscription::{Cookie, Subscribe};
 
 use crate::scale::size;
 use crate::simulator::faults::Fault;
+use crate::simulator::host::Host;
 use crate::simulator::multicast::Multicast::{self, Bursty, Good, Lossy, Missing, ReceiveOnly};
 use crate::simulator::world::{Feed, World};
 
@@ -378,4 +380,31 @@ fn fifty_standbys_without_multicast_keep_one_leader_through_a_stall_and_a_crash(
         assert_gapless(&mut world, 2);
         assert_one_leader(&world);
     }
+}
+
+#[test]
+fn goodbye_reaches_a_leader_without_multicast() {
+    let mut world = station(World::new(1), &[Missing; 2], false);
+    world.strike(&Fault::Leave(1));
+    world.hosts[1].engine.say_goodbye();
+    let outputs: Vec<_> = std::iter::from_fn(|| world.hosts[1].engine.poll_output()).collect();
+    let is_goodbye = |output: &Output| matches!(output, Output::Unicast { to, message: Message::Goodbye(_) } if *to == [Host::addr(0)]);
+    assert!(outputs.iter().any(is_goodbye), "{outputs:?}");
+}
+
+#[test]
+fn sender_warns_once_where_unicast_only_cannot_have_its_effect() {
+    let warnings = |world: &World, text: &str| world.told().matches(text).count();
+    let mut world = station(World::new(1), &[Good; 2], true);
+    let late = world.add_sender(&Feed::of(&[100]));
+    world.hosts[late].engine.set_unicast_only();
+    world.run_for(3 * SECOND);
+    assert_eq!(warnings(&world, "--unicast has no effect"), 1);
+
+    let mut world = station(World::new(1), &[Good; 2], true);
+    world.hosts[0].engine.set_unicast_only();
+    world.starts_released = true;
+    world.add_listener(false);
+    world.run_for(3 * SECOND);
+    assert_eq!(warnings(&world, "does not support --unicast"), 1);
 }

@@ -149,7 +149,11 @@ impl Reception {
 
     /// When the group counts as silent, unless something arrives before.
     pub(super) fn silent_at(&self) -> Option<Instant> {
-        let frames = self.frames.silent_at(FRAMES_SILENT);
+        // A node that has just joined needs many repairs, so it should not wait long for a budget of its own.
+        let has_begun = self.frames.expected_since <= Some(self.frames.heard_at);
+        let frames = self
+            .frames
+            .silent_at(if has_begun { FRAMES_SILENT } else { FRAME_LATE });
         frames
             .into_iter()
             .chain(self.heartbeats.silent_at(HEARTBEATS_SILENT))
