@@ -188,7 +188,7 @@ pub struct SendArgs {
     /// Send the music to each room separately, never by multicast.
     ///
     /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
-    /// and other RTP players cannot play such a station.
+    /// and other RTP players cannot play such a station. The first sender decides for everybody.
     #[arg(long, env = "LANRADIO_UNICAST", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub unicast: bool,
     /// What comes before the queue, and after it.

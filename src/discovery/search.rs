@@ -39,7 +39,7 @@ const BROADCASTS_PER_SECOND: u32 = 10;
 const PEER_ROUNDS_PER_SECOND: u32 = 4;
 const REMEMBERED_ROUNDS_PER_SECOND: u32 = 2;
 
-/// A new leader repeats its broadcast at this interval, so that a rival founder hears it while it can still yield.
+/// A new leader repeats its broadcast and asks its peers at this interval, so that two founders meet while one can still yield.
 const YOUNG_EVERY: Duration = Duration::from_millis(250);
 const YOUNG_REPEATS: u8 = 3;
 /// A waiting node broadcasts a query every this many ticks.
@@ -188,6 +188,7 @@ impl Search {
                 if let Some((_, left)) = self.young.take_if(|(at, _)| now >= *at) {
                     self.young = (left > 1).then_some((now + YOUNG_EVERY, left - 1));
                     self.announcements.push_back(Destination::Broadcast);
+                    self.query(false, false, now);
                 }
             }
             (_, Activity::Leading { .. }) => {

@@ -97,6 +97,11 @@ impl Subscriptions {
     ) -> Vec<(SocketAddr, Subscribe)> {
         self.contacts.retain(|_, (_, until)| now < *until);
         for addr in wanted {
+            // A restarted sender may lead another station at its old address.
+            let station = self
+                .contacts
+                .get(addr)
+                .map_or(station, |(station, _)| *station);
             self.want(*addr, station, now);
         }
         let mut requests = Vec::new();

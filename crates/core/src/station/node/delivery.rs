@@ -98,8 +98,12 @@ impl Node {
         match &self.role {
             Role::Founding { .. } | Role::Waiting { .. } => true,
             Role::Following(following) => {
-                let is_other = following.addr != Some(addr);
-                self.is_candidate_founder() || is_other && (is_same || self.is_leader_overdue())
+                let is_needed = if is_same {
+                    following.addr != Some(addr)
+                } else {
+                    self.is_leader_overdue()
+                };
+                is_needed || self.is_candidate_founder()
             }
             Role::Leading(leader) => is_same || leader.may_yield(self.latest),
             Role::Over { .. } | Role::Gone => false,
