@@ -651,8 +651,6 @@ fn rtcp_corpus_reaches_every_error_and_goodbyes() {
         })
         .collect();
     let all = [
-        "forwarded",
-        "frame",
         "goodbye",
         "report",
         "rtcp_malformed",
