@@ -196,11 +196,13 @@ impl Planning<'_> {
         let Some(((asset, from), span_end)) = span.packet_at(span.first).zip(span.end()) else {
             return;
         };
-        // A short hole is played through. A long one would be a silence, so the song ends there.
+        // A short hole is played through. A long one would be a silence, so the song ends there, unless this node can encode it again.
         let hole = from + ready.since(span.first);
         let is_short =
             (hole..hole + PLANNED_FRAMES).any(|k| asset.packet(k, self.frames).is_some());
-        let held = match is_short {
+        let is_own =
+            (self.plan.entry_of(asset)).is_some_and(|entry| entry.is_encoded_by(self.peers.me));
+        let held = match is_short || is_own {
             true => span
                 .first
                 .plus(asset.held_end(self.frames).saturating_sub(from)),
