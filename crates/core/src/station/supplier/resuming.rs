@@ -11,11 +11,14 @@ use super::proposing::Situation;
 use super::{Notice, Supplier};
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, ListId, Place, Presence, SharedEntry, SourceId, Turn};
+use crate::station::roster::Peer;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
 
 /// After this time in a station, a node has heard every other one that is present.
 const KNOWS_OTHERS: Duration = Duration::from_secs(4);
+/// A hello that arrives this soon after joining may have been relayed by the leader, from a node that has died since.
+const RELAYED_WITHIN: Duration = Duration::from_millis(300);
 /// A leader that can replace songs has done so within this time.
 const REPLACES_WITHIN: Duration = Duration::from_secs(10);
 
@@ -72,8 +75,10 @@ impl Resuming {
     fn is_gone(&self, owner: NodeId, Situation { plan, peers, .. }: Situation<'_>) -> Option<bool> {
         let is_known =
             peers.now >= self.knows_others_at || plan.queue().presence(owner) == Presence::Gone;
+        let is_sure =
+            |peer: &Peer| peer.heard_at + KNOWS_OTHERS >= self.knows_others_at + RELAYED_WITHIN;
         match peers.is_present(owner) {
-            true => Some(false),
+            true => peers.roster.get(owner).is_none_or(is_sure).then_some(false),
             false => is_known.then_some(true),
         }
     }
