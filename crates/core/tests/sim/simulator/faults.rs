@@ -57,6 +57,7 @@ impl World {
                     (self.checks.odd_since.values_mut()).for_each(|odd| *odd = (0, now));
                 }
                 self.hosts[*host].up = false;
+                self.hosts[*host].watch.crashed_at = Some(self.now_us);
             }
             Fault::Restart(host) => self.restart(*host),
             Fault::Pause(host, us) => {

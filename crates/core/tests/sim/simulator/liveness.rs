@@ -9,19 +9,27 @@ use lanradio_wire::{NodeId, StationId};
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::World;
 
+/// How long a confirmation counts in a contest, and how long the verdict can then take to arrive.
+const CONTEST_US: u64 = 100_000;
+
 impl World {
     /// L4: nobody is elected although a voter heard the leader, and said so in time.
     pub(crate) fn elected(&mut self, number: usize) {
         let now = self.now_us;
         let watch = &self.hosts[number].watch;
-        let refused = |asked: Option<(u32, u64)>| {
+        // Refusals of the pre-vote that arrive after the vote has been called come too late.
+        let refused = |asked: Option<(u32, u64)>, until: u64| {
             let lately = asked.filter(|(_, at)| now < at + 120_000);
             lately.is_some_and(|(attempt, _)| {
-                watch.refused.iter().any(|(refused, _)| *refused == attempt)
+                watch
+                    .refused
+                    .iter()
+                    .any(|(refused, at)| *refused == attempt && *at <= until)
             })
         };
+        let called_at = watch.vote.map_or(now, |(_, at)| at);
         let recent = watch.pre_vote.filter(|(_, at)| now < at + 120_000);
-        if refused(watch.pre_vote) || recent.is_none() && refused(watch.vote) {
+        if refused(watch.pre_vote, called_at) || recent.is_none() && refused(watch.vote, now) {
             self.violate(
                 "L4",
                 format!("{number} is elected against a voter that hears the leader"),
@@ -87,8 +95,20 @@ impl World {
             });
             supports(*other, me) && heard
         });
+        // A node that crashed during the contest had already been counted.
+        let was_counted = |host: &Host| {
+            host.watch
+                .crashed_at
+                .is_some_and(|at| now < at + CONTEST_US)
+                && host
+                    .engine
+                    .node
+                    .followed_term()
+                    .is_some_and(|term| term.leader == new.leader)
+                && host.engine.node.config().node != new.leader
+        };
         let theirs = others()
-            .filter(|other| supports(*other, new.leader))
+            .filter(|other| supports(*other, new.leader) || was_counted(&self.hosts[*other]))
             .count();
         if !lately(&self.hosts[number]) && mine.count() > 0 && theirs == 0 {
             self.violate(

@@ -34,6 +34,7 @@ pub(crate) struct Watch {
     pub(crate) plan: Option<(PlanDigest, u64, Stamp)>,
     /// It goes on alone.
     pub(crate) is_solo: bool,
+    pub(crate) crashed_at: Option<u64>,
     pub(crate) stepped_down_at: Option<u64>,
     pub(crate) has_taken_over: bool,
     /// It has left for good.
