@@ -713,6 +713,8 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "goodbye",
         "lead",
         "relaying",
+        "frame",
+        "forwarded",
         "missing",
         "ping",
         "pong",

@@ -328,8 +328,14 @@ pub(super) fn replace_a_deaf_sender(buffer_ms: usize) -> Measured {
     let event = bench.sender.wait_event("stepped_down");
     let after_ns = written_ns(bench.host(SENDER), &event) - back_ns;
     bench.measured.reaction_ms.push(ms(after_ns));
-    bench.wait_warning(SENDER, NO_MULTICAST);
     bench.end();
+    // It plays nothing, so its reception is no concern of its user.
+    assert!(
+        !bench
+            .warnings(SENDER)
+            .iter()
+            .any(|text| text.contains(NO_MULTICAST))
+    );
     let frames = bench.frames();
     for host in [1, 2] {
         bench.assert_exact(host, &frames);
