@@ -149,9 +149,16 @@ impl Model<'_> {
             self.edit_at(host, Edit::Next);
         }
         self.run_up_to(SECOND);
+        self.expect("Q6", "the files are missed", |model| {
+            let sender = &model.world.hosts[model.sender];
+            let mut not_found = sender.source.not_found.iter();
+            let is_marked = |id| model.queue().get(id).is_none_or(|song| song.is_missing);
+            !sender.up || not_found.all(|id| is_marked(*id))
+        });
         let missing = self.queue().count_unavailable().file_missing;
         self.world.count("missing files", missing as u64);
         self.world.hosts[self.sender].source.is_away = false;
+        self.world.hosts[self.sender].source.not_found.clear();
         if self.world.hosts[self.sender].up {
             self.expect("Q6", "the files are back", |model| {
                 model.queue().missing().count() == 0

@@ -62,6 +62,8 @@ pub(crate) struct Source {
     pub(crate) unlisted: VecDeque<NewSong>,
     /// The folder cannot be read.
     pub(crate) is_away: bool,
+    /// The songs that the encoder did not find meanwhile.
+    pub(crate) not_found: Vec<EntryId>,
     /// The settings of the encoder, once it runs.
     feed: Option<Feed>,
     /// The encoding in progress, and its final length.
@@ -183,6 +185,7 @@ impl World {
             };
             if host.source.is_away {
                 host.engine.node.set_song_missing(job.entry, true);
+                host.source.not_found.push(job.entry);
                 continue;
             }
             let frames = host.source.files[&job.entry];
