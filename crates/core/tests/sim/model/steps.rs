@@ -32,13 +32,14 @@ impl Model<'_> {
         }
     }
 
-    /// The fallback is copied last, so a quick series of crashes can take every copy of it.
+    /// The fallback is copied last, so a quick series of crashes or a partition can take every copy of it.
     fn replace_lost_fallback(&mut self) {
         let can_supply = |host: usize, song: &Entry| {
             self.world.host_of(song.owner) == Some(host)
                 || self.world.hosts[host].shelf.held_from(song.encoding, 0) >= FALLBACK_FRAMES
         };
         let is_supplied = (self.queue().fallback_entries())
+            .filter(|song| self.queue().unavailable(song).is_none())
             .any(|song| self.survivors().any(|host| can_supply(host, song)));
         if !is_supplied {
             let leader = self.leader();
