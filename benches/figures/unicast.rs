@@ -37,8 +37,9 @@ pub(crate) fn scene() -> Vec<Figure> {
         values: vec![costs.leader],
         goal: Some(Goal::AtMost(costs.snapserver)),
         method: format!(
-            "The whole cost of `send --unicast` for a {SONG:?} song, including encoding, to rooms with `--no-standby`. The bound is \
-             snapserver's CPU with {rooms} clients, at the same time and on the same hosts. Both servers run at nice -10."
+            "The whole cost of `send --unicast` for a {} s song, including encoding, to rooms with `--no-standby`. The bound is \
+             snapserver's CPU with {rooms} clients, at the same time and on the same hosts. Both servers run at nice -10.",
+            SONG.as_secs()
         ),
     };
     vec![
@@ -51,8 +52,10 @@ pub(crate) fn scene() -> Vec<Figure> {
             values: vec![many.delivery / few.delivery],
             goal: Some(Goal::AtMost((MANY / FEW) as f64)),
             method: format!(
-                "The same runs, over {SPAN:?} after encoding has ended: {:.2} % and {:.2} %. The bound is linear growth.",
-                few.delivery, many.delivery
+                "The same runs, over {} s after encoding has ended: {:.2} % and {:.2} %. The bound is linear growth.",
+                SPAN.as_secs(),
+                few.delivery,
+                many.delivery
             ),
         },
     ]

@@ -23,19 +23,19 @@ const ABREAST: usize = 5;
 #[test]
 #[ignore = "measured by make figures"]
 fn kills_with_multicast_in_every_room() {
-    kill_leaders(0, "none");
+    kill_leaders(0, "no room");
 }
 
 #[test]
 #[ignore = "measured by make figures"]
 fn kills_with_one_room_without_multicast() {
-    kill_leaders(1, "one");
+    kill_leaders(1, "one room");
 }
 
 #[test]
 #[ignore = "measured by make figures"]
 fn kills_with_no_multicast_in_any_room() {
-    kill_leaders(ROOMS, "all");
+    kill_leaders(ROOMS, "every room");
 }
 
 fn kill_leaders(blocked: usize, in_words: &str) {
@@ -68,7 +68,7 @@ fn kill_leaders(blocked: usize, in_words: &str) {
             disputed += usize::from(took_over == 0 || solo > 0 || station.leaders().len() != 1);
         }
     }
-    let when = format!("{in_words} of five rooms without multicast");
+    let when = format!("with multicast blocked in {in_words}");
     record_all([
         Figure {
             topic: Topic::Takeover,
@@ -77,8 +77,8 @@ fn kill_leaders(blocked: usize, in_words: &str) {
             values: vec![gaps as f64],
             goal: Some(Goal::AtMost(0.0)),
             method: format!(
-                "Five standbys join a station at the default buffer; the firewalls of {in_words} of them drop all multicast. The sender \
-                 is killed at a random instant, and every recording is compared with the song after its first 500 ms, sample by sample."
+                "Five standbys join a station at the default buffer, and a firewall drops all multicast in {in_words}. The sender is \
+                 killed at a random instant, and every recording is compared with the song after its first 500 ms, sample by sample."
             ),
         },
         Figure {
@@ -224,8 +224,9 @@ fn multicast_in_bursts() {
         goal: Some(Goal::AtMost(1.1)),
         method: format!(
             "A relay holds multicast for three standbys back and delivers it every {} ms; unicast passes at once. The multicast audio \
-             packets of all nodes are divided by the frames of a {SONG:?} song, which every room must play exactly after its first 500 ms.",
-            DTIM_3.as_millis()
+             packets of all nodes are divided by the frames of a {} s song, which every room must play exactly after its first 500 ms.",
+            DTIM_3.as_millis(),
+            SONG.as_secs()
         ),
     }
     .record();
