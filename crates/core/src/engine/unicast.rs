@@ -309,17 +309,19 @@ impl Engine {
             {
                 self.handle_contact(from, station, self.now);
             }
-            Message::Hello(hello) if hello.station == Some(station) && !hello.node.is_current() => {
-                if leads && self.is_unicast_only() {
-                    self.warn_once(format!("{} runs an older lanradio, which does not support --unicast: it has no live sound, and sends some music by multicast; update it", hello.name));
-                }
-            }
             Message::Hello(hello) if hello.station == Some(station) => {
                 if Delivery::of(hello.node, &hello.standing) == Some(Delivery::Unicast) {
                     self.unicast.used_in = Some(station);
                 }
-                // Only this tells a node that joins during a pause.
-                if leads && self.is_unicast_only() && !self.unicast.subscribers.contains(from) {
+                let must_subscribe = leads && self.is_unicast_only();
+                if must_subscribe && !hello.node.is_current() {
+                    self.warn_once(format!(
+                        "{} runs an older lanradio, which does not support --unicast: it has no live sound, and sends some music by \
+                         multicast; update it",
+                        hello.name
+                    ));
+                } else if must_subscribe && !self.unicast.subscribers.contains(from) {
+                    // Only this tells a node that joins during a pause.
                     self.answer((from, Cookie::default()), Status::Challenge);
                 }
             }
