@@ -107,9 +107,14 @@ impl Node {
             return;
         };
         let mine = leader.term;
-        // A part that has come to its own end ends nothing for those that follow here; what a user stopped is over.
+        // A user's stop ends the station everywhere. Any other end does not apply to a leader that has followers, and a part that merely
+        // lacked copies ends nothing.
         let is_over = matches!(beat.state, State::Over(_));
-        let counts = is_alone || beat.state == State::Over(EndReason::Stopped);
+        let counts = match beat.state {
+            State::Over(EndReason::Stopped) => true,
+            State::Over(EndReason::SourceLost) => false,
+            _ => is_alone,
+        };
         if is_over && (beat.term < mine || !counts) {
             return;
         }
