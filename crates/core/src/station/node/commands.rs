@@ -289,11 +289,13 @@ impl Node {
 
     /// Answers the commands that an heir holds, or that have waited long enough for that.
     fn answer_owed(&mut self) -> Option<Instant> {
-        let (now, is_alone) = (self.latest, self.session.roster.heirs().is_empty());
+        let now = self.latest;
+        let is_last =
+            self.session.roster.heirs().is_empty() || matches!(self.role, Role::Over { .. });
         let commands = &mut self.role.leader_mut()?.commands;
         let copied = commands.copied_version;
         let is_due = |owed: &mut Owed| {
-            is_alone || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
+            is_last || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
         };
         let due: Vec<Owed> = commands.owed.extract_if(.., is_due).collect();
         let next = commands
