@@ -240,8 +240,9 @@ impl Supplier {
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
-        // A released leader takes only a node's own songs, and has no operation for removing one.
-        additions.retain(|(entry, _)| entry.owner == self.me || !plan.is_released());
+        // A released leader takes only a node's own songs, and would play each of them.
+        let is_taken = |entry: &Entry, place| entry.owner == self.me && place != Place::Played;
+        additions.retain(|(entry, place)| !plan.is_released() || is_taken(entry, *place));
         let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
         additions.retain(|(entry, _)| !waiting.contains(&entry.id));
         for (entry, place) in additions.into_iter().rev() {
@@ -293,8 +294,9 @@ impl Supplier {
             .filter(is_unheard)
             .map(|entry| (entry.clone(), Place::End));
         let mut songs: VecDeque<_> = songs.collect();
-        let is_unknown =
-            |(entry, _): &(SharedEntry, Place)| entry.owner == self.me && !queue.knows(entry.id);
+        let is_unknown = |(entry, place): &(SharedEntry, Place)| {
+            entry.owner == self.me && !queue.knows(entry.id) && *place != Place::Played
+        };
         songs.extend(self.additions.drain(..).filter(is_unknown));
         songs.append(&mut self.undecided);
         if queue.state().cleared.contains(&self.me) {
@@ -347,7 +349,10 @@ impl Supplier {
     }
 
     fn own_additions(&self) -> impl Iterator<Item = &SharedEntry> {
-        self.additions().filter(|entry| entry.owner == self.me)
+        let unplayed = (self.additions.iter()).filter(|(_, place)| *place != Place::Played);
+        unplayed
+            .map(|(entry, _)| entry)
+            .filter(|entry| entry.owner == self.me)
     }
 
     /// Its songs on the timeline, and the first that can play of the queue and of the fallback.

@@ -65,6 +65,10 @@ impl Queue {
                 self.fallback.insert_after(Key::MAX, entry.clone());
                 continue;
             }
+            if place == Place::Played {
+                self.insert_as_played(entry.clone());
+                continue;
+            }
             if entry.turn == Turn::Looped && !self.is_looped() {
                 self.state.spent = self.passed().map(|entry| entry.id).collect();
                 let includes_earlier = false;
@@ -81,6 +85,16 @@ impl Queue {
                 _ => place = Place::After(entry.id),
             }
         }
+    }
+
+    fn insert_as_played(&mut self, entry: SharedEntry) {
+        if self.state.cursor == Cursor::Start {
+            self.state.cursor = Cursor::After(entry.id);
+        }
+        if self.is_guest(&entry) {
+            self.state.spent.insert(entry.id);
+        }
+        self.main.insert_after(0, entry);
     }
 
     /// Whether a new entry belongs to a list that `clear` has ended. A list is named after the node that began it.
@@ -100,7 +114,7 @@ impl Queue {
             Place::Next => Some(cursor),
             Place::Before(id) => self.main.key(id).map(|key| key - 1),
             Place::After(id) => self.main.key(id),
-            Place::End => None,
+            Place::End | Place::Played => None,
         };
         match (after, self.is_looped()) {
             (Some(after), true) => after,
@@ -240,17 +254,14 @@ impl Queue {
             }
             Repeat::Off => {
                 // Without a loop, only the cursor says what has been played.
+                self.state.laps = None;
                 for id in std::mem::take(&mut self.state.spent) {
                     let is_ahead =
                         self.main.key(id) > Some(cursor_key(&self.main, self.state.cursor));
                     if is_ahead && let Some(entry) = self.main.remove(id) {
-                        self.main.insert_after(0, entry);
-                        if self.state.cursor == Cursor::Start {
-                            self.state.cursor = Cursor::After(id);
-                        }
+                        self.insert_as_played(entry);
                     }
                 }
-                self.state.laps = None;
             }
             Repeat::All | Repeat::One => {}
         }

@@ -6,14 +6,15 @@
 use super::{Entry, EntryId, Place, Queue, SharedEntry, Turn};
 
 impl Queue {
-    /// The entries of this queue that `other` has never had and that are still to be heard, each with its place. `is_on_air` names those
-    /// that have been scheduled and are not over.
+    /// The entries of this queue that `other` has never had, each with its place. `is_on_air` names those that have been scheduled and are
+    /// not over. An entry that was played or skipped here counts as played there too.
     pub fn additions_missing_from(
         &self,
         other: &Queue,
         is_on_air: impl Fn(EntryId) -> bool,
     ) -> Vec<(SharedEntry, Place)> {
         let (mut additions, mut place) = (Vec::new(), Place::End);
+        let mut played = Vec::new();
         // A queue that has passed through a released leader knows an entry by the id of its encoding.
         let is_known =
             |entry: &Entry| other.knows(entry.id) || other.by_encoding(entry.encoding).is_some();
@@ -33,20 +34,17 @@ impl Queue {
                     false => Turn::Once,
                 };
                 let is_guest = other.is_looped() && turn == Turn::Once;
-                let entry = match turn == entry.turn {
-                    true => entry.clone(),
-                    false => Entry {
-                        turn,
-                        ..Entry::clone(entry)
-                    }
-                    .into(),
-                };
-                additions.push((entry, if is_guest { Place::End } else { place }));
+                let place = if is_guest { Place::End } else { place };
+                additions.push((with_turn(entry, turn), place));
+            } else {
+                // Each goes before all others, so the latest must be added first.
+                played.push((with_turn(entry, Turn::Once), Place::Played));
             }
         }
         additions.reverse();
         let fallback = self.fallback_entries().filter(|entry| !is_known(entry));
         additions.extend(fallback.map(|entry| (entry.clone(), Place::End)));
+        additions.append(&mut played);
         additions
     }
 
@@ -54,5 +52,16 @@ impl Queue {
     pub fn removed(&self) -> impl Iterator<Item = EntryId> {
         let removed = self.tombstones().filter(|tombstone| tombstone.was_removed);
         removed.map(|tombstone| tombstone.id)
+    }
+}
+
+fn with_turn(entry: &SharedEntry, turn: Turn) -> SharedEntry {
+    match turn == entry.turn {
+        true => entry.clone(),
+        false => Entry {
+            turn,
+            ..Entry::clone(entry)
+        }
+        .into(),
     }
 }

@@ -55,6 +55,8 @@ pub enum Place {
     Before(EntryId),
     /// After this entry, or at the end if it is gone.
     After(EntryId),
+    /// Before all others, as a song that has been played. A merge uses it.
+    Played,
 }
 
 /// The state of a node that adds entries.

@@ -459,11 +459,27 @@ fn a_merge_finds_the_additions_and_removals_of_the_other_side() {
     };
     assert_eq!(
         additions(false),
-        [(8, Place::Before(id(4))), (9, Place::End)]
+        [
+            (8, Place::Before(id(4))),
+            (9, Place::End),
+            (7, Place::Played)
+        ]
     );
     assert_eq!(additions(true)[0], (7, Place::Before(id(2))));
     let lacking = loser.removed().filter(|id| !winner.has_dropped(*id));
     assert_eq!(lacking.collect::<Vec<_>>(), [id(3)]);
+}
+
+#[test]
+fn a_song_added_as_played_is_kept_but_not_scheduled() {
+    for turn in [Turn::Once, Turn::Looped] {
+        let mut queue = Queue::playing(turn);
+        let order = |queue: &Queue| Vec::from_iter(queue.playable().map(|entry| entry.id));
+        let before = order(&queue);
+        queue.put(entry(7, ME, Turn::Once), Place::Played);
+        assert_eq!(queue.entries().next().unwrap().id, id(7));
+        assert_eq!(order(&queue), before);
+    }
 }
 
 #[test]

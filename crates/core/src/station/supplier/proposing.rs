@@ -128,7 +128,7 @@ impl Supplier {
             (Place::After(id), _) => after(id),
             (Place::Next, _) => current.and_then(after),
             (Place::Before(id), _) => Some(id),
-            (Place::End, _) => None,
+            (Place::End | Place::Played, _) => None,
         };
         self.proposing.moved = Some((song, before));
         Some(Change::Move {
@@ -141,6 +141,10 @@ impl Supplier {
     fn forget_done(&mut self, Situation { plan, position, .. }: Situation<'_>) {
         let queue = plan.queue();
         let is_foreign = |entry: &Entry| plan.is_released() && entry.owner != self.me;
+        if plan.is_released() {
+            // That leader would play them again.
+            self.additions.retain(|(_, place)| *place != Place::Played);
+        }
         while let Some((entry, place)) = self
             .additions
             .front()
