@@ -76,12 +76,14 @@ impl Model<'_> {
             Edit::Clear if host == leader => Edit::Toggle,
             edit => edit,
         };
+        // A song that is unavailable at either moment is skipped, which changes the order.
+        let was_predictable = self.is_predictable(edit);
         let given = self.give(host, edit);
         let delay = self.world.pick(&[0, 3_000, 10_000, 300_000]);
         self.run_up_to(delay);
         self.world.count("leaders killed", 1);
         self.crash(leader, std::slice::from_ref(&given));
-        let is_exact = host != leader && self.is_predictable(edit);
+        let is_exact = host != leader && was_predictable && self.is_predictable(edit);
         self.await_outcome(&given);
         self.settle("Q3", is_exact);
         self.expect_music();
