@@ -52,31 +52,34 @@ pub(crate) fn scene() -> Vec<Figure> {
     let load = measure(&mut pairs, 3, |pair| drop(pair.restart_standby()));
     let shuffle = measure(&mut pairs, 3, |pair| _ = pair.edit(Edit::Shuffle));
     let clear = measure(&mut pairs, 1, |pair| _ = pair.edit(Edit::Clear));
-    for (what, micros) in [
-        ("load the queue on a new standby", load),
-        ("shuffle", shuffle),
-        ("clear the queue", clear),
-    ] {
+    let linear = [
+        ("loading the queue on a new standby", load),
+        ("a shuffle", shuffle),
+        ("clearing the queue", clear),
+    ];
+    let linear = linear.map(|(what, micros)| {
         let millis = micros.map(|values| values.iter().map(|micros| micros / 1_000.0).collect());
-        figures.push(figure(
-            &format!("CPU time to {what}"),
+        let method = format!("The slowest of loading, shuffling and clearing, which was {what}.");
+        figure(
+            "CPU time of a change to the whole queue",
             "ms",
             millis,
             None,
-            both,
-        ));
-    }
+            &method,
+        )
+    });
+    figures.push(worst(linear, |figure| figure.median().unwrap()));
     figures
 }
 
 fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
     let names = [
-        (Edit::AddLast, "add a song at the end"),
-        (Edit::AddNext, "add a song to play next"),
-        (Edit::Remove, "remove a song"),
-        (Edit::Move, "move a song"),
-        (Edit::Next, "skip a song"),
-        (Edit::Repeat, "switch repeat on or off"),
+        (Edit::AddLast, "adding a song at the end"),
+        (Edit::AddNext, "adding a song to play next"),
+        (Edit::Remove, "removing a song"),
+        (Edit::Move, "moving a song"),
+        (Edit::Next, "skipping a song"),
+        (Edit::Repeat, "switching repeat"),
     ];
     let mut costs = names.map(|_| (Values::default(), Values::default()));
     for edit in ROUND.repeat(ROUNDS) {
@@ -89,30 +92,28 @@ fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
             bytes[size].push(sent as f64);
         }
     }
-    let figures = names
-        .into_iter()
-        .zip(costs)
-        .flat_map(|((_, name), (times, bytes))| {
-            let until = "Both nodes together, until the standby has the edit.";
-            let counted = "Commands, proposals and plans, without HTTP headers.";
-            [
-                figure(
-                    &format!("CPU time to {name}"),
-                    "µs",
-                    times,
-                    Some(SLOWER),
-                    until,
-                ),
-                figure(
-                    &format!("Traffic to {name}"),
-                    "B",
-                    bytes,
-                    Some(LARGER),
-                    counted,
-                ),
-            ]
-        });
-    figures.collect()
+    let (times, bytes): (Vec<_>, Vec<_>) = (names.into_iter().zip(costs))
+        .map(|((_, name), (times, bytes))| {
+            let which = format!("Of six kinds of edit, the one that grows most: {name}.");
+            let until = format!("{which} Both nodes together, until the standby has the edit.");
+            let counted = format!("{which} HTTP headers are not counted.");
+            (
+                figure("CPU time of one edit", "µs", times, Some(SLOWER), &until),
+                figure("Traffic of one edit", "B", bytes, Some(LARGER), &counted),
+            )
+        })
+        .unzip();
+    // If the figure that is nearest to its bound meets it, all do.
+    let share_of_bound = |figure: &Figure| match figure.goal {
+        Some(Goal::AtMost(bound)) => figure.median().unwrap() / bound,
+        _ => unreachable!("each edit has an upper bound"),
+    };
+    vec![worst(times, share_of_bound), worst(bytes, share_of_bound)]
+}
+
+fn worst(figures: impl IntoIterator<Item = Figure>, badness: fn(&Figure) -> f64) -> Figure {
+    let figures = figures.into_iter();
+    (figures.max_by(|a, b| badness(a).total_cmp(&badness(b)))).unwrap()
 }
 
 /// The growth of this process per entry while further standbys load each queue. Nothing is freed meanwhile that they could use again.

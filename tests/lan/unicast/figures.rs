@@ -22,23 +22,37 @@ const ABREAST: usize = 5;
 
 #[test]
 #[ignore = "measured by make figures"]
-fn kills_with_multicast_in_every_room() {
-    kill_leaders(0, "no room");
+fn kills_with_none_one_or_all_rooms_without_multicast() {
+    let (gaps, disputed): (Vec<_>, Vec<_>) = [0, 1, ROOMS].map(kill_leaders).into_iter().unzip();
+    let total = |counts: &[usize]| vec![counts.iter().sum::<usize>() as f64];
+    let kills = gaps.len() * KILLS;
+    record_all([
+        Figure {
+            topic: Topic::Takeover,
+            what: format!("Frames lost in {kills} takeovers, with and without multicast"),
+            unit: "",
+            values: total(&gaps),
+            goal: Some(Goal::AtMost(0.0)),
+            method: format!(
+                "Five standbys join a station at the default buffer. The sender is killed at a random instant, {KILLS} times each while \
+                 a firewall drops all multicast in no room, one room and every room. Every recording is compared with the song after its \
+                 first 500 ms, sample by sample."
+            ),
+        },
+        Figure {
+            topic: Topic::Takeover,
+            what: format!("Takeovers, of those {kills}, that did not end with one leader"),
+            unit: "",
+            values: total(&disputed),
+            goal: Some(Goal::AtMost(0.0)),
+            method: "One counts if no room took over, if a room continued alone, or if the rooms last reported different leaders."
+                .into(),
+        },
+    ]);
 }
 
-#[test]
-#[ignore = "measured by make figures"]
-fn kills_with_one_room_without_multicast() {
-    kill_leaders(1, "one room");
-}
-
-#[test]
-#[ignore = "measured by make figures"]
-fn kills_with_no_multicast_in_any_room() {
-    kill_leaders(ROOMS, "every room");
-}
-
-fn kill_leaders(blocked: usize, in_words: &str) {
+/// Returns the frames that the rooms lost, and the number of takeovers that did not end with one leader.
+fn kill_leaders(blocked: usize) -> (usize, usize) {
     let song = Song::of(7);
     let sent = decode(&song);
     let (mut gaps, mut disputed) = (0, 0);
@@ -63,35 +77,12 @@ fn kill_leaders(blocked: usize, in_words: &str) {
         for station in stations {
             let of_rooms = station.gaps(&sent);
             let [took_over, solo] = ["took_over", "solo"].map(|name| station.count(name));
-            println!("gaps {of_rooms:?}, {took_over} took over, {solo} solo");
+            println!("{blocked} blocked: gaps {of_rooms:?}, {took_over} took over, {solo} solo");
             gaps += of_rooms.iter().sum::<usize>();
             disputed += usize::from(took_over == 0 || solo > 0 || station.leaders().len() != 1);
         }
     }
-    let when = format!("with multicast blocked in {in_words}");
-    record_all([
-        Figure {
-            topic: Topic::Takeover,
-            what: format!("Frames lost in {KILLS} takeovers, {when}"),
-            unit: "",
-            values: vec![gaps as f64],
-            goal: Some(Goal::AtMost(0.0)),
-            method: format!(
-                "Five standbys join a station at the default buffer, and a firewall drops all multicast in {in_words}. The sender is \
-                 killed at a random instant, and every recording is compared with the song after its first 500 ms, sample by sample."
-            ),
-        },
-        Figure {
-            topic: Topic::Takeover,
-            what: format!("Takeovers, of {KILLS}, that did not end with one leader, {when}"),
-            unit: "",
-            values: vec![disputed as f64],
-            goal: Some(Goal::AtMost(0.0)),
-            method: "The same kills. One counts if no room took over, if a room continued alone, or if the rooms last reported different \
-                     leaders."
-                .into(),
-        },
-    ]);
+    (gaps, disputed)
 }
 
 #[test]
@@ -109,9 +100,9 @@ fn live_sound_at_40_and_100_percent_multicast_loss() {
                 _ => host.start_multicast_loss(10 * percent),
             }
         }
-        (percent, lan)
+        lan
     });
-    record_all(in_parallel(lans, |(percent, lan)| {
+    let counts = in_parallel(lans, |lan| {
         let station = Station::live(lan, &song, &[], STANDBY);
         let concealed = || -> u64 {
             let rooms = station.nodes[1..].iter();
@@ -120,18 +111,22 @@ fn live_sound_at_40_and_100_percent_multicast_loss() {
         station.wait_frames(SETTLING_FRAMES);
         let before = concealed();
         station.wait_frames(SETTLING_FRAMES + MEASURED_FRAMES + 50);
-        Figure {
-            topic: Topic::Loss,
-            what: format!("Frames of live sound lost by five rooms at {percent} % multicast loss"),
-            unit: "",
-            values: vec![(concealed() - before) as f64],
-            goal: Some(Goal::AtMost(0.0)),
-            method: format!(
-                "Five rooms whose firewalls drop {percent} % of multicast join `send --live` at the default buffer. The frames that they \
-                 conceal are counted for 20 s, after the first two to three seconds of sound ({before} before that)."
-            ),
-        }
-    }));
+        (before, concealed() - before)
+    });
+    let (before, after): (Vec<u64>, Vec<u64>) = counts.into_iter().unzip();
+    Figure {
+        topic: Topic::Loss,
+        what: "Frames of live sound lost at 40 % and 100 % multicast loss".into(),
+        unit: "",
+        values: vec![after.iter().sum::<u64>() as f64],
+        goal: Some(Goal::AtMost(0.0)),
+        method: format!(
+            "At each rate, five rooms whose firewalls drop that share of multicast join `send --live` at the default buffer. The frames \
+             that they conceal are counted for 20 s, after the first two to three seconds of sound ({} before that).",
+            before.iter().sum::<u64>()
+        ),
+    }
+    .record();
 }
 
 #[test]
