@@ -5,10 +5,9 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 . scripts/steps.sh
 
-# Optimised for speed, but with the debug assertions that the simulator's flaws need.
+# Optimised, but with the debug assertions that the simulator's flaws need.
 test=(env CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true PROPTEST_RNG_SEED="$RANDOM"
-    cargo test --workspace --locked --release --config profile.release.package.lanradio-core.opt-level=3
-    --target-dir "${CARGO_TARGET_DIR:-target}/soak")
+    cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
 
 new_seeds() { # simulates until a seed fails or the time is up, starting where no earlier soak has been
     local status=0
