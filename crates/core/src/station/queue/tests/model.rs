@@ -22,17 +22,22 @@ impl Model {
     }
 
     fn add(&mut self, count: u32, place: Place) -> Op {
+        let new = self.added..self.added + count;
+        self.added = new.end;
+        let kept = Vec::from_iter(new.clone().filter(|n| !self.removed.contains(n)));
         let at = match place {
-            Place::End => None,
+            Place::End | Place::Played => None,
             Place::Next => Some(0),
             Place::Before(id) => self.position(number(id)),
             Place::After(id) => self.position(number(id)).map(|at| at + 1),
         };
-        let at = at.unwrap_or(self.order.len()).max(self.played);
-        let new = self.added..self.added + count;
-        self.added = new.end;
-        self.order
-            .splice(at..at, new.clone().filter(|n| !self.removed.contains(n)));
+        if place == Place::Played {
+            self.played += kept.len();
+            self.order.splice(0..0, kept.into_iter().rev());
+        } else {
+            let at = at.unwrap_or(self.order.len()).max(self.played);
+            self.order.splice(at..at, kept);
+        }
         Op::Add(
             new.map(|n| entry(n, ME, Turn::Once).into()).collect(),
             place,
@@ -87,6 +92,7 @@ fn any_place(random: &mut Random, ids: u32) -> Place {
             Place::Next,
             Place::Before(other),
             Place::After(other),
+            Place::Played,
         ],
     )
 }
