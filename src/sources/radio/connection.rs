@@ -1,266 +1,243 @@
-//! HTTP and HTTPS connections to audio servers, using ureq and rustls.
-//!
-//! Radio needs two additions: a timeout on each individual read, and support for Shoutcast's non-standard status line.
+//! One GET request, with its redirects, and what its response says about the audio.
 
-use std::io::{self, Read};
-use std::sync::{Arc, LazyLock};
+use std::io::{self, BufReader, Cursor, ErrorKind, Read};
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::unversioned::resolver::DefaultResolver;
-use ureq::unversioned::transport::{
-    Buffers, ConnectionDetails, Connector, DefaultConnector, NextTimeout, Transport,
-};
-use ureq::{Agent, ResponseExt};
+use super::address::Address;
+use super::cookies::Cookies;
+use super::error::RadioError;
+use super::http::{Body, Head};
+use super::icy::Icy;
+use super::proxy::Proxies;
+use super::socket::{Socket, USER_AGENT};
+use super::title;
+use lanradio_media::tags::Tags;
 
-use super::icy::{self, Icy};
-use super::{Listener, RadioError, wrapped};
+/// As many as a browser follows.
+const MAX_REDIRECTS: usize = 20;
+/// Live streams claim lengths such as 999,999,999, 2³⁰ or 2³¹ − 1 for players that insist on one.
+const MADE_UP_LENGTH: u64 = 999_999_999;
 
-/// How long the name, the connection and the head of the answer may take, each.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
-/// What people and playlists write into addresses, and requests cannot have.
-const UNWRITABLE: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'`');
+/// What one request passes on to the next.
+#[derive(Clone, Default)]
+pub(super) struct Client {
+    pub(super) proxies: Proxies,
+    pub(super) cookies: Cookies,
+}
 
-/// Whom the system trusts, or `SSL_CERT_FILE`; Mozilla's list where it has none.
-static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
-    let found = rustls_native_certs::load_native_certs().certs;
-    let found: Vec<_> = found
-        .iter()
-        .map(|der| Certificate::from_der(der).to_owned())
-        .collect();
-    if found.is_empty() {
-        RootCerts::WebPki
-    } else {
-        RootCerts::new_with_certs(&found)
+/// What a response says about its end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// A radio: any end is an accident.
+    Live,
+    /// The length is unknown, but the end can be told from a broken connection.
+    Chunked,
+    /// The length is stated. It is certain only for a stored file, which has a date, an ETag or byte ranges.
+    Stated { bytes: u64, is_certain: bool },
+}
+
+impl Extent {
+    /// True if nothing suggests a live stream. Some of those claim byte ranges as well as a made-up length.
+    pub(super) fn is_stored_file(self) -> bool {
+        matches!(self, Extent::Stated { bytes, is_certain } if is_certain && bytes < MADE_UP_LENGTH)
     }
-});
+}
 
-/// One answer of a server.
+/// A successful response. Reading yields its body, without ICY metadata.
 pub(super) struct Connection {
-    /// Without the titles in it.
-    pub(super) body: Box<dyn Read + Send + Sync>,
-    /// Where redirects have led.
-    pub(super) address: String,
-    /// Its media type, in lower case.
+    /// Where the redirects led.
+    pub(super) address: Address,
+    /// The client, with the cookies that it has received.
+    pub(super) client: Client,
+    /// The media type, in lower case and without parameters.
     pub(super) kind: String,
     /// What the station calls itself.
     pub(super) name: Option<String>,
-    /// It has the headers of Icecast or Shoutcast.
-    pub(super) is_radio: bool,
-    pub(super) has_length: bool,
-    /// Its end can be told from a connection that broke.
-    pub(super) is_chunked: bool,
-    /// It begins at the byte that was asked for.
-    pub(super) is_partial: bool,
+    pub(super) extent: Extent,
+    /// The position of the body in the file.
+    pub(super) offset: u64,
+    /// Bytes that were read and put back.
+    ahead: Cursor<Vec<u8>>,
+    body: Icy<Body<BufReader<Socket>>>,
 }
 
 impl Connection {
-    /// Asks for what is at `address` from a byte on. Reading fails when nothing has come for as long as is `stalled`.
+    /// Requests `address` from the byte `from` on. The server may start earlier: see [`Connection::offset`].
     pub(super) fn open(
-        address: &str,
+        address: &Address,
         from: u64,
-        stalled: Duration,
-        listener: &Listener,
+        client: &Client,
     ) -> Result<Connection, RadioError> {
-        let config = Agent::config_builder()
-            .user_agent(concat!("lanradio/", env!("CARGO_PKG_VERSION")))
-            .tls_config(TlsConfig::builder().root_certs(ROOTS.clone()).build())
-            .timeout_resolve(Some(ANSWERS_WITHIN))
-            .timeout_connect(Some(ANSWERS_WITHIN))
-            .max_idle_connections(0)
-            .http_status_as_error(false)
-            .build();
-        let agent = Agent::with_parts(
-            config,
-            DefaultConnector::new().chain(Patience(stalled)),
-            DefaultResolver::default(),
-        );
-        let mut request = agent
-            .get(utf8_percent_encode(address, UNWRITABLE).to_string())
-            .header("Icy-MetaData", "1");
-        if from > 0 {
-            request = request.header("Range", format!("bytes={from}-"));
-        }
-        let answer = request.call().map_err(RadioError::Unreachable)?;
-        let address = answer.get_uri().to_string();
-        let (head, body) = answer.into_parts();
-        let header = |name| {
-            head.headers
-                .get(name)
-                .and_then(|value| icy::text(value.as_bytes()))
-        };
-        check_status(head.status.as_u16(), &header("server").unwrap_or_default())?;
-        let kind = header("content-type").unwrap_or_default().to_lowercase();
-        Ok(Connection {
-            body: match header("icy-metaint").and_then(|every| every.parse().ok()) {
-                Some(every @ 1..) => {
-                    Box::new(Icy::new(body.into_reader(), every, Arc::clone(listener)))
+        let (mut address, mut client) = (address.clone(), client.clone());
+        for _ in 0..=MAX_REDIRECTS {
+            let mut reader = BufReader::new(request(&address, from, &client)?);
+            let head = Head::read(&mut reader)?;
+            for cookie in head.all("set-cookie") {
+                client.cookies.store(&address, cookie);
+            }
+            let location = head.all("location").next();
+            address = match (head.status, location) {
+                (..300, _) => return Ok(Connection::new(address, client, &head, reader)),
+                (300..400, Some(location)) => {
+                    address.join(location).ok_or(RadioError::BadRedirect)?
                 }
-                _ => Box::new(body.into_reader()),
-            },
-            address,
-            kind,
-            name: header("icy-name"),
-            is_radio: head
-                .headers
-                .keys()
-                .any(|name| name.as_str().starts_with("icy-")),
-            has_length: header("content-length").is_some(),
-            is_chunked: header("transfer-encoding").is_some(),
-            is_partial: head.status == 206,
-        })
-    }
-}
-
-/// True if reading a body, or reconnecting, failed because the server sent nothing in time.
-pub(super) fn is_timeout(error: &io::Error) -> bool {
-    let cause = match RadioError::behind(error) {
-        Some(RadioError::Unreachable(cause)) => Some(cause),
-        _ => wrapped(error),
-    };
-    matches!(cause, Some(ureq::Error::Timeout(_)))
-}
-
-/// `server` is the value of the response's Server header.
-fn check_status(status: u16, server: &str) -> Result<(), RadioError> {
-    match status {
-        ..400 => Ok(()),
-        404 if server.starts_with("Icecast") => Err(RadioError::OffAir),
-        400..500 => Err(RadioError::Rejected(status)),
-        500.. => Err(RadioError::ServerFault(status)),
-    }
-}
-
-/// For how long a body may stall.
-#[derive(Debug)]
-struct Patience(Duration);
-
-impl<In: Transport> Connector<In> for Patience {
-    type Out = Patient<In>;
-
-    fn connect(
-        &self,
-        _: &ConnectionDetails<'_>,
-        inner: Option<In>,
-    ) -> Result<Option<Patient<In>>, ureq::Error> {
-        Ok(inner.map(|inner| Patient {
-            inner,
-            stalled: self.0,
-            received: 0,
-        }))
-    }
-}
-
-#[derive(Debug)]
-struct Patient<In> {
-    inner: In,
-    stalled: Duration,
-    received: usize,
-}
-
-impl<In: Transport> Transport for Patient<In> {
-    fn buffers(&mut self) -> &mut dyn Buffers {
-        self.inner.buffers()
-    }
-
-    fn transmit_output(&mut self, amount: usize, timeout: NextTimeout) -> Result<(), ureq::Error> {
-        self.inner.transmit_output(amount, timeout)
-    }
-
-    fn await_input(&mut self, _: NextTimeout) -> Result<bool, ureq::Error> {
-        /// With fewer bytes than these the sound has not begun.
-        const BEGUN: usize = 2_048;
-        let after = if self.received < BEGUN {
-            ANSWERS_WITHIN
-        } else {
-            self.stalled
-        };
-        let came = self.inner.await_input(NextTimeout {
-            after: after.into(),
-            reason: ureq::Timeout::RecvBody,
-            ..NextTimeout::default()
-        })?;
-        let buffers = self.inner.buffers();
-        if let Some(rest) = buffers
-            .input()
-            .strip_prefix(b"ICY ")
-            .filter(|_| self.received == 0)
-        {
-            let mended = [b"HTTP/1.0 ", rest].concat();
-            buffers.input_consume(buffers.input().len());
-            let room = buffers.input_append_buf();
-            let length = mended.len().min(room.len());
-            room[..length].copy_from_slice(&mended[..length]);
-            buffers.input_appended(length);
+                (404, _) if head.text("server").starts_with("icecast") => {
+                    return Err(RadioError::OffAir);
+                }
+                (status, _) => {
+                    let retry_after = Duration::from_secs(head.number("retry-after").unwrap_or(0));
+                    return Err(RadioError::Rejected {
+                        status,
+                        retry_after,
+                    });
+                }
+            };
         }
-        self.received = self.received.saturating_add(buffers.input().len());
-        Ok(came)
+        Err(RadioError::RedirectLoop)
     }
 
-    fn is_open(&mut self) -> bool {
-        self.inner.is_open()
+    /// Makes a read fail once the server has sent nothing for this long.
+    pub(super) fn set_timeout(&mut self, timeout: Duration) {
+        self.body.get_mut().get_mut().get_mut().set_timeout(timeout);
     }
 
-    fn is_tls(&self) -> bool {
-        self.inner.is_tls()
+    /// Puts bytes back, so that they are read next.
+    pub(super) fn unread(&mut self, bytes: &[u8]) {
+        self.ahead = Cursor::new([bytes, self.ahead()].concat());
+    }
+
+    /// The bytes that were put back and have not been read again.
+    pub(super) fn ahead(&self) -> &[u8] {
+        &self.ahead.get_ref()[self.ahead.position() as usize..]
+    }
+
+    /// See [`Icy::take_song`].
+    pub(super) fn take_song(&mut self) -> Option<Tags> {
+        self.body.take_song()
+    }
+
+    fn new(address: Address, client: Client, head: &Head, reader: BufReader<Socket>) -> Connection {
+        let (kind, range) = (head.text("content-type"), head.text("content-range"));
+        let start = range.split('-').next().unwrap_or_default();
+        let start = start
+            .trim_start_matches(|c: char| !c.is_ascii_digit())
+            .parse();
+        Connection {
+            address,
+            client,
+            kind: kind.split(';').next().unwrap_or_default().trim().to_owned(),
+            name: head.all("icy-name").find_map(title::station),
+            extent: extent(head),
+            offset: start.ok().filter(|_| head.status == 206).unwrap_or(0),
+            ahead: Cursor::default(),
+            body: Icy::new(
+                Body::new(reader, is_chunked(head)),
+                head.number("icy-metaint"),
+            ),
+        }
+    }
+}
+
+impl Read for Connection {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        match self.ahead.read(out)? {
+            0 => self.body.read(out),
+            read => Ok(read),
+        }
+    }
+}
+
+/// Connects and sends the request.
+fn request(address: &Address, from: u64, client: &Client) -> Result<Socket, RadioError> {
+    let proxy = client.proxies.choose(address)?;
+    // An HTTP proxy forwards plain requests itself. Most refuse a tunnel to any port but 443.
+    let forwarder = proxy.as_ref().and_then(|proxy| proxy.address.as_ref());
+    let forwarder = forwarder.filter(|_| !address.is_secure());
+    let (socket, prefix) = match forwarder {
+        Some(forwarder) => (Socket::connect(forwarder, None), address.origin()),
+        None => {
+            let tunnel = proxy.as_ref().map(|proxy| proxy.tunnel.clone());
+            (Socket::connect(address, tunnel), String::new())
+        }
+    };
+    let mut socket = socket.map_err(|error| match &proxy {
+        _ if address.is_secure() && error.kind() == ErrorKind::InvalidData => {
+            RadioError::Tls(error)
+        }
+        Some(proxy) => RadioError::Proxy(proxy.variable, error),
+        None => RadioError::Unreachable(error),
+    })?;
+    let mut text = format!(
+        "GET {prefix}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: {USER_AGENT}\r\nAccept: */*\r\nAccept-Encoding: identity\r\n\
+         Icy-MetaData: 1\r\nConnection: close\r\n",
+        address.target(),
+        address.authority(),
+    );
+    for (name, value) in [
+        ("Authorization", address.authorization()),
+        (
+            "Proxy-Authorization",
+            forwarder.and_then(Address::authorization),
+        ),
+        ("Cookie", client.cookies.header(address)),
+        ("Range", (from > 0).then(|| format!("bytes={from}-"))),
+    ] {
+        text.extend(value.map(|value| format!("{name}: {value}\r\n")));
+    }
+    text.push_str("\r\n");
+    socket.send(text.as_bytes())?;
+    Ok(socket)
+}
+
+fn is_chunked(head: &Head) -> bool {
+    head.text("transfer-encoding").contains("chunked")
+}
+
+fn extent(head: &Head) -> Extent {
+    let is_certain = head.text("accept-ranges") == "bytes"
+        || ["last-modified", "etag"]
+            .iter()
+            .any(|name| head.all(name).next().is_some());
+    match head.number("content-length") {
+        _ if head.is_radio() => Extent::Live,
+        _ if is_chunked(head) => Extent::Chunked,
+        Some(bytes @ 1..) if is_certain || bytes < MADE_UP_LENGTH => {
+            Extent::Stated { bytes, is_certain }
+        }
+        _ => Extent::Live,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::io::Write;
-    use std::net::{Ipv4Addr, TcpListener};
-
     use super::*;
 
     #[test]
-    fn server_faults_and_an_idle_icecast_mount_are_transient_and_other_refusals_are_not() {
-        for (status, server, is_transient) in [
-            (200, "", None),
-            (206, "nginx", None),
-            (404, "Icecast 2.4.4", Some(true)),
-            (404, "nginx", Some(false)),
-            (403, "Icecast 2.4.4", Some(false)),
-            (503, "nginx", Some(true)),
+    fn length_is_believed_only_where_it_is_plausible() {
+        let stated = |bytes, is_certain| Extent::Stated { bytes, is_certain };
+        for (headers, expected) in [
+            ("Content-Length: 500", stated(500, false)),
+            (
+                "Content-Length: 2147483647\nETag: a",
+                stated(2_147_483_647, true),
+            ),
+            (
+                "Content-Length: 2147483647\nAccept-Ranges: none",
+                Extent::Live,
+            ),
+            ("Content-Length: 500\nicy-br: 128", Extent::Live),
+            ("Content-Length: 0", Extent::Live),
+            ("Content-Length: -1", Extent::Live),
+            ("Content-Length: 99999999999999999999999", Extent::Live),
+            (
+                "Content-Length: 500\nTransfer-Encoding: Chunked",
+                Extent::Chunked,
+            ),
+            ("Transfer-Encoding: identity", Extent::Live),
         ] {
-            let error = check_status(status, server).err();
-            let found = error.as_ref().map(RadioError::is_transient);
-            assert_eq!(found, is_transient, "{status} from {server}");
+            let response = format!("HTTP/1.1 200 OK\n{headers}\n\n");
+            let head = Head::read(&mut response.as_bytes()).unwrap();
+            assert_eq!(extent(&head), expected, "{headers}");
         }
-    }
-
-    /// Uses a socket, because ureq decides how the timeout is wrapped.
-    #[test]
-    fn stalled_body_is_a_timeout() {
-        let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let address = format!("http://{}/", server.local_addr().unwrap());
-        let serving = lanradio_sys::thread::spawn("server", move || {
-            let (mut client, _) = server.accept().unwrap();
-            client.read_exact(&mut [0]).unwrap();
-            let response = [&b"ICY 200 OK\r\n\r\n"[..], &[0; 4_096]].concat();
-            client.write_all(&response).unwrap();
-            client // stays open and silent until the test ends
-        })
-        .unwrap();
-        let agent = Agent::with_parts(
-            Agent::config_builder().proxy(None).build(),
-            DefaultConnector::new().chain(Patience(Duration::from_millis(50))),
-            DefaultResolver::default(),
-        );
-        let mut body = agent.get(address).call().unwrap().into_body().into_reader();
-        let _client = serving.join().unwrap();
-        let error = io::copy(&mut body, &mut io::sink()).unwrap_err();
-        assert!(is_timeout(&error), "{error:?}");
-    }
-
-    #[test]
-    fn timeout_is_recognised_by_its_type_and_not_by_its_text() {
-        let reconnecting = |cause| io::Error::other(RadioError::Unreachable(cause));
-        let timeout = ureq::Error::Timeout(ureq::Timeout::Connect);
-        assert!(is_timeout(&reconnecting(timeout)));
-        let bad_address = ureq::Error::BadUri("timeout.example".into());
-        assert!(!is_timeout(&reconnecting(bad_address)));
-        assert!(!is_timeout(&io::Error::other("timeout")));
     }
 }

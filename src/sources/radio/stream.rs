@@ -1,245 +1,334 @@
 //! A byte stream that continues across reconnections.
 //!
-//! A file resumes at the byte where it broke off. A radio server starts each connection with its last few seconds; the bytes that were
-//! already received are found in a history buffer and skipped, so the decoder sees no break.
+//! A file resumes at the byte where it broke off, and a radio wherever [`rejoin`](super::rejoin) finds it. A stated length may be false,
+//! so a supposed file becomes a radio if it runs far past that length, or if it has different content when it is requested again.
 
-use std::io::{self, Cursor, ErrorKind, Read};
+use std::io::{self, Cursor, Read};
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::connection::{Connection, is_timeout};
-use super::{Listener, News};
+use crossbeam_channel::Sender;
+
+use super::answer::Answer;
+use super::connection::{Connection, Extent};
+use super::error::RadioError;
+use super::history::{HISTORY_BYTES, History};
+use super::rejoin::{Broken, Link, Rejoined, has_header, is_ogg};
+use lanradio_media::tags::Tags;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_wire::time::Instant;
 
-/// A connection has stalled after this time without a byte. It is doubled for one that has only brought a lump: some servers send seconds
-/// at once.
-pub(super) const STALLED: Duration = Duration::from_secs(2);
-const MOST_STALLED: Duration = Duration::from_secs(16);
-/// What comes within this time is one lump.
+/// A connection has stalled after this time without a byte. Some servers send seconds of audio at once, so the time is doubled
+/// whenever a connection delivers only one such lump.
+const STALL_TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(16);
+/// What arrives within this time is one lump. A radio is also requested no more often than this while it delivers audio.
 const LUMP: Duration = Duration::from_secs(1);
-/// One that has brought so many bytes was a good one.
+/// A connection that delivered this much resets the count of attempts.
 const GOOD_BYTES: u64 = 8 << 10;
-/// Tries in a row before the stream is given up: 8 s of waiting.
-const TRIES: u32 = 6;
-/// Bytes of history, at least: a minute at 128 kbit/s.
-const HISTORY: usize = 1 << 20;
-/// So many bytes are looked for in it.
-const SOUGHT: usize = 1_024;
-/// What was heard before and takes longer than this to come is no burst: the server has begun anew.
-const BURST: Duration = Duration::from_millis(1_500);
-/// The header of an Ogg page, up to its table of segments (RFC 3533 section 6).
-const PAGE_HEAD: usize = 27;
+/// Attempts in a row before the stream is given up, with 8 s of waiting in all.
+const MAX_TRIES: u32 = 6;
+/// Bytes by which a file is recognised. A radio may start every connection with the same header.
+const BEGINNING_BYTES: usize = 64 << 10;
+/// A body that runs past its stated length is a radio once it has lasted this long. A file ends sooner.
+const OVERRUN: Duration = Duration::from_secs(5);
+
+/// What happens to a stream.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum News {
+    /// The label of the audio that follows.
+    Label(Label),
+    /// The supposed file is a radio.
+    Live,
+    /// The connection broke for this reason, and this many attempts have failed since.
+    Broken(String, u32),
+}
+
+/// What a stream is called, and what it plays.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Label {
+    /// Its name in a playlist, or else the station's own, or else its address.
+    pub(crate) name: String,
+    /// The song in its ICY metadata.
+    pub(crate) song: Tags,
+}
+
+/// Receives the news of a stream, on any thread. It returns false if the stream is no longer wanted.
+pub(crate) type Listener = Arc<dyn Fn(News) -> bool + Send + Sync>;
+
+/// Where a stream is, and where else it may be.
+#[derive(Clone)]
+pub(super) struct Route {
+    /// The address that answered.
+    pub(super) link: Link,
+    pub(super) mirrors: Vec<Link>,
+    /// Attempts in a row that have delivered little or nothing.
+    pub(super) tries: u32,
+}
 
 /// The bytes of a file or a radio.
-pub struct Stream {
-    address: String,
-    connection: Connection,
+pub(crate) struct Stream {
+    route: Route,
+    connection: Box<Connection>,
     listener: Listener,
-    /// Its first bytes, by which its format is known.
-    head: Vec<u8>,
-    unread: Cursor<Vec<u8>>,
-    /// Bytes so far, and when the connection began.
+    /// Takes the answer with which a radio continues if that needs a new decoder. The stream then ends.
+    successor: Sender<(Route, Answer)>,
+    extent: Extent,
+    beginning: Vec<u8>,
+    history: History,
+    has_header: bool,
+    /// The last piece, while the decoder reads it.
+    piece: Cursor<Vec<u8>>,
+    /// Bytes so far, and at the time of the last break.
     position: u64,
-    connected_at: u64,
-    /// When the connection brought its first piece, or else was asked for.
+    broken_at: u64,
+    /// When the connection delivered its first piece, or else when it was requested.
     began: Instant,
-    history: Vec<u8>,
-    /// That of the last Ogg page.
-    serial: Vec<u8>,
-    tries: u32,
-    stalled: Duration,
+    stall_timeout: Duration,
+    song: Tags,
+    reported: Option<Label>,
+    has_ended: bool,
 }
 
 impl Stream {
-    /// Of `connection`, the `head` was read already.
     pub(super) fn new(
-        address: String,
-        mut connection: Connection,
-        head: Vec<u8>,
+        route: Route,
+        mut connection: Box<Connection>,
         listener: Listener,
+        successor: Sender<(Route, Answer)>,
     ) -> Stream {
-        connection.body = Box::new(Cursor::new(head.clone()).chain(connection.body));
+        connection.set_timeout(STALL_TIMEOUT);
+        let (head, extent) = (connection.ahead(), connection.extent);
+        let is_paged = is_ogg(head) && !matches!(extent, Extent::Stated { .. });
         Stream {
-            address,
-            connection,
+            route,
             listener,
-            head,
-            unread: Cursor::default(),
+            successor,
+            extent,
+            beginning: Vec::new(),
+            history: History::new(is_paged),
+            has_header: has_header(head) || is_ogg(head) && !is_paged,
+            connection,
+            piece: Cursor::default(),
             position: 0,
-            connected_at: 0,
+            broken_at: 0,
             began: Clock::new().now(),
-            history: Vec::new(),
-            serial: Vec::new(),
-            tries: 0,
-            stalled: STALLED,
+            stall_timeout: STALL_TIMEOUT,
+            song: Tags::default(),
+            reported: None,
+            has_ended: false,
         }
     }
 
-    /// Whether nothing says that it will end.
-    pub fn is_endless(&self) -> bool {
-        self.connection.is_radio || !self.connection.has_length
+    /// True if its length is unknown.
+    pub(crate) fn is_endless(&self) -> bool {
+        !matches!(self.extent, Extent::Stated { .. })
     }
 
-    /// Whether its end is always an accident.
-    pub fn is_radio(&self) -> bool {
-        self.connection.is_radio || !self.connection.has_length && !self.connection.is_chunked
+    /// True if any end is an accident.
+    pub(crate) fn is_radio(&self) -> bool {
+        self.extent == Extent::Live
     }
 
-    /// Whether it is a page for browsers.
-    pub fn is_page(&self) -> bool {
-        self.connection.kind.starts_with("text/html")
+    /// See [`Label::name`].
+    pub(crate) fn name(&self) -> String {
+        let Link { address, name } = &self.route.link;
+        let name = name.as_ref().or(self.connection.name.as_ref());
+        name.cloned().unwrap_or_else(|| address.shown())
     }
 
-    /// What the station calls itself, or else where it is.
-    pub fn name(&self) -> String {
-        self.connection
-            .name
-            .clone()
-            .unwrap_or_else(|| super::shown(&self.address))
-    }
-
-    fn is_paged(&self) -> bool {
-        self.is_endless() && self.head.starts_with(b"OggS")
-    }
-
-    /// What comes next on the connection; of Ogg, a whole page. Empty at the end.
-    fn piece(&mut self) -> io::Result<Vec<u8>> {
-        let is_paged = self.is_paged();
-        let (body, mut piece) = (
-            &mut self.connection.body,
-            vec![0; if is_paged { 1 } else { 4_096 }],
-        );
-        let read = body.read(&mut piece)?;
-        piece.truncate(read);
-        let mut more = |count: usize| {
-            let from = piece.len();
-            piece.resize(from + count, 0);
-            body.read_exact(&mut piece[from..]).map(|()| {
-                piece[from..]
-                    .iter()
-                    .map(|byte| usize::from(*byte))
-                    .sum::<usize>()
-            })
-        };
-        if is_paged && read > 0 {
-            more(PAGE_HEAD - 2)?;
-            let segments = more(1)?;
-            let bytes = more(segments)?;
-            more(bytes)?;
-        }
-        Ok(piece)
-    }
-
-    fn next_piece(&mut self) -> io::Result<Vec<u8>> {
-        let (mut piece, clock) = (self.piece(), Clock::new());
-        loop {
-            let why = match piece {
-                Ok(piece) if !piece.is_empty() || !self.is_radio() => return Ok(piece),
-                Ok(_) => io::Error::other("the server closed the connection"),
-                Err(error) => error,
-            };
-            let brought = self.position - std::mem::replace(&mut self.connected_at, self.position);
-            self.tries = if brought >= GOOD_BYTES {
-                0
-            } else {
-                self.tries + 1
-            };
-            if brought >= HISTORY as u64 {
-                self.stalled = STALLED;
-            } else if is_timeout(&why) && clock.now().since(self.began) < LUMP + self.stalled {
-                self.stalled = MOST_STALLED.min(2 * self.stalled);
+    /// The next bytes, from whichever connection has them. They are empty at the end.
+    fn next_piece(&mut self) -> Result<Vec<u8>, RadioError> {
+        let (mut result, clock) = (self.read_piece(), Clock::new());
+        while let Err(why) = result {
+            let age = clock.now().since(self.began);
+            let wait = self.count_break(&why, age);
+            let is_hopeless = self.route.tries > MAX_TRIES || matches!(why, RadioError::Changed);
+            if is_hopeless || !(self.listener)(News::Broken(why.to_string(), self.route.tries)) {
+                return Err(why);
             }
-            // These begin with a header, and their decoder has to begin anew.
-            let needs_header = [b"RIFF", b"fLaC", b"\x1A\x45\xDF\xA3"]
-                .iter()
-                .any(|magic| self.head.starts_with(*magic));
-            if self.tries > TRIES
-                || self.is_endless() && needs_header
-                || !(self.listener)(News::Broken(why.to_string(), self.tries))
-            {
-                return Err(io::Error::other(why));
-            }
-            thread::rest(Duration::from_millis(62) * ((1 << self.tries) - 1));
+            thread::rest(wait);
             self.began = clock.now();
-            piece = self.reconnect().inspect(|_| self.began = clock.now());
+            let reconnected = if self.is_endless() {
+                self.rejoin()
+            } else {
+                self.resume()
+            };
+            result = reconnected
+                .and_then(|()| self.read_piece())
+                .inspect(|_| self.began = clock.now());
+        }
+        result
+    }
+
+    /// The next bytes of the current connection. They are empty only at the proper end.
+    fn read_piece(&mut self) -> Result<Vec<u8>, RadioError> {
+        let (limit, is_complete) = match self.extent {
+            _ if self.has_ended => return Ok(Vec::new()),
+            Extent::Stated {
+                bytes,
+                is_certain: true,
+            } => (bytes.saturating_sub(self.position), self.position >= bytes),
+            Extent::Stated { bytes, .. } => (u64::MAX, self.position >= bytes),
+            Extent::Live | Extent::Chunked => (u64::MAX, false),
+        };
+        match self
+            .history
+            .read_piece(&mut (&mut self.connection).take(limit))
+        {
+            Ok(piece) if !piece.is_empty() || self.extent == Extent::Chunked => Ok(piece),
+            _ if is_complete => Ok(Vec::new()),
+            Ok(_) => Err(RadioError::Closed),
+            Err(error) => Err(error.into()),
         }
     }
 
-    /// Connects again; the first piece that is new.
-    fn reconnect(&mut self) -> io::Result<Vec<u8>> {
-        let from = if self.is_endless() { 0 } else { self.position };
-        let again = Connection::open(&self.address, from, self.stalled, &self.listener)
-            .map_err(io::Error::other)?;
-        if again.kind != self.connection.kind {
-            self.tries = TRIES;
-            return Err(io::Error::other(
-                "the server changed the stream's content type",
-            ));
+    /// Accounts for a connection that broke at this `age`. Returns how long to wait before the next attempt.
+    fn count_break(&mut self, why: &RadioError, age: Duration) -> Duration {
+        let delivered = self.position - std::mem::replace(&mut self.broken_at, self.position);
+        if delivered >= HISTORY_BYTES as u64 {
+            self.stall_timeout = STALL_TIMEOUT;
+        } else if why.is_timeout() && age < LUMP + self.stall_timeout {
+            self.stall_timeout = MAX_STALL_TIMEOUT.min(2 * self.stall_timeout);
         }
-        self.connection.body = again.body;
-        if !self.is_endless() {
-            let known = if again.is_partial { 0 } else { from };
-            io::copy(
-                &mut (&mut self.connection.body).take(known),
-                &mut io::sink(),
-            )?;
-            return self.piece();
+        self.route.tries = if delivered >= GOOD_BYTES {
+            0
+        } else {
+            self.route.tries + 1
+        };
+        match self.route.tries {
+            0 if self.is_endless() => LUMP.saturating_sub(age),
+            tries => Duration::from_millis(62) * ((1 << tries.min(MAX_TRIES)) - 1),
         }
-        let clock = Clock::new();
-        let until = clock.now() + BURST;
-        let (mut new, mut at) = (Vec::new(), None);
-        loop {
-            match self.piece()? {
-                piece if piece.is_empty() => return Err(ErrorKind::UnexpectedEof.into()),
-                piece => new.extend(piece),
+    }
+
+    /// Reconnects to a radio. Its own address comes first, unless that has just failed.
+    fn rejoin(&mut self) -> Result<(), RadioError> {
+        let route = &mut self.route;
+        let mut links = route.mirrors.clone();
+        links.insert(
+            if route.tries == 0 { 0 } else { links.len() },
+            route.link.clone(),
+        );
+        let broken = Broken {
+            address: route.link.address.clone(),
+            client: self.connection.client.clone(),
+            kind: self.connection.kind.clone(),
+            has_header: self.has_header,
+            history: self.history.clone(),
+            stall_timeout: self.stall_timeout,
+        };
+        let (winner, rejoined) = broken.rejoin(&links)?;
+        links.rotate_left(winner);
+        let link = links.remove(0);
+        if link.address != route.link.address {
+            self.song = Tags::default();
+        }
+        (route.link, route.mirrors) = (link, links);
+        match rejoined {
+            Rejoined::Seamless(connection) => self.connection = connection,
+            Rejoined::Anew(answer) => {
+                drop(self.successor.try_send((route.clone(), answer))); // the tuner may be gone
+                self.has_ended = true;
             }
-            if self.is_paged() {
-                // Headers have no granule position.
-                let is_header = new[14..18] == self.serial
-                    && [[0; 8], [0xFF; 8]].iter().any(|none| new[6..14] == *none);
-                if is_header || self.find(&new[..PAGE_HEAD]).is_some() && clock.now() < until {
-                    new.clear();
+        }
+        Ok(())
+    }
+
+    /// Reconnects to a file, and skips what is known if the server ignores the range.
+    fn resume(&mut self) -> Result<(), RadioError> {
+        let open = |from| Connection::open(&self.route.link.address, from, &self.connection.client);
+        let mut again = match open(self.position) {
+            Err(RadioError::Rejected {
+                status: 400 | 416, ..
+            }) => open(0)?,
+            opened => opened?,
+        };
+        // A login page, for example, which may go away.
+        if again.kind != self.connection.kind || again.offset > self.position {
+            return Err(RadioError::Closed);
+        }
+        let is_file = self.extent.is_stored_file();
+        let mut skipped = again.offset;
+        if skipped == 0 {
+            match (starts_with(&mut again, &self.beginning)?, is_file) {
+                (true, _) => skipped = self.beginning.len() as u64,
+                (false, true) => return Err(RadioError::Changed),
+                (false, false) => {
+                    drop(again); // a small server may have room for only one listener
+                    self.become_live();
+                    return self.rejoin();
                 }
-            } else if at.is_none() && new.len() < SOUGHT {
-                continue;
-            } else if let Some(from) = at
-                .or_else(|| self.find(&new[..SOUGHT]))
-                .filter(|_| clock.now() < until)
-            {
-                let same = new
-                    .iter()
-                    .zip(&self.history[from..])
-                    .take_while(|(new, old)| new == old)
-                    .count();
-                new.drain(..same);
-                at = Some(from + same);
-            }
-            if !new.is_empty() {
-                return Ok(new);
             }
         }
+        let known = self.position - skipped;
+        if io::copy(&mut (&mut again).take(known), &mut io::sink())? < known {
+            return Err(RadioError::Closed);
+        }
+        let is_replayed = again.offset == 0;
+        let next = self.history.read_piece(&mut again)?;
+        // A transcoding server only estimates the length. The file ends where it has ended three times.
+        self.has_ended = next.is_empty() && is_replayed && !is_file && self.route.tries > 0;
+        again.unread(&next);
+        again.set_timeout(self.stall_timeout);
+        *self.connection = again;
+        Ok(())
     }
 
-    fn find(&self, bytes: &[u8]) -> Option<usize> {
-        self.history
-            .windows(bytes.len())
-            .rposition(|old| old == bytes)
+    fn become_live(&mut self) {
+        self.extent = Extent::Live;
+        (self.listener)(News::Live);
+    }
+
+    /// Takes note of a piece that goes to the decoder.
+    fn record(&mut self, piece: &[u8]) {
+        self.position += piece.len() as u64;
+        self.history.push(piece);
+        let room = BEGINNING_BYTES - self.beginning.len();
+        self.beginning.extend(piece.iter().take(room));
+        if let Extent::Stated { bytes, .. } = self.extent
+            && self.position.saturating_sub(bytes) > GOOD_BYTES
+            && Clock::new().now().since(self.began) > OVERRUN
+        {
+            self.become_live();
+        }
+        if let Some(song) = self.connection.take_song() {
+            self.song = song;
+        }
+        let label = Label {
+            name: self.name(),
+            song: self.song.clone(),
+        };
+        if self.reported.as_ref() != Some(&label) {
+            (self.listener)(News::Label(self.reported.insert(label).clone()));
+        }
     }
 }
 
 impl Read for Stream {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        if self.unread.position() == self.unread.get_ref().len() as u64 {
-            let piece = self.next_piece()?;
-            self.position += piece.len() as u64;
-            if self.history.len() + piece.len() > 2 * HISTORY {
-                self.history.drain(..self.history.len() - HISTORY);
+        if self.piece.position() == self.piece.get_ref().len() as u64 {
+            let piece = self.next_piece().map_err(io::Error::other)?;
+            self.has_ended = piece.is_empty();
+            if !self.has_ended {
+                self.record(&piece);
             }
-            self.history.extend(&piece);
-            self.serial = piece.get(14..18).unwrap_or_default().to_vec();
-            self.unread = Cursor::new(piece);
+            self.piece = Cursor::new(piece);
         }
-        self.unread.read(out)
+        self.piece.read(out)
     }
+}
+
+/// Compares the start of a body with `known`. Stops at the first difference.
+fn starts_with(body: &mut impl Read, known: &[u8]) -> io::Result<bool> {
+    let mut found = [0; 512];
+    for expected in known.chunks(found.len()) {
+        let found = &mut found[..expected.len()];
+        body.read_exact(found)?;
+        if found != expected {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }

@@ -1,0 +1,87 @@
+//! Reasons why an address cannot be played.
+
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+
+/// Why an address yields no stream, or why a stream broke off.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RadioError {
+    #[error(
+        "this is not a valid address; check the host name and the port, and write `/`, `?` and `#` in a password as %2F, %3F and %23"
+    )]
+    BadAddress,
+    /// The name was not resolved, the connection failed, or the response broke off.
+    #[error("{0}; check the address and the network")]
+    Unreachable(#[from] io::Error),
+    #[error("the server closed the connection")]
+    Closed,
+    #[error(
+        "the secure connection failed ({0}); check this computer's clock, or put the server's certificate in the file that \
+         SSL_CERT_FILE names"
+    )]
+    Tls(io::Error),
+    #[error("{0} is not a valid proxy address; set it to http://HOST:PORT, or unset it")]
+    BadProxy(&'static str),
+    #[error(
+        "cannot connect through the proxy in {0} ({1}); correct that variable, or add the host to no_proxy"
+    )]
+    Proxy(&'static str, io::Error),
+    #[error(
+        "ffmpeg cannot fetch HLS through the kind of proxy in {0}; use an http:// proxy, or add the host to no_proxy"
+    )]
+    HlsProxy(&'static str),
+    #[error(
+        "the server does not speak HTTP; check the port, and whether the address should begin with https://"
+    )]
+    NotHttp,
+    /// An error status, and the wait that the server asked for.
+    #[error("the server responded with HTTP {status}; {}", remedy(*.status))]
+    Rejected { status: u16, retry_after: Duration },
+    /// Icecast answers 404 for a mount point while its source is disconnected.
+    #[error(
+        "the Icecast server has no stream at this address (HTTP 404); check the address, or try again later"
+    )]
+    OffAir,
+    #[error("the server redirects in a circle; check the address in a browser")]
+    RedirectLoop,
+    #[error(
+        "the server redirects to something other than an http or https address; check the address in a browser"
+    )]
+    BadRedirect,
+    #[error("the server sent an empty response; check the address in a browser")]
+    Empty,
+    #[error(
+        "this is a web page, not a stream; look on the page for a link to the stream, or to an M3U or PLS playlist"
+    )]
+    WebPage,
+    #[error("the file changed on the server while it was playing; play it again")]
+    Changed,
+    /// A mirror that turned out to be a file cannot replace a radio.
+    #[error("this is a file, not a live stream; check the playlist")]
+    NotLive,
+    #[error("too many nested playlists; use the address of the stream itself")]
+    TooManyPlaylists,
+    #[error("the playlist is too long or does not end; use the address of the stream itself")]
+    EndlessPlaylist,
+    #[error("the playlist contains no http or https address; look for another link to the stream")]
+    EmptyPlaylist,
+    /// The parser's message about a malformed playlist.
+    #[error("{0}")]
+    BadPlaylist(String),
+}
+
+impl RadioError {
+    /// True if the server sent nothing in time.
+    pub(super) fn is_timeout(&self) -> bool {
+        matches!(self, RadioError::Unreachable(cause) if cause.kind() == ErrorKind::TimedOut)
+    }
+}
+
+fn remedy(status: u16) -> &'static str {
+    match status {
+        401 => "it may be full, or need a login as in http://USER:PASSWORD@HOST/",
+        407 => "give the proxy a login, as in http_proxy=http://USER:PASSWORD@HOST:PORT",
+        429 | 500.. => "try again later",
+        _ => "check the address in a browser",
+    }
+}
