@@ -1,7 +1,8 @@
 //! The station as an endless Ogg Opus stream, for HTTP clients and for Icecast.
 //!
-//! Packets are copied unchanged at the time they are played. A new connection gets no burst of past audio, so a client that reconnects, to
-//! any node, hears nothing twice. Pauses are filled with silence, because players and servers drop a stream that stalls.
+//! Packets are copied at the time they are played. A new connection gets no burst of past audio, so a client that reconnects, to any node,
+//! hears nothing twice. Pauses are filled with silence, because players and servers drop a stream that stalls. They also buffer by bytes,
+//! so `OggChain` pads that silence.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -18,7 +19,7 @@ pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
 /// How often a page is made.
 const PAGE: Duration = Duration::from_millis(100);
 /// How long the node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One listener's stream.
 pub(crate) struct OggStream {
@@ -26,7 +27,7 @@ pub(crate) struct OggStream {
     client: SocketAddr,
     chain: OggChain,
     next: Option<(StationId, Slot)>,
-    /// Up to when there was sound, or silence in its place.
+    /// The time up to which the stream has packets.
     filled_to: Instant,
 }
 
@@ -41,14 +42,14 @@ impl OggStream {
         }
     }
 
-    /// The next pages; none when the node is gone.
+    /// Waits for the next pages. Returns `None` when the node has stopped.
     pub(crate) async fn next_pages(&mut self) -> Option<Vec<u8>> {
         loop {
             let wanted = RequestKind::OnAir(Wanted {
                 from: self.next,
                 ahead: 0,
             });
-            let Answer::OnAir(on_air) = self.node.ask(wanted, self.client, PATIENCE).await else {
+            let Answer::OnAir(on_air) = self.node.ask(wanted, self.client, TIMEOUT).await else {
                 return None;
             };
             let now = Clock::new().now();

@@ -1,6 +1,10 @@
-//! Ogg Opus writer (RFC 7845), which makes a track playable in any player: two headers, then the unchanged packets.
+//! Ogg Opus writers (RFC 7845), which make a track or the whole station playable in any player without re-encoding it.
+
+mod padding;
 
 use ogg::writing::{PacketWriteEndInfo, PacketWriter};
+
+use padding::Padder;
 
 /// Samples of encoder look-ahead that a player skips at the start (RFC 7845 section 4.2). Ours is flushed at the end of a track.
 const PRE_SKIP: u16 = 312;
@@ -13,16 +17,16 @@ const PAGE_FRAMES: u64 = 50;
 /// Names the one logical stream of the file.
 const SERIAL: u32 = 1;
 
-/// A file that grows packet by packet; what is ready is taken out on the way, so that nobody holds all of it.
+/// An Ogg Opus file that is written packet by packet. The caller takes finished pages, so the whole file is never in memory.
 pub struct OggOpus {
     writer: PacketWriter<'static, Vec<u8>>,
-    /// Packets so far, and in all.
     written: u64,
+    /// The number of packets in the complete file.
     frames: u64,
 }
 
 impl OggOpus {
-    /// The beginning of a file of so many frames, with title and artist as comments.
+    /// Starts a file of `frames` packets, with title and artist as comments.
     pub fn new(title: &str, artist: &str, frames: u64) -> OggOpus {
         let mut writer = PacketWriter::new(Vec::new());
         // Writing to memory cannot fail, here and below.
@@ -35,12 +39,12 @@ impl OggOpus {
         }
     }
 
-    /// How many packets it has.
+    /// The number of packets written so far.
     pub fn written(&self) -> u64 {
         self.written
     }
 
-    /// Whether it has all of them.
+    /// True once all packets are written.
     pub fn is_complete(&self) -> bool {
         self.written >= self.frames
     }
@@ -59,13 +63,15 @@ impl OggOpus {
         let _ = (self.writer).write_packet(packet.to_vec(), SERIAL, info, position);
     }
 
-    /// What is ready since the last time.
+    /// Takes the pages that were finished since the last call.
     pub fn take(&mut self) -> Vec<u8> {
         std::mem::take(self.writer.inner_mut())
     }
 }
 
-/// A stream without an end. Each title begins a logical stream of its own, as Icecast has it, and no sample is skipped there.
+/// An endless Ogg Opus stream. Each title begins a new logical stream, as Icecast expects, with a pre-skip of zero.
+///
+/// Small packets are padded, so that silence arrives at about the byte rate of music.
 pub struct OggChain {
     writer: PacketWriter<'static, Vec<u8>>,
     serial: u32,
@@ -74,10 +80,11 @@ pub struct OggChain {
     written: u64,
     /// The newest packet waits, since it may be the one that ends its stream.
     last: Option<Vec<u8>>,
+    padder: Padder,
 }
 
 impl OggChain {
-    /// `serial` is drawn at random.
+    /// Starts a stream. `serial` should be random.
     pub fn new(serial: u32) -> OggChain {
         OggChain {
             writer: PacketWriter::new(Vec::new()),
@@ -85,10 +92,11 @@ impl OggChain {
             title: None,
             written: 0,
             last: None,
+            padder: Padder::default(),
         }
     }
 
-    /// Appends packets of this title and artist, or of the same as before; the pages that are ready.
+    /// Appends packets, and returns the finished pages. `title` is the title and artist; `None` keeps the previous ones.
     pub fn push(&mut self, title: Option<(String, String)>, packets: Vec<Vec<u8>>) -> Vec<u8> {
         let title = title.or_else(|| self.title.clone()).unwrap_or_default();
         if !packets.is_empty() && self.title.as_ref() != Some(&title) {
@@ -107,7 +115,7 @@ impl OggChain {
             } else {
                 PacketWriteEndInfo::NormalPacket
             });
-            self.last = Some(packet);
+            self.last = Some(self.padder.pad(packet));
         }
         std::mem::take(self.writer.inner_mut())
     }
@@ -152,4 +160,31 @@ fn tags(title: &str, artist: &str) -> Vec<u8> {
         tags.extend(comment.as_bytes());
     }
     tags
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use super::*;
+
+    const SILENCE: [u8; 3] = [0xFC, 0xFF, 0xFE];
+
+    /// The lengths of the audio packets, and the position of the last page.
+    fn read(bytes: Vec<u8>) -> (Vec<usize>, u64) {
+        let mut reader = ogg::PacketReader::new(Cursor::new(bytes));
+        let packets = Vec::from_iter(std::iter::from_fn(|| reader.read_packet().unwrap()));
+        let lengths = packets[2..].iter().map(|packet| packet.data.len());
+        (lengths.collect(), packets.last().unwrap().absgp_page())
+    }
+
+    #[test]
+    fn silence_is_padded_in_the_stream_but_not_in_a_file() {
+        let stream = OggChain::new(1).push(None, vec![SILENCE.to_vec(); 51]);
+        assert_eq!(read(stream), (vec![250; 50], 48_000));
+
+        let mut file = OggOpus::new("", "", 50);
+        (0..50).for_each(|_| file.push(&SILENCE));
+        assert_eq!(read(file.take()), (vec![3; 50], 48_000));
+    }
 }
