@@ -1,37 +1,38 @@
-//! Multicast DNS responder, through which phones and apps find this computer.
+//! Multicast DNS, through which phones and apps find this computer.
 //!
-//! It runs on the servers' thread and multicasts an answer at most once a second.
+//! This file has the sockets and the task on the servers' thread. The rules are in `responder`.
+
+mod probing;
+mod responder;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::time::Duration;
 
 use tokio::net::UdpSocket;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::sleep;
 
 use crate::event_loop::{EventLoop, Running};
+use lanradio_sys::clock::Clock;
 use lanradio_sys::interface::Interface;
 use lanradio_sys::random;
 use lanradio_sys::sockets::MAX_DATAGRAM;
 use lanradio_sys::sockets::setup::{self, scoped};
 use lanradio_sys::system::sockets::bind_to_group;
-use lanradio_wire::mdns::{Offer, Reaction, Records, Service};
+use lanradio_wire::mdns::{PORT, Service};
+use responder::Output;
 
-const PORT: u16 = 5_353;
-/// Receivers know by it that no router was in between.
+/// Shows receivers that the packet has crossed no router (RFC 6762 section 11).
 const HOP_LIMIT: u32 = 255;
-/// From one announcement to the next at least; what has changed is announced twice.
-const PAUSE: Duration = Duration::from_secs(1);
-const ANNOUNCEMENTS: u8 = 2;
-/// An answer waits for 20 ms and up to so many more: all computers are asked at once.
-const SPREAD_MS: u64 = 100;
-/// From one answer to a plain resolver to the next.
-const PLAIN_PAUSE: Duration = Duration::from_millis(20);
 
-/// Answers for the services at one address. They are withdrawn when this is dropped.
+/// The instance name and the services. `None` before the first offer, and when the task must stop.
+type Offered = Option<(String, Vec<Service>)>;
+
+/// A running responder for the services at one address. Dropping it withdraws them.
 pub struct Responder {
-    offer: watch::Sender<Offer>,
+    offer: watch::Sender<Offered>,
+    /// The task keeps this packet ready, because the process may exit before the task runs again.
+    goodbye: watch::Receiver<Option<Vec<u8>>>,
     link: Link,
     _running: Running,
 }
@@ -44,10 +45,10 @@ struct Link {
 }
 
 impl Responder {
-    /// Starts one on the interface that has `address`, beside the system's own.
+    /// Starts a responder on the interface that has `address`, beside the system's own.
     ///
     /// # Errors
-    /// If the port cannot be shared, or the group not joined.
+    /// If the port cannot be shared, or the group cannot be joined.
     pub fn start(
         event_loop: &EventLoop,
         interface: &Interface,
@@ -63,90 +64,79 @@ impl Responder {
             own: (address, PORT).into(),
             group,
         };
-        let (offer, changes) = watch::channel(Offer {
-            instance: String::new(),
-            conflicts: 0,
-            address,
-            services: Vec::new(),
-        });
-        let (shared, way) = (offer.clone(), link.clone());
+        let (offer, offers) = watch::channel(None);
+        let (goodbyes, goodbye) = watch::channel(None);
+        let task_link = link.clone();
         let running = event_loop.run(|| async move {
             if let Ok(socket) = UdpSocket::from_std(socket.into()) {
-                respond(&socket, &way, &shared, changes).await;
+                respond(&socket, &task_link, offers, &goodbyes).await;
             }
         });
         Ok(Responder {
             offer,
+            goodbye,
             link,
             _running: running,
         })
     }
 
-    /// Offers these from now on, and no others. One that keeps its name is changed, not withdrawn.
+    /// Offers these services from now on, and no others. A service that keeps its name is updated, not withdrawn.
     pub fn offer(&self, instance: String, services: Vec<Service>) {
-        self.offer.send_if_modified(|offer| {
-            let before = std::mem::replace(
-                offer,
-                Offer {
-                    instance,
-                    services,
-                    ..*offer
-                },
-            );
-            let has_changed = before != *offer;
-            if has_changed && let Some(goodbye) = Records::of(&before).goodbye(&Records::of(offer))
-            {
-                self.link.send(self.link.group, &goodbye);
-            }
-            has_changed
-        });
+        let offer = Some((instance, services));
+        if *self.offer.borrow() != offer {
+            self.offer.send_replace(offer);
+        }
     }
 }
 
 impl Drop for Responder {
     fn drop(&mut self) {
-        self.offer(String::new(), Vec::new());
+        self.offer.send_replace(None);
+        if let Some(goodbye) = &*self.goodbye.borrow() {
+            self.link.send(self.link.group, goodbye);
+        }
     }
 }
 
 async fn respond(
     socket: &UdpSocket,
     link: &Link,
-    offer: &watch::Sender<Offer>,
-    mut changes: watch::Receiver<Offer>,
+    mut offers: watch::Receiver<Offered>,
+    goodbyes: &watch::Sender<Option<Vec<u8>>>,
 ) {
-    let (mut records, mut buffer) = (Records::default(), [0; MAX_DATAGRAM]);
-    let (mut owed, mut announce_at, mut answer_at) = (0, Instant::now(), Instant::now());
-    let delay = Duration::from_millis(20 + random::seed().unwrap_or_default() % SPREAD_MS);
+    let (clock, mut buffer) = (Clock::new(), [0; MAX_DATAGRAM]);
+    let seed = random::seed().unwrap_or_default();
+    let mut responder = responder::Responder::new(link.own.ip(), seed);
     loop {
+        let wait = responder.poll_timeout().map(|at| at.since(clock.now()));
         tokio::select! {
             biased;
-            _ = changes.changed() => (records, owed) = (Records::of(&changes.borrow_and_update()), ANNOUNCEMENTS),
-            () = sleep_until(announce_at), if owed > 0 => {
-                link.send(link.group, &records.announcement());
-                (owed, announce_at) = (owed - 1, Instant::now() + PAUSE);
+            _ = offers.changed() => {
+                let Some((instance, services)) = offers.borrow_and_update().clone() else { return };
+                responder.handle_offer(instance, services, clock.now());
             }
             received = socket.recv_from(&mut buffer) => {
-                let Ok((length, from)) = received else { continue };
-                let now = Instant::now();
-                match records.hear(&buffer[..length], from.port() != PORT) {
-                    Some(Reaction::Announce) if owed == 0 => (owed, announce_at) = (1, announce_at.max(now + delay)),
-                    Some(Reaction::Answer(answer)) if now >= answer_at => {
-                        link.send(from, &answer);
-                        answer_at = now + PLAIN_PAUSE;
-                    }
-                    Some(Reaction::GiveWay) => offer.send_modify(|offer| offer.conflicts = offer.conflicts.wrapping_add(1)),
-                    _ => {}
+                if let Ok((length, from)) = received {
+                    responder.handle_datagram(&buffer[..length], from, clock.now());
                 }
+            }
+            () = sleep(wait.unwrap_or_default()), if wait.is_some() => {}
+        }
+        responder.handle_timeout(clock.now());
+        goodbyes.send_replace(responder.goodbye());
+        while let Some(output) = responder.poll_output() {
+            match output {
+                Output::Multicast(packet) => link.send(link.group, &packet),
+                Output::Unicast(to, packet) => link.send(to, &packet),
             }
         }
     }
 }
 
 impl Link {
-    /// By a socket that is closed at once: one that stayed on the port would take unicast away from the system's responder.
+    /// Sends through a socket that is closed at once. One that stayed on the port would take unicast away from the system's responder.
     fn send(&self, to: SocketAddr, packet: &[u8]) {
-        let _asked_again = setup::udp(self.own).and_then(|socket| {
+        let _lost_like_any_datagram = setup::udp(self.own).and_then(|socket| {
             bind_to_group(&socket, scoped(self.own, &self.interface))?;
             setup::send_on(&socket, self.own.ip(), &self.interface, HOP_LIMIT)?;
             socket.send_to(packet, &scoped(to, &self.interface).into())

@@ -14,6 +14,7 @@ const AVAHI: &str = "
     mkdir -p /run/avahi-daemon && mount -t tmpfs none /run/avahi-daemon || exit
     export DBUS_SYSTEM_BUS_ADDRESS=$(dbus-daemon --session --fork --print-address --address=unix:abstract=avahi)
     avahi-daemon --daemonize --no-drop-root --no-chroot --no-rlimits
+    avahi-publish --service --no-fail 'bar on hall' _http._tcp 80 &
     while sleep 2; do avahi-browse --resolve --parsable --terminate _lanradio._tcp | grep ^=; done &
     exec stdbuf -oL avahi-browse --all --resolve --parsable --no-db-lookup --no-fail";
 
@@ -87,6 +88,11 @@ fn avahi_finds_each_computer_once_and_the_station_until_its_end() {
         r"bar on kitchen \0402\041;_http._tcp",
         "10.77.0.2;7778",
     ]);
+    // A name that Avahi has published stays Avahi's.
+    sees(&["=;", "bar on hall;_http._tcp", "10.77.0.3;80"]);
+    let _hall = listener(&lan, 0, "hall", "--station bar");
+    sees(&["=;", r"bar on hall \0402\041;_http._tcp", "10.77.0.1;"]);
+    assert_eq!(count(&avahi, &["collision"]), 0);
     room.signal(Signal::SIGINT);
     room.wait_for_code(0);
     sees(&["-;", "bar on kitchen;_http._tcp"]);
