@@ -4,6 +4,7 @@ pub mod console;
 pub mod files;
 pub mod interfaces;
 pub mod keys;
+pub mod process;
 pub(crate) mod signal_mask;
 pub(crate) mod signals;
 pub mod sockets;

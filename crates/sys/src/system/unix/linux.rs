@@ -24,12 +24,19 @@ pub(crate) use netlink::Changes;
 
 /// `CLOCK_MONOTONIC` stands still while the machine sleeps.
 pub(super) const UPTIME: ClockId = ClockId::CLOCK_BOOTTIME;
+/// The command that installs a program on the systems that lanradio is packaged for, without the program's name.
+pub const INSTALL_COMMAND: &str = "sudo apt install";
 /// Connections that wait to be accepted.
 const BACKLOG: i32 = 128;
 
 /// poll(2), to the nanosecond.
 pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
     nix::poll::ppoll(fds, timeout.map(Into::into), None)
+}
+
+/// Has this process killed when the thread that started it ends.
+pub(super) fn die_with_parent() -> nix::Result<()> {
+    nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGKILL)
 }
 
 /// How much memory the machine has.

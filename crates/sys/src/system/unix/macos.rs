@@ -17,6 +17,14 @@ pub use crate::system::portable::*;
 /// This is `mach_continuous_time`, in nanoseconds: it goes on while the machine sleeps.
 pub(super) const UPTIME: ClockId = ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW);
 
+/// The command that installs a program, without the program's name.
+pub const INSTALL_COMMAND: &str = "brew install";
+
+/// Does nothing: macOS cannot bind a process to its parent.
+pub(super) fn die_with_parent() -> nix::Result<()> {
+    Ok(())
+}
+
 /// poll(2), in milliseconds: rounded up, as a wait that ends too early would spin.
 pub(super) fn poll(fds: &mut [PollFd<'_>], timeout: Option<Duration>) -> nix::Result<i32> {
     let timeout = timeout.map_or(PollTimeout::NONE, |time| {
