@@ -8,6 +8,7 @@
 
 use symphonia::core::audio::Channels;
 use symphonia::core::codecs::audio::AudioCodecParameters;
+use symphonia::core::codecs::audio::well_known::CODEC_ID_AAC;
 
 const OBJECT_MAIN: u32 = 1;
 const OBJECT_LC: u32 = 2;
@@ -48,6 +49,15 @@ pub(super) fn unsupported(params: &AudioCodecParameters) -> Option<String> {
     Some(name.to_owned())
 }
 
+/// True if a track may be HE-AAC although [`FirstFrames`] finds no SBR data, which padding can hide. Its core then has at most 24 kHz, and
+/// its configuration does not rule SBR out.
+pub(super) fn may_hide_sbr(params: &AudioCodecParameters) -> bool {
+    let config = params.extra_data.as_deref().and_then(Config::read);
+    params.codec == CODEC_ID_AAC
+        && params.sample_rate.is_some_and(|rate| rate <= 24_000)
+        && !config.is_some_and(|config| config.has_extension)
+}
+
 /// Leaves of a configuration what a decoder of AAC-LC needs. symphonia 0.6 refuses some that say more: that of files which depend
 /// on a core coder, as an audiobook shop's claim to, and those whose channels are named elsewhere.
 pub(super) fn simplify(params: &mut AudioCodecParameters) {
@@ -82,6 +92,8 @@ struct Config {
     channels: usize,
     sbr: bool,
     ps: bool,
+    /// True if an extension states whether there is SBR.
+    has_extension: bool,
 }
 
 impl Config {
@@ -105,6 +117,7 @@ impl Config {
             channels,
             sbr,
             ps,
+            has_extension: false,
         };
         if object == OBJECT_LC && !sbr {
             // Nothing announced openly: it may still follow.
@@ -122,6 +135,7 @@ impl Config {
         bits.take(1)?;
         if bits.take(11)? == 0x2B7 && bits.object()? == OBJECT_SBR {
             self.sbr = bits.take(1)? == 1;
+            self.has_extension = true;
             bits.rate()?;
             self.ps = self.sbr && bits.take(11)? == 0x548 && bits.take(1)? == 1;
         }

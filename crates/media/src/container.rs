@@ -7,7 +7,7 @@ use symphonia::core::formats::probe::Hint;
 use symphonia::core::formats::well_known::*;
 use symphonia::core::formats::{FormatOptions, FormatReader, Track, TrackType};
 use symphonia::core::io::{MediaSource, MediaSourceStream};
-use symphonia::core::meta::MetadataOptions;
+use symphonia::core::meta::{MetadataOptions, MetadataRevision};
 use symphonia::core::units::{Duration, TimeBase, Timestamp};
 
 use std::io::ErrorKind;
@@ -55,9 +55,11 @@ pub(super) struct Chosen {
     pub(super) begins: Option<TimeBase>,
     /// Whether a packet's duration says how many of its samples are meant to be heard.
     pub(super) cut_to_duration: bool,
+    /// True if it may be HE-AAC that plays without its treble, or if it replaces a default track that cannot be decoded.
+    pub(super) is_approximate: bool,
 }
 
-/// Recognises the format by its content; the extension only helps to guess.
+/// Recognises the format by its content; the extension only helps to guess. `tags` come before those of the media.
 ///
 /// # Errors
 /// `NotAudio`, `IndexAtEnd`, `IndexMissing`, `NeedsFile` or `Unreadable`.
@@ -65,6 +67,7 @@ pub(super) fn probe(
     media: Box<dyn MediaSource>,
     head: &[u8],
     extension: Option<&str>,
+    tags: Option<MetadataRevision>,
 ) -> Result<Box<dyn FormatReader>, SourceError> {
     let seekable = media.is_seekable();
     let mut hint = Hint::new();
@@ -72,7 +75,11 @@ pub(super) fn probe(
         hint.with_extension(extension);
     }
     let stream = MediaSourceStream::new(media, Default::default());
-    let (format, metadata) = (FormatOptions::default(), MetadataOptions::default());
+    let (mut format, metadata) = (FormatOptions::default(), MetadataOptions::default());
+    if let Some(tags) = tags {
+        let log = format.external_data.metadata.get_or_insert_default();
+        log.push(tags);
+    }
     super::readers::probe()
         .probe(&hint, stream, format, metadata)
         .map_err(|error| unrecognised(error, head, seekable))
@@ -160,6 +167,7 @@ pub(super) fn choose(format: &dyn FormatReader) -> Result<Chosen, SourceError> {
                     begins: (track.time_base)
                         .filter(|_| format.format_info().format == FORMAT_ID_MKV),
                     cut_to_duration: durations_are_samples(format, track, params),
+                    is_approximate: refused.is_some() || super::aac::may_hide_sbr(params),
                 });
             }
             Err(error) => refused = refused.or(Some(error)),
@@ -280,7 +288,7 @@ mod tests {
     #[test]
     fn unknown_format_and_missing_index_are_recognised_in_symphonias_errors() {
         let error_of =
-            |bytes: &[u8]| probe(Box::new(Cursor::new(bytes.to_vec())), bytes, None).err();
+            |bytes: &[u8]| probe(Box::new(Cursor::new(bytes.to_vec())), bytes, None, None).err();
         let error = error_of(&[b'x'; 4_096]);
         assert!(
             matches!(&error, Some(SourceError::NotAudio { what }) if what == "unknown format"),

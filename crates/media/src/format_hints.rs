@@ -1,16 +1,76 @@
-//! Names of unsupported file formats and codecs, for error messages.
+//! Recognition of the formats and codecs that this crate does not decode: their names for messages, and what another decoder needs.
 
-use std::io::Read;
+use std::io::{Cursor, Read};
 
 use symphonia::core::codecs::audio::AudioCodecId;
 use symphonia::core::codecs::audio::well_known::*;
 
+use super::atoms::{find, top};
 use super::source_error::SourceError;
 
 /// Bytes at the start of a pipe that `describe` wants to see: three packets of an MPEG transport stream.
-pub(super) const HEAD_BYTES: usize = 512;
+pub const HEAD_BYTES: usize = 512;
 /// The same of a file, where looking costs no time: to the codecs of a Matroska file.
 pub(super) const FILE_HEAD_BYTES: usize = 8192;
+
+/// What a file is, if its first bytes show that no decoder will find audio in it.
+pub fn describe_non_audio(head: &[u8]) -> Option<&'static str> {
+    let is_text = || is_text(head) && describe(head).is_none();
+    non_audio_by_magic(head).or_else(|| is_text().then_some("text"))
+}
+
+fn is_text(head: &[u8]) -> bool {
+    let head = &head[..head.len().min(HEAD_BYTES)];
+    let is_printable = |c: char| !c.is_control() || c.is_ascii_whitespace();
+    // The last character may be cut off.
+    head.utf8_chunks().next().is_some_and(|chunk| {
+        chunk.valid().len() >= head.len().saturating_sub(3).max(1)
+            && chunk.valid().chars().all(is_printable)
+    })
+}
+
+fn non_audio_by_magic(head: &[u8]) -> Option<&'static str> {
+    const MAGIC: &[(&[u8], &str)] = &[
+        (b"MThd", "MIDI, which holds notes but no audio"),
+        (b"#EXTM3U", "a playlist"),
+        (b"[playlist]", "a playlist"),
+        (&[0x89, b'P', b'N', b'G'], "a PNG picture"),
+        (&[0xFF, 0xD8, 0xFF], "a JPEG picture"),
+        (b"GIF8", "a GIF picture"),
+        (b"%PDF", "a PDF document"),
+        (b"PK\x03\x04", "a ZIP archive"),
+        (&[0x1F, 0x8B], "a gzip archive"),
+        (b"\x7FELF", "a program"),
+        (b"<!DOCTYPE", "a web page"),
+        (b"<html", "a web page"),
+    ];
+    name_by(MAGIC, head)
+}
+
+/// True if a stream that begins with these bytes can be decoded only from a file, because a decoder has to read its end first.
+pub fn needs_seeking(beginning: &[u8]) -> bool {
+    if begins_like_mp4(beginning) {
+        let boxes = top(&mut Cursor::new(beginning));
+        let index = find(&boxes, b"moov");
+        return index.is_none_or(|index| {
+            find(&boxes, b"mdat").is_some_and(|samples| samples.from < index.from)
+        });
+    }
+    let magics: [&[u8]; 4] = [b"caff", b"MAC ", b"MPCK", b"MP+"];
+    magics.iter().any(|magic| beginning.starts_with(magic))
+}
+
+/// The offset of the first of several consecutive ADTS frames. A radio stream may begin in the middle of a frame.
+pub fn first_adts_frame(bytes: &[u8]) -> Option<usize> {
+    let next = |at: usize| match *bytes.get(at..)? {
+        [0xFF, mark, _, a, b, c, ..] if mark & 0xF6 == 0xF0 => {
+            let length = usize::from(a & 3) << 11 | usize::from(b) << 3 | usize::from(c >> 5);
+            (length > 7).then_some(at + length)
+        }
+        _ => None,
+    };
+    (0..bytes.len()).find(|&at| (0..4).try_fold(at, |at, _| next(at)).is_some())
+}
 
 /// Reads the first bytes of a file or pipe, at most `limit`, and looks at them.
 ///
@@ -53,7 +113,9 @@ fn describe(head: &[u8]) -> Option<&'static str> {
         (b"FRM8", "DSD"),
         (b".RMF", "RealAudio"),
         (b"#!AMR", "AMR"),
-        (b"MThd", "MIDI, which holds notes but no audio"),
+        (&[0x56, 0xE0], "AAC in LATM"),
+        (&[0x56, 0xE1], "AAC in LATM"),
+        (b"NSV", "Nullsoft video"),
         (b"FLV\x01", "Flash video"),
         (b".snd", "Sun AU"),
         (b"Creative Voice File", "Creative Voice"),
@@ -61,29 +123,24 @@ fn describe(head: &[u8]) -> Option<&'static str> {
         (b"tBaK", "TAK"),
         (b"OFR ", "OptimFROG"),
         (&[0x00, 0x00, 0x01, 0xBA], "an MPEG program stream"),
-        (b"#EXTM3U", "a playlist"),
-        (b"[playlist]", "a playlist"),
-        (&[0x89, b'P', b'N', b'G'], "a PNG picture"),
-        (&[0xFF, 0xD8, 0xFF], "a JPEG picture"),
-        (b"GIF8", "a GIF picture"),
-        (b"%PDF", "a PDF document"),
-        (b"PK\x03\x04", "a ZIP archive"),
-        (&[0x1F, 0x8B], "a gzip archive"),
-        (b"\x7FELF", "a program"),
-        (b"<!DOCTYPE", "a web page"),
-        (b"<html", "a web page"),
     ];
-    let magic = MAGIC.iter().find(|(magic, _)| head.starts_with(magic));
-    magic
-        .map(|&(_, name)| name)
+    name_by(MAGIC, head)
+        .or_else(|| non_audio_by_magic(head))
         .or_else(|| describe_container(head))
+}
+
+fn name_by(magics: &[(&[u8], &'static str)], head: &[u8]) -> Option<&'static str> {
+    let found = magics.iter().find(|(magic, _)| head.starts_with(magic));
+    found.map(|&(_, name)| name)
 }
 
 /// The same for containers, some of whose contents can be played.
 fn describe_container(head: &[u8]) -> Option<&'static str> {
     let at = |at: usize, word: &[u8]| head.get(at..).is_some_and(|rest| rest.starts_with(word));
     if at(0, b"RIFF") && at(8, b"WAVEfmt ") {
-        return wave_codec(u16::from_le_bytes([*head.get(20)?, *head.get(21)?]));
+        let tag = u16::from_le_bytes([*head.get(20)?, *head.get(21)?]);
+        let is_stereo_16_bit = at(22, &[2, 0]) && at(34, &[16, 0]);
+        return wave_codec(tag).or_else(|| describe_bitstream(head).filter(|_| is_stereo_16_bit));
     }
     if at(0, b"RIFF") && at(8, b"AVI ") {
         return Some("an AVI video");
@@ -94,6 +151,19 @@ fn describe_container(head: &[u8]) -> Option<&'static str> {
     let in_step =
         |first: usize, step: usize| (0..3).all(|n| head.get(first + n * step) == Some(&0x47));
     (in_step(0, 188) || in_step(4, 192)).then_some("an MPEG transport stream")
+}
+
+/// Finds surround sound that is stored as if it were 16-bit PCM, as on a DTS CD or in a recording of S/PDIF. As PCM it is loud noise.
+fn describe_bitstream(head: &[u8]) -> Option<&'static str> {
+    head.windows(6).step_by(2).find_map(|words| match words {
+        [0xFF, 0x1F, 0x00, 0xE8, 0xF0..=0xFF, 0x07] | [0xFE, 0x7F, 0x01, 0x80, _, 0xFC] => {
+            Some("DTS")
+        }
+        // The preamble of IEC 61937, and the type of its burst.
+        [0x72, 0xF8, 0x1F, 0x4E, 0x0B..=0x0D, _] => Some("DTS"),
+        [0x72, 0xF8, 0x1F, 0x4E, 0x01 | 0x15, _] => Some("Dolby AC-3"),
+        _ => None,
+    })
 }
 
 /// What is in a WAV by its format tag (mmreg.h), unless it can be played.

@@ -36,7 +36,8 @@ mod container;
 mod covers;
 mod decoder;
 mod edits;
-mod format_hints;
+#[doc(hidden)]
+pub mod format_hints;
 mod guard;
 mod matroska;
 mod passed_over;

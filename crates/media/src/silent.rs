@@ -1,7 +1,7 @@
 //! Diagnosis of a file in which the reader finds no audio track although it has one.
 //!
-//! The codec may be identified only by a number, or an MP4 may be protected by DRM, in which case its sample entry is called `drms` or
-//! `enca` (ISO/IEC 14496-12, 8.12).
+//! The codec may be identified only by a number, or an MP4 may be protected by DRM, in which case its sample entry is called `drms`,
+//! `enca` (ISO/IEC 14496-12, 8.12) or, in Audible's books, `aavd`.
 
 use std::fs::File;
 use std::io::{Read, Seek};
@@ -13,25 +13,28 @@ use super::source_error::SourceError;
 
 /// What is wrong with a file without a track that can be played; `head` is its beginning.
 pub(super) fn why_silent(path: &Path, head: &[u8]) -> SourceError {
-    let is_locked = File::open(path).is_ok_and(|mut file| is_protected(&mut file));
-    match describe_windows_codec(head) {
-        _ if is_locked => SourceError::Protected,
+    let names = File::open(path).map_or(Vec::new(), |mut file| entry_names(&mut file));
+    let is_locked = |name: &[u8; 4]| matches!(name, b"drms" | b"enca" | b"aavd");
+    let codec = names.iter().find_map(|name| match name {
+        b"samr" | b"sawb" => Some("AMR"),
+        b"sqcp" | b"Qclp" => Some("QCELP"),
+        _ => None,
+    });
+    match codec.or_else(|| describe_windows_codec(head)) {
+        _ if names.iter().any(is_locked) => SourceError::Protected,
         Some(codec) => SourceError::Codec(codec.to_owned()),
         None => SourceError::NoAudioTrack,
     }
 }
 
-/// Whether the sound of a track is encrypted.
-fn is_protected(file: &mut (impl Read + Seek)) -> bool {
+/// The names of the sample entries of an MP4, one for each track.
+fn entry_names(file: &mut (impl Read + Seek)) -> Vec<[u8; 4]> {
     let Some(film) = find(&top(file), b"moov") else {
-        return false;
+        return Vec::new();
     };
     let tracks = atoms(file, film);
-    let mut tracks = tracks.iter().filter(|atom| &atom.name == b"trak");
-    tracks.any(|track| {
-        let name = entry_name(file, *track);
-        matches!(name.as_ref(), Some(b"drms" | b"enca"))
-    })
+    let tracks = tracks.into_iter().filter(|atom| &atom.name == b"trak");
+    tracks.filter_map(|track| entry_name(file, track)).collect()
 }
 
 /// What the first entry of a track's sample descriptions is called.

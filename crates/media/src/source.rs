@@ -4,7 +4,9 @@
 //! starts like audio (random bytes with an MP3 sync word) is rejected at once instead of in the middle of the queue. After that, everything
 //! that can be decoded is delivered, and an error is returned once, after the last good sample.
 
+mod external;
 mod opening;
+mod part;
 mod survey;
 
 use std::collections::VecDeque;
@@ -16,6 +18,7 @@ use symphonia::core::audio::AudioSpec;
 use symphonia::core::errors::Error as SymphoniaError;
 use symphonia::core::formats::FormatReader;
 use symphonia::core::io::{MediaSource, ReadOnlySource};
+use symphonia::core::meta::MetadataRevision;
 use symphonia::core::packet::Packet;
 use symphonia::core::units::Duration;
 
@@ -30,6 +33,8 @@ use super::resample::{Resampler, interleave, samples_at_48k};
 pub use super::source_error::SourceError;
 use super::tags::AllTags;
 pub use super::tags::Tags;
+pub use external::Description;
+use external::External;
 
 /// Packets in a row that cannot be decoded before a source counts as broken; single ones are skipped.
 pub const MAX_BAD_PACKETS: u32 = 50;
@@ -62,6 +67,7 @@ pub struct Source {
     /// Packets in a row that could not be decoded.
     bad_packets: u32,
     leveller: Option<Box<Leveller>>,
+    external: External,
     state: State,
 }
 
@@ -172,7 +178,8 @@ impl Source {
     /// there is something, so that a slow pipe is heard while it flows.
     ///
     /// # Errors
-    /// `Broken` or `Truncated`, once, after everything before was delivered; then the source is at its end.
+    /// `Broken`, `Truncated` or, if an external decoder fails, `Unreadable`. The error comes once, after everything before it was
+    /// delivered, and then the source is at its end.
     pub fn read(&mut self, out: &mut Vec<f32>) -> Result<usize, SourceError> {
         let start = out.len();
         while out.len() == start {
@@ -205,8 +212,8 @@ impl Source {
     /// Goes on, before its first sample is read, where `before` has ended, as if both were one file. Says how many pairs of
     /// `before` are still to come; where the rates differ, they are appended to `out` instead.
     pub fn follow(&mut self, mut before: Source, out: &mut Vec<f32>) -> u64 {
-        if let (Some(leveller), Some(before)) = (&mut self.leveller, &before.leveller) {
-            leveller.gain = before.gain; // a step would click
+        if let (Some(leveller), Some(before)) = (&mut self.leveller, before.leveller.take()) {
+            leveller.follow(*before);
         }
         if self.playing.rate() != before.playing.rate() {
             before.read_tail(out);
@@ -221,8 +228,18 @@ impl Source {
         head: &[u8],
         extension: Option<&str>,
     ) -> Result<Source, SourceError> {
+        Source::with_tags(media, head, extension, None)
+    }
+
+    /// Opens `media`, with `tags` from elsewhere in addition to its own.
+    fn with_tags(
+        media: Box<dyn MediaSource>,
+        head: &[u8],
+        extension: Option<&str>,
+        tags: Option<MetadataRevision>,
+    ) -> Result<Source, SourceError> {
         let recognised = guarded(|| {
-            let mut format = probe(media, head, extension)?;
+            let mut format = probe(media, head, extension, tags)?;
             let chosen = choose(format.as_ref())?;
             let film = super::matroska::title(head);
             let (tags, edit) = super::tags::read(format.as_mut(), chosen.track_id, film);
@@ -249,6 +266,7 @@ impl Source {
             skipped_seconds: 0.0,
             bad_packets: 0,
             leveller: None,
+            external: External::default(),
             state: State::Ended,
         };
         let primed = guarded(|| source.prime());
@@ -281,7 +299,7 @@ impl Source {
             Err(error) => {
                 self.end(out);
                 State::Failed(match error {
-                    broken @ SourceError::Broken { .. } => broken,
+                    SourceError::Broken { .. } | SourceError::Unreadable(_) => error,
                     other => self.broken(other.to_string()),
                 })
             }
@@ -290,6 +308,9 @@ impl Source {
 
     /// Decodes packets until one gives samples.
     fn step(&mut self) -> Result<Step, SourceError> {
+        if self.window.keep == 0 {
+            return Ok(Step::End);
+        }
         loop {
             let ahead = self.ahead.pop_front();
             let next = ahead.unwrap_or_else(|| guarded(|| self.format.next_packet()));
@@ -299,8 +320,17 @@ impl Source {
                 Err(SymphoniaError::IoError(error)) if error.kind() == ErrorKind::UnexpectedEof => {
                     return Ok(Step::End);
                 }
+                Err(SymphoniaError::IoError(error))
+                    if self.external.is_decoding && error.kind() != ErrorKind::InvalidData =>
+                {
+                    return Err(SourceError::Unreadable(error));
+                }
                 Err(SymphoniaError::ResetRequired) => {
-                    self.choose_again()?;
+                    let chosen = self.choose_again();
+                    if (chosen.is_err() || self.is_approximate()) && self.hand_over() {
+                        return Ok(Step::Decoded);
+                    }
+                    chosen?;
                     continue;
                 }
                 // What a copy or a recorder left behind the sound.
@@ -362,9 +392,7 @@ impl Source {
         self.chosen.length.exact = false;
         self.format.metadata().skip_to_latest();
         let (tags, _) = super::tags::read(self.format.as_mut(), self.chosen.track_id, None);
-        if tags.names.title.is_some() {
-            self.tags.names = tags.names;
-        }
+        self.tags.names = tags.names;
         Ok(())
     }
 
