@@ -47,11 +47,15 @@ Architecture: $1
 Maintainer: $maintainer
 Installed-Size: $(du -sk "$root/usr" | cut -f 1)
 Depends: libc6 (>= $glibc), libgcc-s1, $alsa
+Recommends: ffmpeg
 Section: sound
 Priority: optional
 Description: multi-room audio on the local network, with no server
  Plays music in every room, in sync. If the sending computer drops out,
  another one takes over without a gap.
+ .
+ With ffmpeg installed, it also plays HE-AAC and HLS radio, WMA, AMR and
+ other formats that it does not decode itself.
 END
     SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH dpkg-deb --root-owner-group -Zxz --build "$root" "$dist/lanradio_${version}_$1.deb" >/dev/null
     sed -i 's|/usr/bin/|/usr/local/bin/|' "$root"/usr/lib/systemd/*/*.service

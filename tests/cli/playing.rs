@@ -140,15 +140,16 @@ fn standard_input_without_music_exits_1() {
 }
 
 #[test]
-fn pipe_with_the_index_of_an_m4a_at_its_end_exits_1_and_says_so() {
+fn pipe_with_the_index_of_an_m4a_at_its_end_plays_without_ffmpeg() {
     let studio = Studio::new();
     // (ffmpeg writes the index at the end unless asked for `-movflags faststart`)
     studio.tagged("a.m4a", 500, "Song", "Singer");
-    let mut command = studio.command(["send", "-"]);
-    command.stdin(Stdio::piped());
+    let mut command = studio.command(["send", "-", "--events", "-"]);
+    command.stdin(Stdio::piped()).env("PATH", &studio.dir);
     let mut sender = Process::spawn(command);
     sender.feed(fs::read(studio.path("a.m4a")).unwrap());
-    sender.finish().exits(1).says(&["stdin", "index", "end"]);
+    let events = sender.finish().exits(0).events();
+    assert_eq!(named(&events, "track")[0]["title"], "Song");
 }
 
 /// symphonia 0.6.1 reads the INFO chunk of a WAV file and then forgets it, so it is read by ourselves.

@@ -1,14 +1,21 @@
-//! Unsupported formats are refused by name, so that nobody takes a good file for a damaged one.
+//! Formats that our own decoders refuse. They are named, so that nobody takes a good file for a damaged one, and ffmpeg plays them.
+//!
+//! `recorded/he-aac.aac` is noise and a sine, encoded by fdkaac at 48 kbit/s. ffmpeg has no encoder for HE-AAC.
 
-use std::fs;
+use std::fs::{self, File};
+use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use lanradio::media::source::Source;
+use lanradio::media::source_error::SourceError;
+use lanradio::sources::ffmpeg::{OpenError, Trust, open_file, open_stream};
 use testkit::Studio;
+use testkit::measure::{likeness, tone};
 
-use crate::decoded::each;
+use crate::decoded::{drained, each};
 use crate::ffmpeg;
-use crate::music::{FIVE_ONE, Layout, MONO, STEREO};
+use crate::measure::sides;
+use crate::music::{self, FIVE_ONE, Layout, MONO, STEREO};
 
 /// A file's name, how ffmpeg makes it, and what the error must call it.
 type Refused = (&'static str, Layout, &'static str, &'static str);
@@ -71,11 +78,18 @@ const REFUSED: &[Refused] = &[
     ("film.flv", STEREO, "-c:a libmp3lame -ar 44100", "Flash"),
     ("film.ts", STEREO, "-c:a mp2", "MPEG transport stream"),
     ("film.mpg", STEREO, "-c:a mp2", "MPEG program stream"),
+    (
+        "dts-cd.wav",
+        FIVE_ONE,
+        "-c:a dca -strict -2 -f spdif",
+        "DTS",
+    ),
+    ("spdif.wav", FIVE_ONE, "-c:a ac3 -f spdif", "AC-3"),
     ("qcelp.voc", STEREO, "-c:a pcm_u8", "Creative Voice"),
 ];
 
 #[test]
-fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
+fn what_our_decoders_refuse_is_named_and_ffmpeg_plays_it() {
     let folder = Studio::new();
     let wrong = each(REFUSED, |(name, layout, options, called)| {
         let path = folder.path(name);
@@ -83,14 +97,154 @@ fn what_cannot_be_decoded_is_named_and_not_called_damaged() {
         if let Err(why) = ffmpeg::encode(&path, 48_000, *layout, 0.5, &options) {
             return Some(format!("{name}: cannot be made: {why}"));
         }
-        complaint(
-            Source::open(&path).err().map(|error| error.to_string()),
-            called,
-        )
-        .map(|why| format!("{name}: {why}"))
+        if options.contains(&"spdif") {
+            let bursts = testkit::sound::raw_samples(&fs::read(&path).unwrap());
+            fs::write(&path, testkit::sound::wav(48_000, &bursts, &[])).unwrap();
+        }
+        let refusal = Source::open(&path).err().map(|error| error.to_string());
+        complaint(refusal, called)
+            .or_else(|| plays_half_a_second(&path).err())
+            .map(|why| format!("{name}: {why}"))
     });
     let wrong: Vec<_> = wrong.into_iter().flatten().collect();
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+/// All samples of a source that opens and ends without an error.
+fn played(opened: Result<Source, OpenError>) -> Result<Vec<f32>, String> {
+    let (samples, failure) = drained(opened.map_err(|error| error.to_string())?);
+    failure.map_or(Ok(samples), |failure| Err(failure.to_string()))
+}
+
+fn piped(bytes: Vec<u8>) -> Result<Source, OpenError> {
+    open_stream(Box::new(Cursor::new(bytes)), "stdin")
+}
+
+/// Checks that a file of half a second plays as music, and not as silence or as the noise of undecoded data.
+fn plays_half_a_second(path: &Path) -> Result<(), String> {
+    let [left, _] = sides(&played(open_file(path, Trust::Uploaded))?);
+    let power: f32 = left.iter().map(|sample| sample * sample).sum();
+    let correlation = left.windows(2).map(|pair| pair[0] * pair[1]).sum::<f32>() / power;
+    match (20_000..30_000).contains(&left.len()) && power > 1.0 && correlation > 0.8 {
+        true => Ok(()),
+        false => Err(format!(
+            "{} samples, power {power}, correlation {correlation}",
+            left.len()
+        )),
+    }
+}
+
+#[test]
+fn ffmpeg_keeps_sound_tags_length_and_artwork() {
+    let folder = Studio::new();
+    let (path, cover) = (folder.path("-x: y.m4a"), folder.path("cover.png"));
+    let cover = cover.to_str().unwrap();
+    ffmpeg::try_run(&["-f", "lavfi", "-i", "color=s=16x16", "-vframes", "1", cover]).unwrap();
+    let options = "-c:a ac3 -c:v copy -disposition:v attached_pic -f mp4 -metadata title=Grüße:\nx \
+                   -metadata artist=Bär -metadata album=Höhle";
+    let options: Vec<_> = ["-i", cover]
+        .into_iter()
+        .chain(options.split(' '))
+        .collect();
+    ffmpeg::encode(&path, 48_000, STEREO, 2.0, &options).unwrap();
+    let source = open_file(&path, Trust::Named).unwrap();
+    let tags = source.all_tags();
+    let texts = [&tags.names.title, &tags.names.artist, &tags.album].map(Option::as_deref);
+    assert_eq!(texts, [Some("Grüße:"), Some("Bär"), Some("Höhle")]);
+    assert!(source.known_samples().unwrap().abs_diff(96_000) < 2_000);
+    assert_eq!(source.artwork().unwrap().as_ref(), fs::read(cover).unwrap());
+
+    let samples = played(Ok(source)).unwrap();
+    let original = music::piece(48_000, 2, 2.0);
+    for (heard, original) in sides(&samples).iter().zip(&original) {
+        let snr_db = likeness(original, heard, 300, false).snr_db;
+        assert!(snr_db > 15.0, "{snr_db} dB");
+    }
+    // Its index is at the end, so this goes through a temporary file.
+    assert!(played(piped(fs::read(&path).unwrap())).unwrap() == samples);
+}
+
+#[test]
+fn gain_tags_and_the_survey_work_through_ffmpeg() {
+    let folder = Studio::new();
+    let level_db = |name: &str, tag: &str| {
+        let path = folder.path(name);
+        let options = ["-af", "volume=-20dB", "-metadata", tag];
+        ffmpeg::encode(&path, 48_000, STEREO, 3.0, &options).unwrap();
+        let mut source = open_file(&path, Trust::Named).unwrap();
+        source.even_out(|| open_file(&path, Trust::Named).ok());
+        let samples = played(Ok(source)).unwrap();
+        10.0 * samples.iter().map(|x| x * x).sum::<f32>().log10()
+    };
+    for tag in ["title=Measured", "REPLAYGAIN_TRACK_GAIN=-3 dB"] {
+        let (ours, theirs) = (level_db("a.flac", tag), level_db("a.wv", tag));
+        assert!((ours - theirs).abs() < 1.0, "{tag}: {ours}, {theirs}");
+    }
+}
+
+#[test]
+fn truncated_file_is_reported_although_ffmpeg_succeeds() {
+    let folder = Studio::new();
+    for name in ["song.wv", "song.wma"] {
+        let path = folder.path(name);
+        ffmpeg::encode(&path, 44_100, STEREO, 6.0, &[]).unwrap();
+        assert_eq!(played(open_file(&path, Trust::Named)).err(), None);
+        let file = File::options().write(true).open(&path).unwrap();
+        file.set_len(file.metadata().unwrap().len() / 2).unwrap();
+        let (samples, failure) = drained(open_file(&path, Trust::Named).unwrap());
+        assert!(samples.len() > 2 * 2 * 48_000, "{name}");
+        assert!(
+            matches!(
+                failure,
+                Some(SourceError::Truncated { .. } | SourceError::Broken { .. })
+            ),
+            "{name}: {failure:?}"
+        );
+    }
+}
+
+#[test]
+fn he_aac_has_its_treble_also_behind_padding_and_after_a_plain_intro() {
+    let folder = Studio::new();
+    let he_aac = include_bytes!("recorded/he-aac.aac").repeat(3);
+    let path = folder.path("radio.aac");
+    let silence = ["-af", "volume=0", "-c:a", "aac"];
+    ffmpeg::encode(&path, 44_100, STEREO, 1.0, &silence).unwrap();
+    let intro = fs::read(&path).unwrap();
+    let streams = [
+        ("joined within a frame", he_aac[100..].to_vec()),
+        ("padded", with_fill(&he_aac, PADDING)),
+        ("after an intro", [intro, he_aac].concat()),
+    ];
+    let last_second = |opened| {
+        let [left, _] = sides(&played(opened).unwrap());
+        left[left.len() - 48_000..].to_vec()
+    };
+    // The core of the stream ends at 11 kHz.
+    let treble = |sound: &[f32]| -> f64 {
+        let pitches = (12_000..14_000).step_by(100);
+        pitches.map(|hz| tone(sound, f64::from(hz)).0).sum()
+    };
+    fs::write(&path, &streams[1].1).unwrap();
+    let muffled = treble(&last_second(Ok(Source::open(&path).unwrap())));
+    for (name, stream) in streams {
+        fs::write(&path, &stream).unwrap();
+        for opened in [open_file(&path, Trust::Named), piped(stream)] {
+            let treble = treble(&last_second(opened));
+            assert!(treble > 10.0 * muffled, "{name}: {treble}, {muffled}");
+        }
+    }
+}
+
+#[test]
+fn default_track_plays_although_our_decoders_know_only_another() {
+    let folder = Studio::new();
+    let path = folder.path("film.mkv");
+    let options =
+        "-f lavfi -t 0.5 -i anullsrc -map 0 -map 1 -c:a:0 ac3 -c:a:1 flac -disposition:a:0 default";
+    let options: Vec<_> = options.split(' ').collect();
+    ffmpeg::encode(&path, 48_000, STEREO, 0.5, &options).unwrap();
+    assert_eq!(plays_half_a_second(&path), Ok(()));
 }
 
 /// What is wrong with an error's text.
@@ -116,7 +270,7 @@ fn what_a_shop_has_locked_is_not_called_silent() {
         let named = bytes.windows(4).rposition(|word| word == b"mp4a").unwrap();
         bytes[named..named + 4].copy_from_slice(entry);
         fs::write(&path, bytes).unwrap();
-        let text = Source::open(&path).err().unwrap().to_string();
+        let text = open_file(&path, Trust::Named).err().unwrap().to_string();
         assert!(text.contains("copy-protected"), "{text}");
     }
 }
@@ -156,8 +310,9 @@ fn film_without_sound_and_picture_have_no_audio_track() {
         let path = folder.path(name);
         let path = path.to_str().unwrap();
         ffmpeg::try_run(&[&picture[..], &["-c:v", "mpeg4", path]].concat()).unwrap();
-        let error = Source::open(path.as_ref()).err().unwrap().to_string();
-        assert!(error.contains("no audio track"), "{name}: {error}");
+        let error = open_file(path.as_ref(), Trust::Named).err().unwrap();
+        let is_named = matches!(error, OpenError::Source(SourceError::NoAudioTrack));
+        assert!(is_named, "{name}: {error}");
     }
 }
 
@@ -217,7 +372,7 @@ fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
                 wrong.push(format!("{}: {said:?}", path.display()));
             }
         }
-        for path in containers(&folder, &format!("{name}-he"), &sketched(&plain)) {
+        for path in containers(&folder, &format!("{name}-he"), &with_fill(&plain, SBR)) {
             let said = said_of(&path).map(|text| complaint(text, "HE-AAC"));
             if said.iter().any(Option::is_some) {
                 wrong.push(format!("{}: {said:?}", path.display()));
@@ -229,20 +384,24 @@ fn he_aac_is_named_where_nothing_announces_it_and_plain_aac_plays() {
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
-/// An ADTS stream with a sketch at the end of each of its frames.
-fn sketched(plain: &[u8]) -> Vec<u8> {
-    let (mut rest, mut sketched) = (plain, Vec::new());
+/// The first byte of a fill element, which gives its type.
+const SBR: usize = 0xD0;
+const PADDING: usize = 0x00;
+
+/// An ADTS stream with a fill element of this type at the end of each frame.
+fn with_fill(stream: &[u8], kind: usize) -> Vec<u8> {
+    let (mut rest, mut filled) = (stream, Vec::new());
     while rest.len() > 7 {
         let length =
             usize::from(rest[3] & 3) << 11 | usize::from(rest[4]) << 3 | usize::from(rest[5] >> 5);
-        sketched.extend(with_sketch(&rest[..length]));
+        filled.extend(frame_with_fill(&rest[..length], kind));
         rest = &rest[length..];
     }
-    sketched
+    filled
 }
 
 /// An ADTS frame with a fill element of 20 bytes before its end mark.
-fn with_sketch(frame: &[u8]) -> Vec<u8> {
+fn frame_with_fill(frame: &[u8], kind: usize) -> Vec<u8> {
     let bit = |byte: &u8, at: usize| byte >> (7 - at) & 1 == 1;
     let bits = frame[7..]
         .iter()
@@ -254,7 +413,7 @@ fn with_sketch(frame: &[u8]) -> Vec<u8> {
     };
     put(0b110_1111, 7);
     put(20 - 14, 8);
-    put(0xD0, 8);
+    put(kind, 8);
     (1..20).for_each(|n| put(7 * n, 8));
     put(0b111, 3);
     let mut out = frame[..7].to_vec();

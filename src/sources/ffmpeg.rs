@@ -1,0 +1,241 @@
+//! Opening of files and streams, with an installed ffmpeg for whatever our own decoders refuse.
+//!
+//! Our decoders come first, because they need no process and join tracks to the sample. ffmpeg runs as a child (`child`) that may read only
+//! the input it is given (`command`). It writes WAV to a pipe, and reports tags and length in its log (`log`). A stream cannot be read
+//! twice, so the bytes that our decoders have tried are kept for ffmpeg (`replay`).
+
+mod child;
+mod command;
+mod error;
+mod log;
+mod replay;
+
+use std::fs::File;
+use std::io::{self, Cursor, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use crate::sources::upload::spool::Spool;
+use child::Ffmpeg;
+pub use command::Trust;
+use command::{Container, Invocation};
+pub use error::{Failure, OpenError};
+use lanradio_media::format_hints::{self, HEAD_BYTES};
+use lanradio_media::picture::Picture;
+use lanradio_media::source::{Source, SourceError};
+use lanradio_wire::cover::MAX_COVER_BYTES;
+use log::Header;
+use replay::{Input, Replay};
+
+/// The longest stream that is stored in order to seek in it: 37 hours at 128 kbit/s.
+const MAX_SPOOLED_BYTES: u64 = 2 << 30;
+
+/// Opens a file.
+///
+/// # Errors
+/// If neither our decoders nor ffmpeg can decode it, or if it needs ffmpeg and that is not installed.
+pub fn open_file(path: &Path, trust: Trust) -> Result<Source, OpenError> {
+    let file = Stored {
+        path: path.to_owned(),
+        trust,
+        _spool: None,
+    };
+    file.open()
+}
+
+/// Opens a stream, and waits for its first sound. `name` may end in an extension that helps to guess the format.
+///
+/// A stream in a format that requires seeking is first copied to a temporary file. If ffmpeg decodes, `reader` moves to another thread.
+///
+/// # Errors
+/// As [`open_file`]. An error of `reader` is passed on in [`SourceError::Unreadable`].
+pub fn open_stream(reader: Input, name: &str) -> Result<Source, OpenError> {
+    let (replay, tap) = Replay::new(reader);
+    let refusal = match Source::from_reader(Box::new(tap), name) {
+        Ok(source) => return accept_stream(source, replay),
+        Err(refusal) => refusal,
+    };
+    let (beginning, rest) = replay.take().map_err(SourceError::Unreadable)?;
+    if format_hints::needs_seeking(&beginning) {
+        return Stored::spool(Cursor::new(beginning).chain(rest))?.open();
+    }
+    let Some(what) = error::format_of(&refusal, &beginning)? else {
+        return Err(refusal.into());
+    };
+    // ffmpeg would need up to ten seconds of bare AAC to recognise it.
+    let is_refused_codec = matches!(refusal, SourceError::Codec(_));
+    let container = match is_refused_codec && format_hints::first_adts_frame(&beginning).is_some() {
+        true => Container::Adts,
+        false => Container::Any,
+    };
+    Ffmpeg::start(command::stream(container))
+        .and_then(|ffmpeg| decode_stream(ffmpeg, container, beginning, rest))
+        .map_err(|failure| OpenError::new(refusal, what, failure))
+}
+
+/// Opens an HLS stream, which ffmpeg fetches by HTTP or HTTPS. `proxy` is the `http://` address of a proxy.
+///
+/// # Errors
+/// If ffmpeg is not installed, or cannot fetch or decode the stream. No message contains the address.
+pub fn open_hls(address: &str, proxy: Option<&str>) -> Result<Source, OpenError> {
+    let open = |is_secret| {
+        let (invocation, playlist) = command::hls(address, is_secret, proxy, hls_options()?);
+        let mut ffmpeg = Ffmpeg::start(invocation)?;
+        ffmpeg.feed(Box::new(Cursor::new(playlist)))?;
+        let mut header = ffmpeg.wait_for_sound()?;
+        // They describe the first segment, and ffmpeg reports no changes.
+        header.description.tags.clear();
+        source_of(ffmpeg, header)
+    };
+    let authority = address.split(['/', '?']).nth(2).unwrap_or_default();
+    let (has_password, has_token) = (authority.contains('@'), address.contains('?'));
+    match open(has_password || has_token) {
+        // Some servers exchange a token for a cookie, which ffmpeg keeps only from the address in its arguments.
+        Err(Failure::Reported(_)) if has_token && !has_password => open(false),
+        opened => opened,
+    }
+    .map_err(|failure| OpenError::of_format("HLS".into(), failure))
+}
+
+/// The help text of ffmpeg's HLS reader. Its options differ between versions, and an unknown one is an error.
+fn hls_options() -> Result<&'static str, Failure> {
+    static HELP: OnceLock<String> = OnceLock::new();
+    if let Some(help) = HELP.get() {
+        return Ok(help);
+    }
+    let help = Ffmpeg::start(command::hls_help())?.output(64 << 10)?;
+    Ok(HELP.get_or_init(|| String::from_utf8_lossy(&help).into_owned()))
+}
+
+/// Plays a stream that our decoders have opened, unless ffmpeg is installed and may do better.
+fn accept_stream(mut source: Source, replay: Replay) -> Result<Source, OpenError> {
+    let container = match source.is_bare_aac() {
+        true => Container::Adts,
+        false => Container::Any,
+    };
+    if source.is_approximate()
+        && let Ok(ffmpeg) = Ffmpeg::start(command::stream(container))
+    {
+        let (beginning, rest) = replay.take().map_err(SourceError::Unreadable)?;
+        return decode_stream(ffmpeg, container, beginning, rest)
+            .map_err(|failure| OpenError::of_format("its audio track".into(), failure));
+    }
+    replay.stop_recording(source.is_bare_aac());
+    if source.is_bare_aac() {
+        source.set_successor(move |_| {
+            let ffmpeg = Ffmpeg::start(command::stream(container)).ok()?;
+            let (_, rest) = replay.take().ok()?;
+            decode_stream(ffmpeg, container, Vec::new(), rest).ok()
+        });
+    }
+    Ok(source)
+}
+
+fn decode_stream(
+    mut ffmpeg: Ffmpeg,
+    container: Container,
+    mut beginning: Vec<u8>,
+    rest: Input,
+) -> Result<Source, Failure> {
+    if container == Container::Adts && !beginning.starts_with(b"ID3") {
+        beginning.drain(..format_hints::first_adts_frame(&beginning).unwrap_or(0));
+    }
+    ffmpeg.feed(Box::new(Cursor::new(beginning).chain(rest)))?;
+    let header = ffmpeg.wait_for_sound()?;
+    source_of(ffmpeg, header)
+}
+
+fn source_of(ffmpeg: Ffmpeg, header: Header) -> Result<Source, Failure> {
+    Source::from_decoder(Box::new(ffmpeg), header.description).map_err(|_| Failure::BadOutput)
+}
+
+/// A file that can be opened more than once.
+#[derive(Clone)]
+struct Stored {
+    path: PathBuf,
+    trust: Trust,
+    /// Keeps a temporary file in existence.
+    _spool: Option<Arc<Spool>>,
+}
+
+impl Stored {
+    /// Copies a stream to a temporary file.
+    fn spool(mut stream: impl Read) -> Result<Stored, OpenError> {
+        let mut spool = Spool::new(None, MAX_SPOOLED_BYTES)?;
+        let mut block = vec![0; 64 << 10];
+        loop {
+            match stream.read(&mut block) {
+                Ok(0) => break,
+                Ok(count) => spool.write(&block[..count])?,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(SourceError::Unreadable(error).into()),
+            }
+        }
+        Ok(Stored {
+            path: spool.path().to_owned(),
+            trust: Trust::Uploaded,
+            _spool: Some(Arc::new(spool)),
+        })
+    }
+
+    fn open(self) -> Result<Source, OpenError> {
+        let refusal = match Source::open(&self.path) {
+            Ok(source) => return Ok(self.accept(source)),
+            Err(refusal) => refusal,
+        };
+        let Some(what) = error::format_of(&refusal, &self.head().unwrap_or_default())? else {
+            return Err(refusal.into());
+        };
+        self.decode(Duration::ZERO)
+            .map_err(|failure| OpenError::new(refusal, what, failure))
+    }
+
+    /// Plays a file that our decoders have opened, unless ffmpeg is installed and may do better.
+    fn accept(self, mut source: Source) -> Source {
+        if source.is_approximate()
+            && let Ok(better) = self.decode(Duration::ZERO)
+        {
+            return better;
+        }
+        if source.is_bare_aac() {
+            source.set_successor(move |played| self.decode(played).ok());
+        }
+        source
+    }
+
+    /// The first bytes. Opening anything but a regular file could block.
+    fn head(&self) -> io::Result<Vec<u8>> {
+        let mut head = Vec::new();
+        if self.path.is_file() {
+            let file = File::open(&self.path)?;
+            file.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
+        }
+        Ok(head)
+    }
+
+    /// Has ffmpeg decode the file from `start` on.
+    fn decode(&self, start: Duration) -> Result<Source, Failure> {
+        let mut ffmpeg = self.run(|path, trust| command::file(path, trust, start))?;
+        let header = ffmpeg.wait_for_sound()?;
+        let picture = header.picture;
+        let mut source = source_of(ffmpeg, header)?;
+        if let Some(stream) = picture {
+            let file = self.clone();
+            source.set_artwork(move || file.artwork(stream));
+        }
+        Ok(source)
+    }
+
+    fn artwork(&self, stream: u32) -> Option<Picture> {
+        let ffmpeg = self.run(|path, trust| command::artwork(path, trust, stream));
+        Picture::of(&ffmpeg.ok()?.output(MAX_COVER_BYTES + 1).ok()?)
+    }
+
+    fn run(
+        &self,
+        invocation: impl FnOnce(&Path, Trust) -> io::Result<Invocation>,
+    ) -> Result<Ffmpeg, Failure> {
+        Ffmpeg::start(invocation(&self.path, self.trust).map_err(Failure::Input)?)
+    }
+}
