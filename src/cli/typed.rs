@@ -165,7 +165,7 @@ fn is_music(word: &OsStr) -> bool {
 }
 
 fn is_address(word: &OsStr) -> bool {
-    word.to_string_lossy().contains("://")
+    word.to_string_lossy().contains("://") || music_files::lacks_scheme(Path::new(word))
 }
 
 fn how_to_send(music: &[OsString]) -> String {
@@ -283,7 +283,7 @@ mod tests {
             }
             assert!(answer.contains(word), "{answer}");
         }
-        let table: [(&[&str], &str); 7] = [
+        let table: [(&[&str], &str); 8] = [
             (&["song.mp3"], "lanradio send song.mp3"),
             (
                 &["My Song.mp3", "b.mp3", "--loop"],
@@ -298,6 +298,7 @@ mod tests {
                 &["http://radio.example/live"],
                 "lanradio send http://radio.example/live",
             ),
+            (&["radio.example/live"], "'http://radio.example/live'"),
             (&["--listen"], "lanradio listen"),
             (&["-send"], "lanradio send"),
         ];

@@ -1,5 +1,8 @@
 //! Music files, folders and playlists on this computer.
 
+pub(crate) mod artwork;
+mod cue;
 pub mod music_files;
+pub(crate) mod names;
 pub mod origin;
-pub(crate) mod playlists;
+pub mod playlists;

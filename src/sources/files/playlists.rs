@@ -1,78 +1,128 @@
-//! Parsers for M3U, PLS and XSPF playlists in any text encoding.
+//! Parsers for M3U, PLS, XSPF, ASX and WPL playlists in any text encoding.
 //!
-//! Entries are returned as written; the caller resolves them.
+//! Locations are returned as written, and the caller resolves them. The parsers take linear time, and stop at the caller's limit.
 
-use std::ffi::OsStr;
+mod lines;
+mod markup;
+mod mirrors;
+#[cfg(test)]
+mod tests;
+pub(super) mod text;
+mod xml;
+
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use super::names::{has_extension, has_scheme};
+use text::Text;
 
-use lanradio_media::text::utf_16;
+/// The format of a playlist.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// One location per line, with optional `#EXTINF` lines.
+    M3u,
+    /// `File1=…` lines, as Shoutcast directories serve them.
+    Pls,
+    /// The XML format of VLC and Icecast.
+    Xspf,
+    /// The Windows Media format for streams. It resembles XML, but is rarely well-formed.
+    Asx,
+    /// The XML format of Windows Media Player and Zune.
+    Wpl,
+}
 
-/// Endings of playlists.
-pub(crate) const ENDINGS: [&str; 4] = ["m3u", "m3u8", "pls", "xspf"];
-/// So far into an XML file its encoding is named.
-const XML_HEAD: usize = 200;
+/// A song, a radio, a folder or another playlist.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Entry {
+    /// A path or an address. Paths need not be UTF-8.
+    pub location: Vec<u8>,
+    /// Its name in the playlist, safe to display.
+    pub title: Option<String>,
+    /// Its artist, if the format has a field for that.
+    pub artist: Option<String>,
+    /// Locations to try if `location` fails. They may be entries in their own right, too.
+    pub mirrors: Vec<Vec<u8>>,
+}
 
-/// The entries of a playlist, in order: names of files, from where it lies, and addresses.
+/// Why a playlist cannot be used.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PlaylistError {
+    /// It exceeds the caller's limit.
+    #[error("the playlist has more than {0} entries; use a shorter one")]
+    TooLong(usize),
+    /// The root element of its format is missing.
+    #[error("this is not an XSPF, ASX or WPL playlist; export it again, or as M3U")]
+    Malformed,
+}
+
+impl Kind {
+    /// Recognises a playlist by its first bytes. An M3U without a header is recognised only if it begins with an address.
+    pub fn sniff(head: &[u8]) -> Option<Kind> {
+        let text = Text::new(&head[..head.len().min(512)]);
+        let first = text.lines().next()?.to_ascii_lowercase();
+        if first.starts_with(b"<") {
+            xml::kind_of(&text)
+        } else if first.starts_with(b"[playlist]") || first.starts_with(b"[reference]") {
+            Some(Kind::Pls)
+        } else if first.starts_with(b"#extm3u") || first.starts_with(b"#extinf") {
+            Some(Kind::M3u)
+        } else {
+            let entry = text.lines().find(|line| !line.starts_with(b"#"))?;
+            has_scheme(&String::from_utf8_lossy(entry)).then_some(Kind::M3u)
+        }
+    }
+
+    /// The format that the extension of a path stands for.
+    pub fn of_path(path: &Path) -> Option<Kind> {
+        let table: [(Kind, &[&str]); 5] = [
+            (Kind::M3u, &["m3u", "m3u8"]),
+            (Kind::Pls, &["pls"]),
+            (Kind::Xspf, &["xspf"]),
+            (Kind::Asx, &["asx", "wax", "wvx"]),
+            (Kind::Wpl, &["wpl", "zpl"]),
+        ];
+        let mut rows = table.into_iter();
+        rows.find_map(|(kind, extensions)| has_extension(path, extensions).then_some(kind))
+    }
+}
+
+/// The entries of a playlist in order, with the mirrors of each radio grouped.
 ///
 /// # Errors
-/// Says why it is no XSPF. The others are lines of text, of which nothing can be wrong.
-pub(crate) fn entries(playlist: &Path, mut bytes: Vec<u8>) -> Result<Vec<Vec<u8>>, String> {
-    // Only UTF-16 has zeros, one in each end of a line. Windows's editor calls it Unicode.
-    if bytes.contains(&0) {
-        bytes = utf_16(&bytes, UTF_16LE).into_bytes();
-    }
-    let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
-    if ends_in(playlist, &["xspf"]) {
-        return locations(bytes);
-    }
-    let is_pls = ends_in(playlist, &["pls"]);
-    let lines = bytes.split(|byte| matches!(byte, b'\n' | b'\r'));
-    let entries = lines.filter_map(|line| match (is_pls, line.trim_ascii()) {
-        (_, []) | (false, [b'#', ..]) => None,
-        (false, entry) => Some(entry),
-        (true, line) => {
-            let at = line.iter().position(|byte| *byte == b'=')?;
-            let is_file = line.to_ascii_lowercase().starts_with(b"file");
-            is_file.then_some(&line[at + 1..])
+/// If it has more than `max_entries` locations, or if an XML format lacks its root element.
+pub fn parse(kind: Kind, bytes: &[u8], max_entries: usize) -> Result<Vec<Entry>, PlaylistError> {
+    let text = Text::new(bytes);
+    let mut drafts = match kind {
+        Kind::M3u => lines::m3u(&text, max_entries),
+        Kind::Pls => lines::pls(&text, max_entries),
+        Kind::Xspf | Kind::Asx | Kind::Wpl => xml::parse(kind, &text, max_entries),
+    }?;
+    drafts.retain(|draft| (1..=text::MAX_VALUE_BYTES).contains(&draft.entry.location.len()));
+    Ok(mirrors::group(drafts, kind))
+}
+
+/// An entry before mirrors are grouped.
+#[derive(Default)]
+struct Draft {
+    entry: Entry,
+    length: Length,
+}
+
+/// What a playlist states about the duration of an entry.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Length {
+    #[default]
+    Unknown,
+    Finite,
+    Endless,
+}
+
+impl Length {
+    /// Interprets a number in any unit. Streams have a negative one.
+    fn parse(number: &str) -> Length {
+        match number.trim().parse::<f64>() {
+            Ok(number) if number > 0.0 => Length::Finite,
+            Ok(number) if number < 0.0 => Length::Endless,
+            _ => Length::Unknown,
         }
-    });
-    Ok(entries.map(<[u8]>::to_vec).collect())
-}
-
-/// The first place that an XSPF playlist names for each of its tracks.
-fn locations(bytes: &[u8]) -> Result<Vec<Vec<u8>>, String> {
-    let text = decoded(bytes);
-    let xml = roxmltree::Document::parse(&text).map_err(|error| error.to_string())?;
-    let tracks = xml
-        .descendants()
-        .filter(|node| node.tag_name().name() == "track");
-    let location = |track: roxmltree::Node<'_, '_>| {
-        let mut places = track
-            .children()
-            .filter(|node| node.tag_name().name() == "location");
-        let place = places.next()?.text()?.trim();
-        (!place.is_empty()).then(|| place.as_bytes().to_vec())
-    };
-    Ok(tracks.filter_map(location).collect())
-}
-
-/// An XML file as text: in UTF-8, unless its first line says otherwise.
-fn decoded(bytes: &[u8]) -> String {
-    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(XML_HEAD)]);
-    let declaration = head.split("?>").next().unwrap_or_default();
-    let named = declaration.split_once("encoding=").map(|(_, rest)| rest);
-    let label = named.and_then(|rest| rest.split(['"', '\'']).nth(1));
-    let encoding = label.and_then(|label| Encoding::for_label(label.as_bytes()));
-    // What was UTF-16 is not any more.
-    let is_old = |encoding: &&Encoding| ![UTF_16LE, UTF_16BE].contains(encoding);
-    let encoding = encoding.filter(is_old).unwrap_or(UTF_8);
-    encoding.decode(bytes).0.into_owned()
-}
-
-/// True if the path has one of these extensions, in any letter case.
-pub(crate) fn ends_in(path: &Path, endings: &[&str]) -> bool {
-    let ending = path.extension().and_then(OsStr::to_str);
-    ending.is_some_and(|ending| endings.iter().any(|one| one.eq_ignore_ascii_case(ending)))
+    }
 }

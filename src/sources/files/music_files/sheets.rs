@@ -1,0 +1,99 @@
+//! Conversion of a cue sheet into tracks to play.
+
+use std::path::{Path, PathBuf};
+
+use super::budget::Budget;
+use super::error::MusicError;
+use super::locator::Locator;
+use crate::sources::files::cue::{self, Sheet, Track};
+use crate::sources::files::names::is_music;
+use crate::sources::item::{Item, Part};
+
+/// A sheet often names the WAV file of the rip, which has since been compressed into one of these.
+const IMAGES: [&str; 10] = [
+    "flac", "ape", "wv", "tta", "tak", "wav", "m4a", "mp3", "ogg", "opus",
+];
+
+/// The result of reading a cue sheet.
+#[derive(Default)]
+pub(super) struct Album {
+    pub(super) tracks: Vec<Item>,
+    /// One for each file that was not found.
+    pub(super) problems: Vec<MusicError>,
+}
+
+/// Reads a sheet and finds its files.
+pub(super) fn read(
+    path: &Path,
+    budget: &mut Budget,
+    locator: &mut Locator,
+) -> Result<Album, MusicError> {
+    budget.spend_list()?;
+    let sheet = cue::parse(&budget.read(path)?).map_err(|source| MusicError::CueSheet {
+        path: path.to_owned(),
+        source,
+    })?;
+    let mut album = Album::default();
+    for file in &sheet.files {
+        budget.spend_entries(file.tracks.len())?;
+        let candidates = candidates(path, &file.name, sheet.files.len() == 1, locator);
+        match &candidates[..] {
+            [] => album.problems.push(MusicError::NoImage {
+                sheet: path.to_owned(),
+                file: file.name.clone(),
+            }),
+            [image] => {
+                let items = file.tracks.iter().map(|track| item(&sheet, track, image));
+                album.tracks.extend(items);
+            }
+            _ => album.problems.push(MusicError::Ambiguous {
+                entry: file.name.clone(),
+                candidates,
+            }),
+        }
+    }
+    Ok(album)
+}
+
+/// The files that a `FILE` line may mean: as written, beside the sheet, in another format, or named after the sheet.
+fn candidates(sheet: &Path, written: &str, is_only: bool, locator: &mut Locator) -> Vec<PathBuf> {
+    let folder = sheet.parent().unwrap_or(Path::new(""));
+    if folder.join(written).is_file() && written != "-" {
+        return vec![folder.join(written)];
+    }
+    let name = written.rsplit(['/', '\\']).next().unwrap_or(written);
+    let mut names = vec![written.to_owned(), name.to_owned()];
+    let mut stems = vec![name.rsplit_once('.').map_or(name, |(stem, _)| stem)];
+    if let Some(own) = sheet.file_stem().and_then(|stem| stem.to_str())
+        && is_only
+    {
+        // Sheets are called `Album.cue` or `Album.flac.cue`.
+        match is_music(Path::new(own)) {
+            true => names.push(own.to_owned()),
+            false => stems.push(own),
+        }
+    }
+    let converted = (stems.into_iter())
+        .flat_map(|stem| (IMAGES.iter()).map(move |extension| format!("{stem}.{extension}")));
+    let names = names.into_iter().chain(converted);
+    let mut found = names.map(|name| locator.follow(folder, &name));
+    found.find(|files| !files.is_empty()).unwrap_or_default()
+}
+
+fn item(sheet: &Sheet, track: &Track, image: &Path) -> Item {
+    let is_whole_file = track.start.is_zero() && track.end.is_none();
+    let part = (!is_whole_file).then(|| Part {
+        start: track.start,
+        end: track.end,
+        album: sheet.title.as_deref().map(Box::from),
+    });
+    // Without this, all parts would show the title of the whole file.
+    let numbered = || (!is_whole_file).then(|| format!("Track {}", track.number));
+    let performer = track.performer.as_ref().or(sheet.performer.as_ref());
+    Item {
+        title: track.title.clone().or_else(numbered).map(Box::from),
+        artist: performer.map(|name| name.as_str().into()),
+        part: part.map(Box::new),
+        ..Item::from(image.to_owned())
+    }
+}

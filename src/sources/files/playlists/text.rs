@@ -1,0 +1,95 @@
+//! The text of a playlist or cue sheet, in whatever encoding it was saved.
+//!
+//! Legacy code pages are decoded value by value, because a path may also exist on disk in its original bytes.
+
+use std::borrow::Cow;
+
+use encoding_rs::{Encoding, UTF_8, UTF_16LE};
+
+use lanradio_media::tags::clean;
+use lanradio_media::text::{code_page, decode, utf_16};
+
+/// Longer values are neither paths nor addresses that a server would accept.
+pub(super) const MAX_VALUE_BYTES: usize = 8 << 10;
+/// Guessing a code page is slow, so it uses this many pieces of text, of this size.
+const SAMPLES: usize = 200;
+const SAMPLE_BYTES: usize = 512;
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
+/// Bytes in which ASCII characters stand for themselves, and the code page of the others.
+pub(crate) struct Text<'a> {
+    bytes: Cow<'a, [u8]>,
+    page: &'static Encoding,
+}
+
+impl<'a> Text<'a> {
+    /// Detects the encoding.
+    pub(crate) fn new(bytes: &'a [u8]) -> Text<'a> {
+        // Zeros at the end are padding. Anywhere else they mean UTF-16.
+        let end = bytes.iter().rposition(|byte| *byte != 0);
+        let unpadded = &bytes[..end.map_or(0, |last| last + 1)];
+        if unpadded.contains(&0) {
+            let text = utf_16(bytes, UTF_16LE);
+            return Text {
+                bytes: text.into_bytes().into(),
+                page: UTF_8,
+            };
+        }
+        let page = match std::str::from_utf8(unpadded) {
+            Ok(_) => UTF_8,
+            Err(_) => declared(unpadded).unwrap_or_else(|| guessed(unpadded)),
+        };
+        Text {
+            bytes: unpadded.into(),
+            page,
+        }
+    }
+
+    /// The code page of values that are not UTF-8.
+    pub(crate) fn page(&self) -> &'static Encoding {
+        self.page
+    }
+
+    pub(super) fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// The lines that are not empty, trimmed. Files that were joined have byte order marks in the middle.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = &[u8]> {
+        let lines = self.bytes.split(|byte| matches!(byte, b'\n' | b'\r' | 0));
+        lines
+            .filter(|line| !line.is_empty())
+            .map(|line| line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(line))
+            .map(<[u8]>::trim_ascii)
+            .filter(|line| !line.is_empty())
+    }
+
+    /// Decodes a part of this text. An oversized value is cut, but stays oversized.
+    pub(crate) fn decode(&self, value: &[u8]) -> String {
+        decode(&value[..value.len().min(2 * MAX_VALUE_BYTES)], self.page)
+    }
+
+    /// Decodes a part of this text for display.
+    pub(super) fn title(&self, value: &[u8]) -> Option<String> {
+        clean(&self.decode(value))
+    }
+}
+
+/// The legacy code page that an XML declaration names.
+fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(SAMPLE_BYTES)]);
+    let (declaration, _) = head.split_once("?>")?;
+    let (_, rest) = declaration.split_once("encoding=")?;
+    let encoding = Encoding::for_label(rest.split(['"', '\'']).nth(1)?.as_bytes())?;
+    (encoding != UTF_8 && encoding.is_ascii_compatible()).then_some(encoding)
+}
+
+fn guessed(bytes: &[u8]) -> &'static Encoding {
+    let pieces = bytes.split(|byte| matches!(byte, b'\n' | b'\r' | b'<'));
+    let samples: Vec<_> = pieces
+        .filter(|piece| std::str::from_utf8(piece).is_err())
+        .map(|piece| &piece[..piece.len().min(SAMPLE_BYTES)])
+        .take(SAMPLES)
+        .collect();
+    code_page(samples.iter().copied())
+}
