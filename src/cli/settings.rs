@@ -3,11 +3,14 @@
 //! Because settings become defaults, clap's own precedence (flag, variable, default) does the rest, every new flag is also a setting, and
 //! the help shows the values in effect on this computer.
 
+use std::any::TypeId;
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
+use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
 
 /// From this Jaro similarity on, a name is offered for a wrong one. clap has the same.
@@ -25,7 +28,7 @@ struct Setting {
     command: Option<String>,
     flag: clap::Id,
     /// Empty for the flag's own default.
-    value: String,
+    value: OsString,
     /// File and line, for people.
     place: String,
 }
@@ -61,7 +64,7 @@ impl Settings {
                     settings.push(Setting {
                         command: section.map(|command| command.get_name().to_owned()),
                         flag: flag.get_id().clone(),
-                        value: checked(flag, key, value).map_err(wrong)?.to_owned(),
+                        value: with_home(flag, checked(flag, key, value).map_err(wrong)?),
                         place,
                     });
                 }
@@ -219,6 +222,20 @@ fn checked<'a>(flag: &Arg, key: &str, value: Option<&'a str>) -> Result<&'a str,
     }
 }
 
+/// Expands a leading `~` if the flag takes a path, as a shell would on the command line.
+fn with_home(flag: &Arg, value: &str) -> OsString {
+    let is_output = flag.get_long() == Some("output");
+    let takes_path = is_output || flag.get_value_parser().type_id() == TypeId::of::<PathBuf>();
+    let (prefix, path) = match value.strip_prefix("file:") {
+        Some(path) if is_output => ("file:", path),
+        _ => ("", value),
+    };
+    match in_home(path).filter(|_| takes_path) {
+        Some(path) => [prefix.as_ref(), path.as_os_str()].into_iter().collect(),
+        None => value.into(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
@@ -276,6 +293,38 @@ mod tests {
                 Ok(expected),
                 "{text}"
             );
+        }
+    }
+
+    #[test]
+    fn tilde_is_the_home_folder_in_paths_only() {
+        let home = |name| {
+            std::env::home_dir()
+                .unwrap()
+                .join(name)
+                .display()
+                .to_string()
+        };
+        for (text, command, flag, expected) in [
+            ("fallback = ~/Music", "send", "fallback", home("Music")),
+            (
+                "key-file = \"~/my key\"",
+                "send",
+                "key_file",
+                home("my key"),
+            ),
+            ("events = ~", "send", "events", home("")),
+            ("output = ~/a.wav", "listen", "output", home("a.wav")),
+            (
+                "output = file:~/a",
+                "listen",
+                "output",
+                format!("file:{}", home("a")),
+            ),
+            ("fallback = ~old/~", "send", "fallback", "~old/~".into()),
+            ("name = ~/bar", "listen", "name", "~/bar".into()),
+        ] {
+            assert_eq!(value(&[text], command, flag), Ok(expected), "{text}");
         }
     }
 
