@@ -6,6 +6,9 @@
 //! Good input is passed on as it arrives, without waiting for its window to fill, so the guard adds no delay. The exception is a step
 //! between two samples that is far larger than any recent one, which is how noise begins. Such a step starts a new window, and that
 //! window is held back until it has been judged.
+//!
+//! If a writer ends in the middle of a sample and the next one follows unnoticed, all later samples are shifted. So when good input turns
+//! wrong, the guard first tries to realign it.
 
 mod detect;
 #[cfg(test)]
@@ -56,6 +59,11 @@ pub struct FormatGuard {
     recovery_windows: u32,
     /// Windows since the input was last muted.
     passed_windows: u32,
+    /// Some window was in the stated format.
+    was_right: bool,
+    /// Likely offsets of a true pair in misaligned input: as before the last pause, and as at the start of the last piece. Statistics
+    /// find the start of a sample, but cannot tell left from right.
+    likely_shifts: [usize; 2],
     notice: Option<Notice>,
 }
 
@@ -94,17 +102,19 @@ impl FormatGuard {
             state: State::Passing,
             recovery_windows: RECOVERY_WINDOWS,
             passed_windows: 0,
+            was_right: false,
+            likely_shifts: [0; 2],
             notice: None,
         }
     }
 
     /// Takes the next bytes, in pieces of any size, and returns the stereo pairs to play.
     pub fn handle_bytes(&mut self, bytes: &[u8]) -> Vec<f32> {
-        let bytes = [&self.partial, bytes].concat();
-        let pairs = bytes.chunks_exact(self.format.pair_bytes());
-        self.partial = pairs.remainder().to_vec();
-        let mut out = Vec::new();
-        for pair in pairs {
+        self.likely_shifts[1] = self.partial.len();
+        let (bytes, pair_bytes) = ([&self.partial, bytes].concat(), self.format.pair_bytes());
+        let (mut at, mut out) = (0, Vec::new());
+        while let Some(pair) = bytes.get(at..at + pair_bytes) {
+            at += pair_bytes;
             let is_sudden = self.steps.is_sudden(self.format.decode(pair));
             if is_sudden && matches!(self.state, State::Passing) {
                 self.pass(&mut out);
@@ -114,13 +124,21 @@ impl FormatGuard {
             }
             self.window.extend_from_slice(pair);
             if self.window.len().is_multiple_of(WINDOW_BYTES) {
-                self.judge_window(&mut out);
+                at -= self.judge_window(&mut out);
             }
         }
+        self.partial = bytes[at..].to_vec();
         if matches!(self.state, State::Passing) {
             self.pass(&mut out);
         }
         out
+    }
+
+    /// Takes a pause in the input. The next bytes may come from another writer, so an incomplete pair is dropped.
+    pub fn handle_pause(&mut self) {
+        let pair_bytes = self.format.pair_bytes();
+        self.likely_shifts[0] = (pair_bytes - self.partial.len()) % pair_bytes;
+        self.partial.clear();
     }
 
     /// Takes the end of the input, and returns the pairs that were held back.
@@ -138,13 +156,26 @@ impl FormatGuard {
         self.notice.take()
     }
 
-    fn judge_window(&mut self, out: &mut Vec<f32>) {
+    /// Returns how many bytes at the end of the window must be read again, because the input was realigned.
+    fn judge_window(&mut self, out: &mut Vec<f32>) -> usize {
         let may_grow = self.window.len() < MAX_WINDOW_BYTES;
-        match (
-            detect::judge(&self.window, self.format, may_grow),
-            &mut self.state,
-        ) {
-            (Verdict::NeedsMore, _) => return,
+        let verdict = detect::judge(&self.window, self.format, may_grow);
+        if let Verdict::Wrong(_) = verdict
+            && let Some(shift) = self.find_shift()
+        {
+            let unread = self.format.pair_bytes() - shift;
+            self.window.truncate(self.window.len() - unread);
+            self.window.drain(..shift);
+            self.passed_bytes = self.passed_bytes.min(self.window.len());
+            (self.state, self.likely_shifts) = (State::Passing, [0; 2]);
+            self.close_window(out);
+            // The steps of the misaligned samples would hide the start of real noise.
+            self.steps.largest_recent = 0.0;
+            return unread;
+        }
+        self.was_right |= verdict == Verdict::Right;
+        match (verdict, &mut self.state) {
+            (Verdict::NeedsMore, _) => return 0,
             (Verdict::Wrong(guess), State::Muted(muted)) => {
                 muted.vote(guess);
                 self.notice = muted.report(false).or(self.notice);
@@ -174,6 +205,28 @@ impl FormatGuard {
             }
         }
         self.close_window(out);
+        0
+    }
+
+    /// The number of bytes to drop that makes a wrong window right, if the input was right before and has not been reported as wrong.
+    fn find_shift(&self) -> Option<usize> {
+        let is_reported = matches!(&self.state, State::Muted(muted) if muted.reported.is_some());
+        if !self.was_right || is_reported {
+            return None;
+        }
+        let (format, size) = (self.format, self.format.sample_bytes());
+        let shifted = |shift| &self.window[shift..][..self.window.len() - format.pair_bytes()];
+        let peak = |shift| (format.decode(shifted(shift))).fold(0.0, |peak, x| x.abs().max(peak));
+        // A shift that moves padding into the top byte also looks right, but is far quieter.
+        let offset = (1..size)
+            .filter(|shift| detect::judge(shifted(*shift), format, false) == Verdict::Right)
+            .max_by(|a, b| f32::total_cmp(&peak(*a), &peak(*b)))?;
+        let mut likely = self.likely_shifts.into_iter();
+        Some(
+            likely
+                .find(|shift| shift % size == offset)
+                .unwrap_or(offset),
+        )
     }
 
     /// Outputs the rest of the window, as sound or as silence, and starts the next window.

@@ -389,3 +389,38 @@ fn rare_glitches_do_not_make_the_silences_longer() {
     });
     assert!(heard[3].abs_diff(heard[0]) < 1_000, "{heard:?}");
 }
+
+/// Whether the last tenth of a second of `bytes` was heard exactly, with each channel on its side.
+fn ends_with(heard: &[f32], bytes: &[u8], format: SampleFormat) -> bool {
+    heard.ends_with(&format.decode(&bytes[bytes.len() / 2..]).collect::<Vec<_>>())
+}
+
+#[test]
+fn writer_that_ends_inside_a_sample_does_not_garble_the_next_one() {
+    for format in SampleFormat::ALL {
+        let (first, second) = (encode(&tone(440.0, 0.3), format), encode(&music(), format));
+        for extra in (1..format.pair_bytes()).filter(|extra| extra % format.sample_bytes() != 0) {
+            let mut guard = FormatGuard::new(format);
+            guard.handle_bytes(&first[..1_000 * format.pair_bytes() + extra]);
+            let heard = [guard.handle_bytes(&second), guard.handle_end()].concat();
+            assert!(
+                ends_with(&heard, &second, format) && heard.len().abs_diff(2 * PAIRS) < 1_000,
+                "{format} after {extra} bytes"
+            );
+            assert_eq!(guard.poll_notice(), None);
+        }
+    }
+}
+
+#[test]
+fn writer_that_pauses_inside_a_sample_is_realigned() {
+    let bytes = encode(&music(), S24);
+    for extra in [1, 2, 4, 5] {
+        let (before, after) = bytes.split_at(6_000 + extra);
+        let mut guard = FormatGuard::new(S24);
+        guard.handle_bytes(before);
+        guard.handle_pause();
+        let heard = [guard.handle_bytes(after), guard.handle_end()].concat();
+        assert!(ends_with(&heard, &bytes, S24), "after {extra} bytes");
+    }
+}
