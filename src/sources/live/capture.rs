@@ -20,12 +20,12 @@ use lanradio_wire::time::Instant;
 use sound_server::Sink;
 pub use sound_server::{SINK, sources};
 
-/// Pieces that wait to be taken. Beyond them the source waits, in its own buffer.
+/// The capacity of the channel. When it is full, the source waits in its own buffer.
 const PIECES: usize = 16;
 /// How soon a device that has gone is tried again.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// What is listened to.
+/// The source of live sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// `default`, a sound card, a source of the sound server, or [`SINK`].
@@ -35,13 +35,13 @@ pub enum Input {
 }
 
 impl Input {
-    /// Whether it has one writer after the other.
+    /// Whether the input can have one writer after another.
     pub fn is_named_pipe(&self) -> bool {
         matches!(self, Input::Pipe(path, _) if pipe::is_named(path))
     }
 }
 
-/// What the thread says.
+/// A message from the capturing thread.
 #[derive(Debug)]
 pub enum Captured {
     /// Samples follow, at this rate in Hz.
@@ -50,20 +50,20 @@ pub enum Captured {
     Samples(Vec<f32>, Instant),
     /// Raw PCM from a pipe was muted because it is not in the stated format, or is heard again.
     Format(Notice),
-    /// The writer has closed the pipe. To a named one, another may come.
+    /// The writer has closed the pipe, or its file has ended. More may follow after another `Opened`.
     Closed,
-    /// Why nothing comes. A device that has worked is tried again.
+    /// The input or its current writer has failed. A device is tried again, and a pipe waits for its next writer.
     Failed(String),
 }
 
 /// An input that is being read, until this is dropped.
 pub struct Capture {
-    /// What comes of it. The channel is closed at its end.
+    /// The messages of the input. The channel is closed when the input ends.
     pub captured: Receiver<Captured>,
     _sink: Option<Sink>,
 }
 
-/// The thread's end of the channel. Each method says whether somebody still listens.
+/// The thread's end of the channel. Each method returns false once the receiver is gone.
 pub(crate) struct Teller(Sender<Captured>);
 
 impl Teller {
@@ -80,7 +80,7 @@ impl Capture {
     /// Begins to read. If this program `plays` on the default device, an input that would hear that is refused.
     ///
     /// # Errors
-    /// Says why the input cannot be had, and what to do.
+    /// If the input cannot be opened. The message includes a remedy.
     pub fn start(input: &Input, plays: bool) -> Result<Capture, String> {
         Capture::start_as(input, SampleFormat::default(), plays)
     }
@@ -92,11 +92,8 @@ impl Capture {
     pub fn start_as(input: &Input, format: SampleFormat, plays: bool) -> Result<Capture, String> {
         let (to, captured) = bounded(PIECES);
         let (to, mut sink) = (Teller(to), None);
-        let started = match input.clone() {
-            Input::Pipe(path, rate) => {
-                pipe::check(&path)?;
-                thread::spawn("input", move || pipe::read(&path, rate, format, &to))
-            }
+        match input.clone() {
+            Input::Pipe(path, rate) => pipe::start(&path, rate, format, to)?,
             Input::Device(name) => {
                 let source = match name.strip_suffix(".monitor").unwrap_or(&name) {
                     SINK => Some(sink.insert(Sink::open()?).monitor()),
@@ -119,12 +116,20 @@ impl Capture {
                         thread::rest(RETRY);
                     }
                 })
+                .map_err(|error| error.to_string())?;
             }
-        };
-        started.map_err(|error| error.to_string())?;
+        }
         Ok(Capture {
             captured,
             _sink: sink,
         })
+    }
+
+    /// A capture whose messages come from a test.
+    #[cfg(test)]
+    pub(crate) fn fake() -> (Capture, Sender<Captured>) {
+        let (to, captured) = bounded(PIECES);
+        let _sink = None;
+        (Capture { captured, _sink }, to)
     }
 }

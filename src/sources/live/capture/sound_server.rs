@@ -4,11 +4,12 @@
 //! sent. If the user makes that sink the default, a listener on this computer would feed the station back into itself. lanradio's own
 //! streams are therefore moved off the sink as soon as they appear.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, ErrorKind, Read};
 use std::process::{Child, Command, Stdio};
 
-use super::{Teller, pipe};
+use super::{Captured, Teller};
 use crate::output::device::sound;
+use crate::sources::live::sample_format::SampleFormat;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_sys::thread;
 
@@ -111,9 +112,28 @@ pub(super) fn record(source: &str, to: &Teller) -> Result<(), String> {
     // The server moves a recording whose source goes away to another one, which may be a microphone that nobody meant.
     let (source, mut parec) = (source.to_owned(), Some(parec));
     let _watch = watch(move || _ = parec.take_if(|_| !sources().contains(&source)))?;
-    match pipe::read_bare(samples, SAMPLE_RATE, to) {
-        Ok(false) => Ok(()),
-        _ => Err(gone()),
+    match forward(samples, to) {
+        true => Err(gone()),
+        false => Ok(()),
+    }
+}
+
+/// Passes on the output of `parec` until it ends. Returns false if the receiver has left before that.
+fn forward(mut recording: impl Read, to: &Teller) -> bool {
+    let (mut bytes, mut held) = ([0; 4_096], Vec::new());
+    let mut opened = Some(Captured::Opened(SAMPLE_RATE));
+    loop {
+        match recording.read(&mut bytes) {
+            Ok(count @ 1..) => held.extend_from_slice(&bytes[..count]),
+            Err(error) if error.kind() == ErrorKind::Interrupted => continue,
+            _ => return true,
+        }
+        let whole = held.len() - held.len() % SampleFormat::S16.pair_bytes();
+        let samples = SampleFormat::S16.decode(&held[..whole]).collect();
+        held.drain(..whole);
+        if !(opened.take().is_none_or(|opened| to.tell(opened)) && to.samples(samples)) {
+            return false;
+        }
     }
 }
 

@@ -5,8 +5,9 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::fcntl::OFlag;
@@ -67,7 +68,7 @@ pub fn file_of(stream: impl AsFd) -> io::Result<File> {
     Ok(stream.as_fd().try_clone_to_owned()?.into())
 }
 
-/// Options with which opening a FIFO does not wait for its reader.
+/// Options with which opening a FIFO does not wait for its other end.
 pub fn never_waiting() -> OpenOptions {
     let mut options = File::options();
     options.custom_flags((OFlag::O_NONBLOCK | OFlag::O_NOCTTY).bits());
@@ -83,6 +84,31 @@ pub fn has_no_reader(error: &io::Error) -> bool {
 pub fn until_writable(out: &File) {
     let mut polled = [PollFd::new(out.as_fd(), PollFlags::POLLOUT)];
     let _ = nix::poll::poll(&mut polled, PollTimeout::NONE);
+}
+
+/// Waits up to `timeout` until a read from `pipe` would not block, and returns whether that is so.
+pub fn wait_until_readable(pipe: &File, timeout: Duration) -> bool {
+    !poll_one(pipe, PollFlags::POLLIN, timeout).is_empty()
+}
+
+/// Waits up to `timeout` until the last writer has closed `pipe`, and returns whether it has. The pipe may still hold data.
+pub fn wait_for_hangup(pipe: &File, timeout: Duration) -> bool {
+    poll_one(pipe, PollFlags::empty(), timeout).contains(PollFlags::POLLHUP)
+}
+
+fn poll_one(file: &File, events: PollFlags, timeout: Duration) -> PollFlags {
+    let mut polled = [PollFd::new(file.as_fd(), events)];
+    let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::MAX);
+    let _interrupted = nix::poll::poll(&mut polled, timeout);
+    polled[0].revents().unwrap_or(PollFlags::empty())
+}
+
+/// Whether `path` exists and names another file than the open `file`.
+pub fn is_replaced(file: &File, path: &Path) -> bool {
+    match (file.metadata(), path.metadata()) {
+        (Ok(open), Ok(named)) => (open.dev(), open.ino()) != (named.dev(), named.ino()),
+        _ => false,
+    }
 }
 
 /// Writes `bytes` at `offset`.

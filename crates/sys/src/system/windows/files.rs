@@ -8,6 +8,7 @@ use std::os::windows::fs::{MetadataExt, OpenOptionsExt};
 use std::os::windows::io::AsHandle;
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
+use std::time::Duration;
 
 use walkdir::DirEntry;
 use windows_sys::Win32::Storage::FileSystem::{
@@ -59,6 +60,22 @@ pub fn has_no_reader(_: &io::Error) -> bool {
 
 /// A write to a full pipe waits by itself.
 pub fn until_writable(_: &File) {}
+
+/// Always true, because a read from an empty pipe waits by itself.
+pub fn wait_until_readable(_: &File, _: Duration) -> bool {
+    true
+}
+
+/// Waits for `timeout` and returns false. Each writer has its own instance of a named pipe, so a read always finds its end.
+pub fn wait_for_hangup(_: &File, timeout: Duration) -> bool {
+    crate::thread::rest(timeout);
+    false
+}
+
+/// Always false, because a named pipe cannot be deleted while it is open.
+pub fn is_replaced(_: &File, _: &Path) -> bool {
+    false
+}
 
 /// Writes `bytes` at `offset`.
 pub fn write_all_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {

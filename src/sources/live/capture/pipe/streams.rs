@@ -1,0 +1,167 @@
+//! Division of a pipe's bytes into streams, each of which has one format.
+//!
+//! A stream ends when its writer does. Several programs can also share one open pipe, and speech engines write one WAV file for each
+//! sentence. A stream therefore also ends before a WAV or AIFF header, and after the length that its own header declares.
+
+use std::collections::VecDeque;
+use std::io::{self, Read};
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
+
+use super::headers::{self, CHUNK_HEADER_BYTES};
+use lanradio_sys::thread;
+
+/// The most bytes that are passed on at a time: 23 ms of CD audio.
+pub(super) const PIECE_BYTES: usize = 4_096;
+/// Raw input that is shorter than this (1.5 ms of CD audio) is a leftover, such as a tag after a WAV file.
+pub(super) const MIN_RAW_BYTES: usize = 256;
+/// The backlog at which reading stops. Each piece delays the pause button of a writer without a clock.
+const MAX_PIECES: usize = 4;
+/// Streams that can wait for the decoder. The reader blocks when there are more.
+const MAX_STREAMS: usize = 8;
+/// The delay after each piece of a stream that could not be decoded, which keeps a fast writer from using a whole core.
+const DISCARD_DELAY: Duration = Duration::from_millis(5);
+
+/// A part of a stream.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Piece {
+    Bytes(Vec<u8>),
+    /// Nothing arrived for a while.
+    Pause,
+}
+
+/// The reading end of one stream.
+pub(super) struct Stream {
+    pieces: Receiver<Piece>,
+    /// Bytes that were received but not consumed.
+    ahead: VecDeque<u8>,
+}
+
+/// The writing end of all streams.
+pub(super) struct Splitter {
+    streams: Sender<Result<Stream, String>>,
+    current: Option<Sender<Piece>>,
+    /// Bytes that the current stream has left, according to its header.
+    left: Option<usize>,
+    /// Bytes that may be the beginning of a header.
+    held: Vec<u8>,
+}
+
+impl Splitter {
+    /// A splitter, and the channel on which its streams and the reader's errors arrive.
+    pub(super) fn new() -> (Splitter, Receiver<Result<Stream, String>>) {
+        let (streams, receiver) = bounded(MAX_STREAMS);
+        let splitter = Splitter {
+            streams,
+            current: None,
+            left: None,
+            held: Vec::new(),
+        };
+        (splitter, receiver)
+    }
+
+    /// Whether the decoder is behind, so that the writer should wait.
+    pub(super) fn is_full(&self) -> bool {
+        (self.current.as_ref()).is_some_and(|pieces| pieces.len() >= MAX_PIECES)
+    }
+
+    /// Takes the next bytes of the pipe.
+    pub(super) fn handle_bytes(&mut self, bytes: &[u8]) {
+        self.held.extend_from_slice(bytes);
+        while !self.held.is_empty() {
+            let is_new = self.current.is_none();
+            if is_new {
+                if self.held.len() < CHUNK_HEADER_BYTES && headers::may_begin_file(&self.held) {
+                    return;
+                }
+                self.left = headers::declared_length(&self.held);
+            }
+            let (held, end) = (
+                &self.held,
+                self.left.filter(|left| *left <= self.held.len()),
+            );
+            let is_whole = |at: &usize| held.len() - at >= CHUNK_HEADER_BYTES;
+            let header = (usize::from(is_new)..end.unwrap_or(held.len())).find(|at| {
+                headers::may_begin_file(&held[*at..]) && (end.is_none() || is_whole(at))
+            });
+            let ends = end.is_some() || header.as_ref().is_some_and(is_whole);
+            self.pass_on(header.or(end).unwrap_or(held.len()));
+            if !ends {
+                return;
+            }
+            self.current = None;
+        }
+    }
+
+    /// Marks a pause before the next bytes.
+    pub(super) fn handle_pause(&mut self) {
+        self.pass_on(self.held.len());
+        if let Some(pieces) = &self.current {
+            let _abandoned = pieces.send(Piece::Pause);
+        }
+    }
+
+    /// Ends the current stream, because its writer has closed the pipe.
+    pub(super) fn handle_end(&mut self) {
+        self.pass_on(self.held.len());
+        (self.current, self.left) = (None, None);
+    }
+
+    /// Ends the current stream, and reports why the pipe cannot be read.
+    pub(super) fn handle_error(&mut self, why: String) {
+        self.handle_end();
+        let _nobody_listens = self.streams.send(Err(why));
+    }
+
+    /// Appends the first `count` held bytes to the current stream, which is started if there is none.
+    fn pass_on(&mut self, count: usize) {
+        for bytes in self.held[..count].chunks(PIECE_BYTES) {
+            let pieces = self.current.get_or_insert_with(|| {
+                let (sender, pieces) = unbounded();
+                let ahead = VecDeque::new();
+                let _nobody_listens = self.streams.send(Ok(Stream { pieces, ahead }));
+                sender
+            });
+            if pieces.send(Piece::Bytes(bytes.to_vec())).is_err() {
+                thread::rest(DISCARD_DELAY);
+            }
+        }
+        self.held.drain(..count);
+        self.left = (self.left.and_then(|left| left.checked_sub(count))).filter(|left| *left > 0);
+    }
+}
+
+impl Stream {
+    /// Returns at least `count` bytes without consuming them, or fewer at the end. A leftover before a pause is dropped.
+    pub(super) fn peek(&mut self, count: usize) -> &[u8] {
+        while self.ahead.len() < count {
+            match self.pieces.recv() {
+                Ok(Piece::Bytes(bytes)) => self.ahead.extend(bytes),
+                Ok(Piece::Pause) => {
+                    let head = self.ahead.make_contiguous();
+                    if head.len() < MIN_RAW_BYTES && !headers::has_magic(head) {
+                        self.ahead.clear();
+                    }
+                }
+                Err(_) => break,
+            }
+        }
+        self.ahead.make_contiguous()
+    }
+
+    /// Waits for the next piece; `None` at the end.
+    pub(super) fn next_piece(&mut self) -> Option<Piece> {
+        if self.ahead.is_empty() {
+            return self.pieces.recv().ok();
+        }
+        Some(Piece::Bytes(std::mem::take(&mut self.ahead).into()))
+    }
+}
+
+impl Read for Stream {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        self.peek(1);
+        self.ahead.read(out)
+    }
+}
