@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
 use lanradio_media::live::LiveBuffer;
-use lanradio_media::live::pace::{Pace, Step};
+use lanradio_media::live::pace::{Pace, Pacing, Step};
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_wire::time::Instant;
 
@@ -25,6 +25,7 @@ impl Random {
 
 /// A source at 48 kHz with a clock of its own.
 struct Card {
+    pacing: Pacing,
     ppm: f64,
     piece: u64,
     jitter_us: u64,
@@ -33,6 +34,7 @@ struct Card {
 }
 
 const CARD: Card = Card {
+    pacing: Pacing::LowDelayPipe,
     ppm: 0.0,
     piece: 480,
     jitter_us: 30_000,
@@ -41,7 +43,7 @@ const CARD: Card = Card {
 
 /// The age of each frame in ms; none for a silent one. Frames wait for late samples as a node lets them.
 fn ages(card: &Card, seconds: u64) -> Vec<Option<f64>> {
-    let (mut buffer, mut random) = (LiveBuffer::new(48_000, true).unwrap(), Random(1));
+    let (mut buffer, mut random) = (LiveBuffer::new(48_000, card.pacing).unwrap(), Random(1));
     let rate = 0.048 * (1.0 + card.ppm / 1e6);
     let (mut made, mut at) = (0, (card.piece as f64 / rate) as u64);
     let (from, until, catches_up) = card.stall;
@@ -131,9 +133,11 @@ fn a_fast_card_that_drifts_by_300_ppm_leaves_no_gap_and_its_delay_does_not_grow(
 
 #[test]
 fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
-    for catches_up in [false, true] {
+    let cases = [Pacing::Device, Pacing::LowDelayPipe].map(|one| [(one, false), (one, true)]);
+    for (pacing, catches_up) in cases.into_iter().flatten() {
         let ages = ages(
             &Card {
+                pacing,
                 stall: (5_000_000, 8_000_000, catches_up),
                 ..CARD
             },
@@ -143,6 +147,45 @@ fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
         let (least, most) = range(&ages[385..]);
         assert!(39.0 < least && most < 44.0, "{least} {most}");
     }
+}
+
+#[test]
+fn a_pipe_keeps_the_delay_of_its_beginning_despite_drift() {
+    for ppm in [-300.0, 300.0] {
+        let pacing = Pacing::Pipe;
+        // The first frame is due half a second after the first sample.
+        let (least, most) = range(&ages(
+            &Card {
+                pacing,
+                ppm,
+                ..CARD
+            },
+            60,
+        ));
+        assert!(498.0 < least && most < 504.0, "{least} to {most} ms");
+    }
+}
+
+#[test]
+fn a_burst_is_played_whole_even_for_a_low_delay() {
+    let mut pace = Pace::new(48_000, Pacing::LowDelayPipe);
+    pace.handle_arrival(24_100, Instant::from_micros(0));
+    let steps = (35..62).map(|frame| pace.take(960, Instant::from_micros(frame * 20_000)));
+    let mut expected = vec![Step::Begin { skip: 0, pad: 0 }];
+    expected.resize(25, Step::Continue);
+    expected.extend([Step::Remainder, Step::Silence]);
+    assert_eq!(steps.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_steady_pipe_that_has_waited_for_long_resumes_at_the_present() {
+    let mut pace = Pace::new(48_000, Pacing::Pipe);
+    for frame in 0..=1_000 {
+        pace.handle_arrival(960, Instant::from_micros(frame * 20_000));
+        assert!(pace.has_room() && pace.held().as_secs_f64() <= 6.0);
+    }
+    pace.take(960, Instant::from_micros(20_000_000));
+    assert!(pace.held().as_millis() < 50);
 }
 
 #[test]
@@ -159,7 +202,7 @@ fn large_pieces_get_a_delay_to_match() {
 
 #[test]
 fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
-    let mut pace = Pace::new(44_100, true);
+    let mut pace = Pace::new(44_100, Pacing::Pipe);
     for frame in 0..1_000 {
         let now = Instant::from_micros(frame * 20_000);
         while pace.has_room() {
@@ -167,7 +210,7 @@ fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
         }
         assert!(matches!(
             pace.take(882, now),
-            Step::GoOn | Step::Begin { skip: 0, pad: 0 }
+            Step::Continue | Step::Begin { skip: 0, pad: 0 }
         ));
     }
     assert!(pace.held().as_millis() < 250 && pace.speed() == 1.0);
@@ -175,7 +218,7 @@ fn of_a_writer_without_a_clock_nothing_is_dropped_and_little_is_held() {
 
 #[test]
 fn a_writer_that_begins_to_race_later_is_made_to_wait() {
-    let mut pace = Pace::new(48_000, true);
+    let mut pace = Pace::new(48_000, Pacing::Pipe);
     for frame in 0..500 {
         let now = Instant::from_micros(frame * 20_000);
         pace.handle_arrival(960, now);

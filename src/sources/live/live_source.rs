@@ -1,58 +1,52 @@
-//! State machine that puts a live input on air.
+//! The live input of `send`, between its capturing thread and the station.
 //!
-//! The input is on air from its first samples until it ends, is skipped, or loses its device. It stays on air during a stall.
+//! [`Sessions`] decides which samples are played. This module passes them on, asks the node for air time, and reports problems.
+
+use std::time::Duration;
 
 use crossbeam_channel::TryRecvError;
 
+use super::capture::{Capture, Captured, Input, SINK};
+use super::format_guard::{self, Guess};
+use super::sample_format::SampleFormat;
+use super::sessions::{Air, Sessions};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::notice::Notice;
-use crate::sources::live::capture::{Capture, Captured, Input, SINK};
-use crate::sources::live::format_guard::{self, Guess};
-use crate::sources::live::sample_format::SampleFormat;
-use lanradio_core::station::node::CUSHION_FRAMES;
-use lanradio_media::live::LiveBuffer;
-use lanradio_wire::FRAME;
+use lanradio_core::station::node::Node;
+use lanradio_media::live::pace::Pacing;
 use lanradio_wire::time::Instant;
 
 /// What people see in place of a song.
 const TITLE: &str = "Live";
+/// A user who asks for a shorter buffer than this cares more about the delay than about the first second of sound.
+const SHORT_BUFFER: Duration = Duration::from_millis(200);
 
-/// A live input of `send`.
+/// A live input that goes on air whenever it has sound.
 pub(crate) struct LiveSource {
     input: Input,
     /// The stated format of raw PCM in a pipe.
     format: SampleFormat,
-    /// None at the end: a microphone does not stay open.
+    /// `None` once the input has ended, so that a microphone does not stay open.
     capture: Option<Capture>,
-    state: State,
-    /// Samples have come, at some time.
-    has_sounded: bool,
-    /// Why none come now.
+    /// `None` once nothing more will be sent.
+    sessions: Option<Sessions>,
+    /// The input has delivered samples at some time.
+    has_opened: bool,
+    /// The failure that was last reported, until the input works again.
     failure: Option<String>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
-    /// For a writer, or for the device.
-    Waiting,
-    Flowing,
-    /// The pipe was closed, and what is held plays.
-    Draining,
-    /// The writer of a named pipe is read, but not heard. Another one will be.
-    Skipped,
-    Over,
-}
-
 impl LiveSource {
-    /// Begins to read; this program `plays` the station, too, or does not.
+    /// Starts reading. A pipe gives way to the music after `idle` without sound, or never if that is zero. If this program `plays` the
+    /// station, an input that would record it is refused.
     ///
     /// # Errors
-    /// If the input cannot be had.
+    /// If the input cannot be opened.
     pub(crate) fn start(
         input: &Input,
         format: SampleFormat,
+        idle: Duration,
         plays: bool,
         console: &mut dyn Console,
     ) -> Result<LiveSource, AppError> {
@@ -60,117 +54,69 @@ impl LiveSource {
         if *input == Input::Device(SINK.into()) {
             console.note("choose the output \"lanradio\" in the sound settings; everything played to that output is sent");
         }
-        Ok(LiveSource {
-            input: input.clone(),
+        Ok(LiveSource::new(capture, input.clone(), format, idle))
+    }
+
+    /// Like [`LiveSource::start`], for a `capture` of the `input` that is already running.
+    pub(crate) fn new(
+        capture: Capture,
+        input: Input,
+        format: SampleFormat,
+        idle: Duration,
+    ) -> LiveSource {
+        let sessions = match input {
+            Input::Device(_) => Sessions::new(Pacing::Device, None),
+            Input::Pipe(..) => Sessions::new(Pacing::Pipe, (!idle.is_zero()).then_some(idle)),
+        };
+        LiveSource {
+            input,
             format,
             capture: Some(capture),
-            state: State::Waiting,
-            has_sounded: false,
+            sessions: Some(sessions),
+            has_opened: false,
             failure: None,
-        })
-    }
-
-    pub(crate) fn is_open(&self) -> bool {
-        self.state != State::Over
-    }
-
-    /// Nothing more of it is sent.
-    pub(crate) fn end(&mut self, member: &mut Member, now: Instant) {
-        self.state = State::Over;
-        (self.capture, self.failure) = (None, None);
-        member.engine.node.set_live(None, now);
-    }
-
-    /// Somebody does not want to hear it.
-    pub(crate) fn skip(&mut self, member: &mut Member, now: Instant) {
-        match (self.input.is_named_pipe(), self.state) {
-            (false, _) => self.end(member, now),
-            (true, State::Flowing) => self.state = State::Skipped,
-            (true, _) => self.state = State::Waiting,
         }
     }
 
-    /// Hands what has come to the mixer, and tells the node whether there is live sound.
+    /// Whether live sound may still come.
+    pub(crate) fn is_open(&self) -> bool {
+        self.sessions.is_some()
+    }
+
+    /// Closes the input for good.
+    pub(crate) fn end(&mut self, member: &mut Member, now: Instant) {
+        (self.capture, self.sessions) = (None, None);
+        member.engine.node.set_live(None, now);
+    }
+
+    /// Handles a user's skip. It ends the current session of a pipe, and closes a device.
+    pub(crate) fn skip(&mut self, member: &mut Member, now: Instant) {
+        match (&self.input, &mut self.sessions) {
+            (Input::Pipe(..), Some(sessions)) => {
+                sessions.handle_skip(&mut member.mixer.get_mut().live, now);
+            }
+            _ => self.end(member, now),
+        }
+    }
+
+    /// Passes new samples to the mixer, and tells the node whether there is live sound.
     ///
     /// # Errors
     /// If the input has ended or failed before its first sample.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
-        let mut notices = Vec::new();
-        let outcome = self.take_samples(member, &mut notices, now);
-        notices.into_iter().for_each(|notice| member.notify(notice));
-        outcome
-    }
-
-    fn take_samples(
-        &mut self,
-        member: &mut Member,
-        notices: &mut Vec<Notice>,
-        now: Instant,
-    ) -> Result<(), AppError> {
-        let (node, buffer) = (&mut member.engine.node, &mut member.mixer.get_mut().live);
-        // It goes on for a cover horizon after it was ended. Behind the live sound of another node, it has had its time.
-        let is_played = |buffer: &LiveBuffer| {
-            buffer.pace.held() <= FRAME * (CUSHION_FRAMES as u32 - 1) || node.term().is_none()
-        };
-        if self.state == State::Draining
-            && node.plan().timeline.is_live_at(node.play_position())
-            && buffer.as_ref().is_none_or(is_played)
-        {
-            self.state = State::Waiting;
-        }
-        if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Skipped) {
-            buffer.discard(now);
-        }
-        let Some(capture) = &self.capture else {
+        let Some(mut sessions) = self.sessions.take() else {
             return Ok(());
         };
-        while self.state == State::Waiting
-            || matches!(self.state, State::Flowing | State::Skipped)
-                && buffer.as_ref().is_some_and(|buffer| buffer.pace.has_room())
+        if member.engine.node.config().buffer < SHORT_BUFFER {
+            sessions.prefer_low_delay();
+        }
+        while let Some(capture) = &self.capture
+            && sessions.has_room(&member.mixer.get_mut().live, now)
         {
             match capture.captured.try_recv() {
-                Ok(Captured::Opened(rate)) => {
-                    *buffer = Some(
-                        LiveBuffer::new(rate, matches!(self.input, Input::Pipe(..)))
-                            .map_err(AppError::Refused)?,
-                    );
-                    (self.state, self.has_sounded) = (State::Flowing, true);
-                    if self.failure.take().is_some() {
-                        notices.push(Notice::Note("the input is back".into()));
-                    }
-                }
-                Ok(Captured::Samples(samples, arrived)) => buffer
-                    .iter_mut()
-                    .for_each(|buffer| buffer.push(&samples, arrived)),
-                Ok(Captured::Format(format_guard::Notice::Muted(guess))) => {
-                    notices.push(Notice::Warning(muted_warning(self.format, guess)))
-                }
-                Ok(Captured::Format(format_guard::Notice::Unmuted)) => {
-                    notices.push(Notice::Note(format!(
-                        "the live input is {} again, and is no longer muted",
-                        self.format
-                    )))
-                }
-                Ok(Captured::Closed) if self.state == State::Skipped => self.state = State::Waiting,
-                Ok(Captured::Closed) => {
-                    if let Some(buffer) = buffer.as_mut().filter(|_| self.state == State::Flowing) {
-                        buffer.finish(now);
-                        self.state = State::Draining;
-                    }
-                }
-                Ok(Captured::Failed(why)) if !self.has_sounded => {
-                    return Err(AppError::Refused(why));
-                }
-                Ok(Captured::Failed(why)) => {
-                    self.state = State::Waiting;
-                    if self.failure.replace(why.clone()).is_none() {
-                        notices.push(Notice::Warning(format!(
-                            "{why}; there is no live sound until the input is back"
-                        )));
-                    }
-                }
+                Ok(captured) => self.handle_captured(captured, &mut sessions, member, now)?,
                 Err(TryRecvError::Empty) => break,
-                Err(TryRecvError::Disconnected) if self.has_sounded => self.state = State::Over,
+                Err(TryRecvError::Disconnected) if self.has_opened => self.capture = None,
                 Err(TryRecvError::Disconnected) => {
                     return Err(AppError::Refused(
                         "nothing came through the pipe; check the messages of the program that writes to it"
@@ -179,13 +125,71 @@ impl LiveSource {
                 }
             }
         }
-        let is_known = node.has_live()
-            || buffer
-                .as_ref()
-                .is_some_and(|buffer| buffer.pace.is_known(now));
-        let sounds = matches!(self.state, State::Flowing | State::Draining) && is_known;
-        node.set_live(sounds.then_some(TITLE), now);
+        let (node, playing) = (&mut member.engine.node, &mut member.mixer.get_mut().live);
+        let became_idle = sessions.handle_timeout(playing, air_of(node), now);
+        let wants_air = sessions.wants_air(playing);
+        let is_live = wants_air && (node.has_live() || sessions.is_ready(playing, now));
+        node.set_live(is_live.then_some(TITLE), now);
+        if became_idle {
+            member.note("the live input is silent; it goes back on air as soon as it has sound");
+        }
+        self.sessions = (self.capture.is_some() || wants_air).then_some(sessions);
         Ok(())
+    }
+
+    fn handle_captured(
+        &mut self,
+        captured: Captured,
+        sessions: &mut Sessions,
+        member: &mut Member,
+        now: Instant,
+    ) -> Result<(), AppError> {
+        let playing = &mut member.mixer.get_mut().live;
+        match captured {
+            Captured::Opened(rate) => {
+                sessions.handle_opened(rate);
+                self.has_opened = true;
+                if self.failure.take().is_some() {
+                    member.note("the input is back");
+                }
+            }
+            Captured::Samples(samples, arrived) => sessions
+                .handle_samples((&samples, arrived), playing, now)
+                .map_err(AppError::Refused)?,
+            Captured::Format(format_guard::Notice::Muted(guess)) => {
+                member.warn(muted_warning(self.format, guess));
+            }
+            Captured::Format(format_guard::Notice::Unmuted) => member.note(format!(
+                "the live input is {} again, and is no longer muted",
+                self.format
+            )),
+            Captured::Closed => sessions.handle_closed(playing),
+            Captured::Failed(why) if !self.has_opened && !self.input.is_named_pipe() => {
+                return Err(AppError::Refused(why));
+            }
+            Captured::Failed(why) => {
+                sessions.handle_closed(playing);
+                // A device is retried every second, and fails in different ways as it goes.
+                let is_device = matches!(self.input, Input::Device(_));
+                let before = self.failure.replace(why.clone());
+                if before.is_none_or(|before| !is_device && before != why) {
+                    member.warn(format!(
+                        "{why}; there is no live sound until the input is back"
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn air_of(node: &Node) -> Air {
+    let (timeline, position) = (&node.plan().timeline, node.play_position());
+    let continues = timeline.is_live() && timeline.spans_from(position).nth(1).is_none();
+    match node.term() {
+        None if timeline.is_live() => Air::Rival,
+        Some(_) if timeline.is_live_at(position) && !continues => Air::Ending,
+        _ => Air::Free,
     }
 }
 

@@ -4,3 +4,9 @@ pub mod capture;
 pub mod format_guard;
 pub(crate) mod live_source;
 pub mod sample_format;
+mod sessions;
+
+use std::time::Duration;
+
+/// The default of `--live-idle`: longer than the gap between two songs, and short enough that nobody suspects a fault.
+pub(crate) const DEFAULT_IDLE: Duration = Duration::from_secs(5);

@@ -19,7 +19,7 @@ fn a_stalled_source_is_silence_and_after_a_kill_the_song_fades_in_where_it_was()
     let music = studio.start("send music.wav --buffer 1s --events -");
     music.wait_event("safe");
     room.hear(1.0);
-    let (live, pipe) = studio.start_piped("send --live - --live-rate 48000");
+    let (live, pipe) = studio.start_piped("send --live - --live-rate 48000 --live-idle 0");
     let stalls = Arc::new(AtomicBool::new(false));
     let stalled = Arc::clone(&stalls);
     card(pipe, &tone(1_000, 400.0), 0.0, move || {
@@ -151,7 +151,9 @@ fn samples_of_32_bits_are_muted_with_a_remedy_and_play_with_live_format() {
             "-i music.wav -af aformat=flt,aresample=44100 -f s32le -",
         );
         let room = studio.listener("listen --once --no-standby --output file:heard.wav");
-        let (live, mut pipe) = studio.start_piped(&format!("send --live - --buffer 1s {flags}"));
+        // Muted input would otherwise count as idle, and not go on air at all.
+        let line = format!("send --live - --live-idle 0 --buffer 1s {flags}");
+        let (live, mut pipe) = studio.start_piped(&line);
         std::io::Write::write_all(&mut pipe, &bytes).unwrap();
         drop(pipe);
         let live = live.finish().exits(0);

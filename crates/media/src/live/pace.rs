@@ -1,7 +1,8 @@
 //! Pacing of a live source, which keeps the age of the samples in each frame constant.
 //!
 //! Samples never arrive before they were produced, so the earliest arrivals of the last few seconds reveal the source's clock despite
-//! jitter. A PI controller holds the age against drift, and a large error is corrected by a jump.
+//! jitter. A PI controller holds the age against drift. A large error is either corrected by a jump or accepted as the new age, depending
+//! on the [`Pacing`].
 //!
 //! Some programs (librespot, or ffmpeg without `-re`) have no clock and write as fast as they are read. They are recognised by running
 //! ahead of real time, and are made to wait so that none of their samples is dropped.
@@ -14,67 +15,84 @@ use lanradio_wire::time::Instant;
 
 /// The age of a frame's first sample when it is due, in seconds: the frame, a period of the card, and as much for jitter.
 const AGE_S: f64 = 0.04;
-/// What comes in larger pieces is older than the time between them by this much.
+/// If samples arrive in larger pieces, their age exceeds the time between two pieces by this much.
 const BEYOND_GAP_S: f64 = 0.02;
 /// Arrivals that are closer than this are one piece.
 const SAME_PIECE: Duration = Duration::from_millis(2);
 /// Times between pieces that are remembered.
 const GAPS: usize = 16;
-/// An age that is off by more than this, in seconds, is mended by a jump.
+/// An error of the age beyond this, in seconds, is too large for the controller.
 const JUMP_S: f64 = 0.03;
-/// The same while it [`SETTLES`] after a stall: the first pieces may have been late.
+/// The same while the source [`SETTLES`] after a stall: the first pieces may have been late.
 const EARLY_JUMP_S: f64 = 0.002;
 /// The controller's natural frequency in rad/s. It is critically damped: 300 ppm move the age by 1.1 ms at most.
 const OMEGA: f64 = 0.1;
-/// The most by which the speed is changed: 3.5 cents of pitch.
+/// The largest change of speed: 3.5 cents of pitch.
 const MAX_CHANGE: f64 = 0.002;
 /// The earliest arrival is remembered for one to two of these.
 const WINDOW: Duration = Duration::from_secs(1);
-/// A source has no clock if it is so many seconds further ahead than drift explains.
+/// A source has no clock if it is this many seconds further ahead than drift explains.
 const AHEAD_S: f64 = 1.0;
-/// The beginning waits no longer for that to be known.
-const KNOWN_WITHIN: Duration = Duration::from_secs(3);
-/// It has one if it has not run ahead for so long.
+/// A source is steady once it has delivered for this long without a burst.
 const SETTLES: Duration = Duration::from_millis(200);
-/// Seconds that are held of a source without a clock, and at most of one that has one.
+/// Seconds that are buffered of a source without a clock.
 const HELD_S: f64 = 0.2;
-const MOST_HELD_S: f64 = 6.0;
+/// The most seconds that are buffered of a source with a clock.
+const MAX_HELD_S: f64 = 6.0;
+/// The most extra delay of a steady [`Pacing::Pipe`], in seconds. Getting on air takes far less; waiting for another source may not.
+const MAX_EXTRA_S: f64 = 5.0;
+
+/// What happens to samples that are older than necessary, for example because they waited for the music to fade out.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Pacing {
+    /// They are dropped.
+    #[default]
+    Device,
+    /// They are dropped if the writer is steady, as a recording program is. Bursts are played whole.
+    LowDelayPipe,
+    /// They are played, and the delay grows to match.
+    Pipe,
+}
 
 /// What to do for a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Take the next samples.
-    GoOn,
-    /// Drop so many pairs, put so many of silence before the rest, and take them then.
+    Continue,
+    /// Start or jump, and then take the next samples.
     Begin {
-        /// Too old.
+        /// Pairs to drop first, because they are too old.
         skip: usize,
-        /// Not old enough.
+        /// Pairs of silence to insert first, because the samples are not old enough.
         pad: usize,
     },
+    /// Take all remaining samples, which do not fill the frame.
+    Remainder,
     /// Take none.
     Silence,
 }
 
-/// See the module. It counts pairs of samples, and holds none.
+/// Decides which samples of a live source go into each frame. It counts stereo pairs, and holds none.
 #[derive(Debug, Default)]
 pub struct Pace {
     rate: f64,
-    may_wait: bool,
+    pacing: Pacing,
     has_no_clock: bool,
     has_ended: bool,
     arrived: u64,
     held: usize,
-    /// When the first and the last samples came.
+    /// When the first and the last samples arrived.
     span: Option<(Instant, Instant)>,
     gaps: VecDeque<Duration>,
-    /// When sample 0 was made, in seconds, as this window and the one before it tell; and when this one began.
+    /// When sample 0 was made, in seconds, according to this window and the previous one; and when this window began.
     origins: Option<([f64; 2], Instant)>,
-    /// The origin when the source last ran ahead, and when that was.
-    leapt: Option<(f64, Instant)>,
-    /// The age that is held, and when the last frame was due; none while nothing flows.
+    /// The origin after the latest burst or stall, and when that was.
+    burst: (f64, Instant),
+    /// The target age, and when the last frame was due; `None` while nothing flows.
     flow: Option<(f64, Instant)>,
-    /// When the origins were last begun anew.
+    /// The target age was accepted in order to drop nothing.
+    has_extra_delay: bool,
+    /// When the origins were last reset.
     resumed: Instant,
     drift: f64,
     change: f64,
@@ -85,16 +103,16 @@ fn seconds(at: Instant) -> f64 {
 }
 
 impl Pace {
-    /// For a source of `rate` Hz, which may have no clock if it `may_wait`.
-    pub fn new(rate: u32, may_wait: bool) -> Pace {
+    /// For a source of `rate` Hz.
+    pub fn new(rate: u32, pacing: Pacing) -> Pace {
         Pace {
             rate: f64::from(rate),
-            may_wait,
+            pacing,
             ..Pace::default()
         }
     }
 
-    /// So many pairs have come. Answers how many of the oldest are to be dropped.
+    /// Counts `pairs` that have arrived, and returns how many of the oldest must be dropped.
     pub fn handle_arrival(&mut self, pairs: usize, at: Instant) -> usize {
         let (first, last) = self.span.unwrap_or((at, at));
         self.span = Some((first, at));
@@ -111,48 +129,50 @@ impl Pace {
             }
             Some(([this, _], _)) if at.since(last) < WINDOW => ([origin, this], at),
             _ => {
-                self.resumed = at;
+                (self.resumed, self.burst) = (at, (origin, at));
                 ([origin; 2], at)
             }
         });
-        self.has_no_clock |= self.may_wait
-            && seconds(first) - origin > AHEAD_S + MAX_CHANGE * at.since(first).as_secs_f64();
-        if at.since(first) < KNOWN_WITHIN {
-            self.leapt = self
-                .leapt
-                .filter(|(known, _)| known - origin < JUMP_S)
-                .or(Some((origin, at)));
+        if self.burst.0 - origin >= JUMP_S {
+            self.burst = (origin, at);
         }
-        let stale = if self.has_no_clock {
-            0
-        } else {
-            self.held.saturating_sub((MOST_HELD_S * self.rate) as usize)
-        };
+        let excess = self.held.saturating_sub((MAX_HELD_S * self.rate) as usize);
+        let is_ahead =
+            seconds(first) - origin > AHEAD_S + MAX_CHANGE * at.since(first).as_secs_f64();
+        self.has_no_clock |= self.is_pipe() && (is_ahead || excess > 0 && !self.is_steady(at));
+        let stale = if self.has_no_clock { 0 } else { excess };
         self.held -= stale;
         stale
     }
 
-    /// No more will come.
+    /// No more samples will arrive.
     pub fn handle_end(&mut self) {
         (self.has_ended, self.has_no_clock) = (true, true);
     }
 
-    /// Whether enough is known of the source to begin.
-    pub fn is_known(&self, now: Instant) -> bool {
-        self.has_no_clock || self.leapt.is_some_and(|(_, at)| now.since(at) >= SETTLES)
+    /// Like [`Pace::handle_end`], and the buffered samples were dropped.
+    pub fn handle_clear(&mut self) {
+        self.handle_end();
+        self.held = 0;
     }
 
-    /// Whether more is to be read.
+    /// Whether playback can begin. The shortest delay can be chosen only once the size of the source's pieces is known.
+    pub fn is_ready(&self, now: Instant) -> bool {
+        let has_settled = |(first, _)| now.since(first) >= SETTLES;
+        self.has_no_clock || self.pacing == Pacing::Pipe || self.span.is_some_and(has_settled)
+    }
+
+    /// Whether more samples should be read.
     pub fn has_room(&self) -> bool {
         !self.has_no_clock || self.held().as_secs_f64() < HELD_S
     }
 
-    /// How long that lasts which has come and was not taken.
+    /// The length of the samples that have arrived and were not taken.
     pub fn held(&self) -> Duration {
         Duration::from_secs_f64(self.held as f64 / self.rate)
     }
 
-    /// Whether it flows, and fewer pairs than these are here.
+    /// Whether the source flows, but fewer than `needed` pairs are here.
     pub fn is_late(&self, needed: usize) -> bool {
         self.flow.is_some() && !self.has_ended && self.held < needed
     }
@@ -162,44 +182,22 @@ impl Pace {
         1.0 + self.change
     }
 
-    /// A frame is `due`, for which so many pairs are `needed`.
+    /// Decides on the frame that is `due`, which takes `needed` pairs.
     pub fn take(&mut self, needed: usize, due: Instant) -> Step {
-        let flow = self
-            .flow
-            .take()
-            .filter(|(_, last)| due.since(*last) < 2 * FRAME)
-            .map(|(goal, _)| goal);
+        let flow = self.flow.take();
+        let goal = flow.and_then(|(goal, last)| (due.since(last) < 2 * FRAME).then_some(goal));
         let Some(([this, before], _)) = self.origins else {
             return Step::Silence;
         };
         let age =
             seconds(due) - this.min(before) - (self.arrived as f64 - self.held as f64) / self.rate;
-        let jump = if due.since(self.resumed) < SETTLES {
-            EARLY_JUMP_S
-        } else {
-            JUMP_S
-        };
-        let (goal, step) = match flow {
-            Some(goal) if self.has_no_clock => (goal, Step::GoOn),
-            None if self.has_no_clock && self.has_room() && !self.has_ended => {
+        let (goal, step) = match goal {
+            _ if !self.has_no_clock => self.follow_clock(goal, age, due),
+            Some(goal) => (goal, Step::Continue),
+            None if self.has_room() && !self.has_ended && self.is_delivering(due) => {
                 return Step::Silence;
             }
-            None if self.has_no_clock => (age, Step::Begin { skip: 0, pad: 0 }),
-            Some(goal) if (age - goal).abs() < jump => {
-                self.steer(age - goal);
-                (goal, Step::GoOn)
-            }
-            _ => {
-                let goal = AGE_S.max(self.usual_gap().as_secs_f64() + BEYOND_GAP_S);
-                let off = (age - goal) * self.rate;
-                (
-                    goal,
-                    Step::Begin {
-                        skip: off as usize,
-                        pad: -off as usize,
-                    },
-                )
-            }
+            None => (age, Step::Begin { skip: 0, pad: 0 }),
         };
         let used = match step {
             Step::Begin { pad, .. } if pad >= needed => return Step::Silence,
@@ -207,13 +205,69 @@ impl Pace {
             _ => needed,
         };
         if used > self.held {
-            // It has stalled, and may never make up for that.
-            self.origins.take_if(|_| !self.has_no_clock);
-            return Step::Silence;
+            return self.underrun(needed);
         }
         self.held -= used;
         self.flow = Some((goal, due));
         step
+    }
+
+    /// The target age and the step for a source with a clock, whose oldest sample has this `age`.
+    fn follow_clock(&mut self, goal: Option<f64>, age: f64, due: Instant) -> (f64, Step) {
+        let least = AGE_S.max(self.usual_gap().as_secs_f64() + BEYOND_GAP_S);
+        let keeps_all = match self.pacing {
+            Pacing::Device => false,
+            Pacing::LowDelayPipe => !self.is_steady(due),
+            Pacing::Pipe => !self.is_steady(due) || age - least <= MAX_EXTRA_S,
+        };
+        let jump = if due.since(self.resumed) < SETTLES {
+            EARLY_JUMP_S
+        } else {
+            JUMP_S
+        };
+        if let Some(goal) = goal
+            && (age - goal).abs() < jump
+            && (keeps_all || !self.has_extra_delay)
+        {
+            self.steer(age - goal);
+            return (goal, Step::Continue);
+        }
+        self.has_extra_delay = keeps_all && (goal.is_some() || age >= least);
+        match (self.has_extra_delay, goal) {
+            (true, Some(_)) => (age, Step::Continue),
+            (true, None) => (age, Step::Begin { skip: 0, pad: 0 }),
+            (false, _) => {
+                let off = (age - least) * self.rate;
+                let (skip, pad) = (off as usize, -off as usize);
+                (least, Step::Begin { skip, pad })
+            }
+        }
+    }
+
+    /// The source has stalled and may never catch up, so its clock is measured anew. A pipe's last samples are played first.
+    fn underrun(&mut self, needed: usize) -> Step {
+        let mut step = Step::Silence;
+        if self.is_pipe() && (1..needed).contains(&self.held) {
+            (step, self.held) = (Step::Remainder, 0);
+        }
+        if !self.has_no_clock && (self.held == 0 || !self.is_pipe()) {
+            self.origins = None;
+        }
+        step
+    }
+
+    fn is_pipe(&self) -> bool {
+        self.pacing != Pacing::Device
+    }
+
+    fn is_delivering(&self, now: Instant) -> bool {
+        self.span.is_some_and(|(_, last)| now.since(last) < SETTLES)
+    }
+
+    /// Whether the source is delivering in real time.
+    fn is_steady(&self, now: Instant) -> bool {
+        let has_settled = |(_, last): (_, Instant)| last.since(self.burst.1) >= SETTLES;
+        self.is_delivering(now) && self.span.is_some_and(has_settled)
     }
 
     fn steer(&mut self, error_s: f64) {
@@ -222,7 +276,7 @@ impl Pace {
         self.change = (self.drift + 2.0 * OMEGA * error_s).clamp(-MAX_CHANGE, MAX_CHANGE);
     }
 
-    /// The upper quartile: a stall is not the size of a piece.
+    /// The upper quartile of the times between pieces, which ignores a stall.
     fn usual_gap(&self) -> Duration {
         let mut gaps = Vec::from(self.gaps.clone());
         gaps.sort_unstable();
