@@ -27,7 +27,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(500);
 const CANCELLED: &str = "the announcement was cancelled";
 const CUT_OFF: &str = "the announcement was cancelled, or its audio did not reach the station in time (lanradio doctor checks the network)";
 
-/// See the module.
+/// One announcement of this node, from its encoding until it has played or was cancelled.
 pub(crate) struct Announcement {
     id: TrackId,
     voice: Voice,

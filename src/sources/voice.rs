@@ -6,8 +6,10 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded, select};
 
 use super::encoder::{Encoding, name, open};
+use super::ffmpeg::Trust;
 use super::live::capture::{Capture, Captured, Input};
 use crate::error::AppError;
+use lanradio_media::loudness::Leveller;
 use lanradio_media::resample::Resampler;
 use lanradio_media::voice::{self, VoiceEncoder};
 use lanradio_sys::thread;
@@ -51,17 +53,19 @@ impl Voice {
         let (to, packets) = bounded(CHANNEL_PIECES);
         match speech {
             Speech::File(file) => {
-                let all = encode(file, &name(file), chimes, encoding).map_err(AppError::Files)?;
+                let all = encode_file(file, Trust::Named, &name(file), chimes, encoding)
+                    .map_err(AppError::Files)?;
                 let _has_room = to.send(Ok(all));
                 Ok(Voice::recording(packets))
             }
             Speech::Microphone(device) => {
                 let encoder = VoiceEncoder::new(encoding.config, chimes)?;
+                let leveller = encoding.levels.then(voice::microphone_leveller);
                 let capture = Capture::start(&Input::Device(device.clone()), false)
                     .map_err(AppError::Refused)?;
                 let (microphone, stopped) = bounded(0);
                 thread::spawn("voice", move || {
-                    _ = to.send(record(&capture, encoder, &stopped, &to))
+                    _ = to.send(record(&capture, leveller, encoder, &stopped, &to))
                 })?;
                 Ok(Voice {
                     packets,
@@ -82,9 +86,13 @@ impl Voice {
     }
 }
 
-/// Encodes a whole recording. Errors call it `name`.
+/// Encodes an uploaded recording. Errors call it `name`.
 pub(super) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) -> Packets {
-    let samples = open(file).and_then(|source| voice::read(source, encoding.levels));
+    encode_file(file, Trust::Uploaded, name, chimes, encoding)
+}
+
+fn encode_file(file: &Path, trust: Trust, name: &str, chimes: bool, encoding: Encoding) -> Packets {
+    let samples = open(file, trust).and_then(|source| voice::read(source, encoding.levels));
     let samples = samples.map_err(|why| format!("{name}: {why}"))?;
     let encoded = VoiceEncoder::new(encoding.config, chimes)
         .and_then(|mut encoder| Ok([encoder.push(&samples)?, encoder.finish()?]));
@@ -96,6 +104,7 @@ pub(super) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) 
 /// Encodes what a microphone hears until it is `stopped`, and returns the last packets.
 fn record(
     capture: &Capture,
+    mut leveller: Option<Leveller>,
     mut encoder: VoiceEncoder,
     stopped: &Receiver<()>,
     to: &Sender<Packets>,
@@ -113,10 +122,13 @@ fn record(
                     [0, 1].map(|side| samples.iter().skip(side).step_by(2).copied().collect());
                 let mut converted = Vec::new();
                 resampler.push([&left, &right], &mut converted);
+                if let Some(leveller) = &mut leveller {
+                    leveller.apply(&mut converted);
+                }
                 let _stopped_next =
                     to.send(encoder.push(&converted).map_err(|error| error.to_string()));
             }
-            // Ctrl-C ends a recorder that is a program of its own, too, and maybe first.
+            // Ctrl-C also ends a recorder that runs as a child process, and may reach it first.
             (Some(Captured::Failed(why)), _)
                 if stopped
                     .recv_timeout(SAME_STOP)

@@ -12,7 +12,7 @@ use symphonia::core::meta::{
 };
 
 use super::edits::Edit;
-use super::loudness::Level;
+use super::loudness::gain_tags::GainTags;
 use super::picture::Picture;
 
 /// The most bytes of one tag that are kept: a line on a screen, and a part of a 1,200-byte datagram.
@@ -27,18 +27,24 @@ pub struct Tags {
     pub artist: Option<String>,
 }
 
-/// The same with album and cover. ([`Tags`] cannot grow: programs build it by its fields.)
+/// All tags that lanradio reads. [`Tags`] cannot gain fields, because other programs construct it.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct AllTags {
     /// Title and artist.
     pub names: Tags,
-    /// What it is a part of.
+    /// The album's title.
     pub album: Option<String>,
-    /// The front cover, or what there is instead.
+    /// The album's artists, joined by commas.
+    pub album_artist: Option<String>,
+    /// The number of its disc in the album.
+    pub disc: Option<u32>,
+    /// Its number on that disc.
+    pub track: Option<u32>,
+    /// The front cover, or else another picture.
     pub cover: Option<Picture>,
-    /// How loud it says that it is.
-    pub(crate) level: Level,
+    /// ReplayGain and R 128 tags.
+    pub(crate) gains: GainTags,
 }
 
 /// A text as it may be shown or sent: control characters (and the marks that turn the direction of writing) removed,
@@ -61,7 +67,7 @@ pub fn clean(text: &str) -> Option<String> {
 }
 
 impl AllTags {
-    /// Of the texts in one tag.
+    /// Collects the fields of one tag.
     pub(super) fn of(fields: impl IntoIterator<Item = (Field, String)>) -> AllTags {
         let mut names = Names::default();
         for (field, text) in fields {
@@ -70,7 +76,7 @@ impl AllTags {
         names.into_tags(None)
     }
 
-    /// These, and what they do not name as in `others`.
+    /// Fills in the missing values from `others`.
     pub(super) fn or(self, others: AllTags) -> AllTags {
         AllTags {
             names: Tags {
@@ -78,26 +84,34 @@ impl AllTags {
                 artist: self.names.artist.or(others.names.artist),
             },
             album: self.album.or(others.album),
+            album_artist: self.album_artist.or(others.album_artist),
+            disc: self.disc.or(others.disc),
+            track: self.track.or(others.track),
             cover: self.cover.or(others.cover),
-            level: self.level.or(others.level),
+            gains: self.gains.or(others.gains),
         }
     }
 }
 
-/// What is read of a tag.
+/// The fields that are read from a tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Title,
     /// The title of what the track is a part of.
     WholeTitle,
     Artist,
+    /// The artist of that whole. ffmpeg writes the track's artist there in Matroska.
+    WholeArtist,
     AlbumArtist,
     Album,
+    /// A number, which may be followed by a slash and the total.
+    DiscNumber,
+    TrackNumber,
     /// Any other, as `NAME=value`.
     Other,
 }
 
-/// What a reader of ours found in one tag, as symphonia's readers say it.
+/// Converts the fields that one of our readers found to symphonia's form.
 pub(super) fn revision(
     info: MetadataInfo,
     fields: impl IntoIterator<Item = (Field, String)>,
@@ -111,10 +125,19 @@ pub(super) fn revision(
                 builder.add_tag(Tag::new_from_parts(name, Arc::new(value.to_owned()), None));
                 continue;
             }
+            Field::DiscNumber | Field::TrackNumber => {
+                let name = if field == Field::DiscNumber {
+                    "DISCNUMBER"
+                } else {
+                    "TRACKNUMBER"
+                };
+                builder.add_tag(Tag::new_from_parts(name, text, None));
+                continue;
+            }
             Field::Title => StandardTag::TrackTitle(text.clone()),
             Field::WholeTitle | Field::Album => StandardTag::Album(text.clone()),
             Field::Artist => StandardTag::Artist(text.clone()),
-            Field::AlbumArtist => StandardTag::AlbumArtist(text.clone()),
+            Field::WholeArtist | Field::AlbumArtist => StandardTag::AlbumArtist(text.clone()),
         };
         builder.add_tag(Tag::new_from_parts(name, text, Some(standard)));
     }
@@ -166,10 +189,13 @@ struct Names {
     titles: Vec<String>,
     whole_titles: Vec<String>,
     artists: Vec<String>,
+    whole_artists: Vec<String>,
     album_artists: Vec<String>,
     albums: Vec<String>,
-    level: Level,
-    /// What the artists' field is called: another one may list them again.
+    disc: Option<u32>,
+    track: Option<u32>,
+    gains: GainTags,
+    /// The name of the first field with artists. Another field may list them again.
     artists_key: Option<String>,
 }
 
@@ -179,13 +205,22 @@ impl Names {
         let (field, text) = match (&tag.std, &tag.raw.value) {
             (Some(StandardTag::TrackTitle(text)), _) => (Field::Title, text),
             (Some(StandardTag::Artist(text)), _) => (Field::Artist, text),
+            (Some(StandardTag::AlbumArtist(text)), _) if key.ends_with("@ARTIST") => {
+                (Field::WholeArtist, text)
+            }
             (Some(StandardTag::AlbumArtist(text)), _) => (Field::AlbumArtist, text),
             (Some(StandardTag::Album(text)), _) => (Field::Album, text),
+            (Some(StandardTag::DiscNumber(number)), _) => {
+                return self.add_text(Field::DiscNumber, &number.to_string());
+            }
+            (Some(StandardTag::TrackNumber(number)), _) => {
+                return self.add_text(Field::TrackNumber, &number.to_string());
+            }
             // In Matroska a title belongs to a track, to an album or film (after whose kind there is an @), or to nothing named.
             (_, RawValue::String(text)) if key == "TITLE" => (Field::Title, text),
             (_, RawValue::String(text)) if key.ends_with("@TITLE") => (Field::WholeTitle, text),
             (_, RawValue::String(text)) if key.ends_with("@ALBUM") => (Field::Album, text),
-            (_, RawValue::String(text)) => return self.level.read_tag(key, text),
+            (_, RawValue::String(text)) => return self.add_other(key, text),
             (_, RawValue::StringList(texts)) => return self.add_list(key, texts),
             _ => return,
         };
@@ -193,6 +228,17 @@ impl Names {
             return;
         }
         self.add_text(field, text);
+    }
+
+    /// Reads a field that symphonia has not recognised as a name or a number.
+    fn add_other(&mut self, key: &str, text: &str) {
+        let name = key.rsplit('@').next().unwrap_or(key);
+        match &*name.to_ascii_uppercase() {
+            "ALBUM_ARTIST" => self.add_text(Field::AlbumArtist, text),
+            "DISCNUMBER" | "DISC" => self.add_text(Field::DiscNumber, text),
+            "TRACKNUMBER" | "PART_NUMBER" => self.add_text(Field::TrackNumber, text),
+            _ => self.gains.read(key, text),
+        }
     }
 
     /// An APE tag has several artists in one field, which symphonia 0.6 takes for none.
@@ -212,19 +258,28 @@ impl Names {
             Field::Title => &mut self.titles,
             Field::WholeTitle => &mut self.whole_titles,
             Field::Artist => &mut self.artists,
+            Field::WholeArtist => &mut self.whole_artists,
             Field::AlbumArtist => &mut self.album_artists,
             Field::Album => &mut self.albums,
-            Field::Other => return,
+            Field::DiscNumber => return self.disc = self.disc.or(number(text)),
+            Field::TrackNumber => return self.track = self.track.or(number(text)),
+            Field::Other => {
+                let (key, value) = text.split_once('=').unwrap_or_default();
+                return self.add_other(key, value);
+            }
         };
         names.extend(clean(text).filter(|text| !names.contains(text)));
     }
 
     fn replace_by(&mut self, later: Names) {
-        self.level = later.level.or(self.level);
+        self.disc = later.disc.or(self.disc);
+        self.track = later.track.or(self.track);
+        self.gains = later.gains.or(self.gains);
         let kinds = [
             (&mut self.titles, later.titles),
             (&mut self.whole_titles, later.whole_titles),
             (&mut self.artists, later.artists),
+            (&mut self.whole_artists, later.whole_artists),
             (&mut self.album_artists, later.album_artists),
             (&mut self.albums, later.albums),
         ];
@@ -241,16 +296,28 @@ impl Names {
         let title = self.titles.into_iter().next();
         let whole = self.whole_titles.into_iter().next();
         let album = self.albums.into_iter().next();
+        let (artist, whole_artist) = (joined(&self.artists), joined(&self.whole_artists));
+        let album_artist =
+            joined(&self.album_artists).or(whole_artist.clone().filter(|_| artist.is_some()));
         AllTags {
             album: album.or_else(|| whole.clone().filter(|_| title.is_some())),
             names: Tags {
                 title: title.or(film).or(whole),
-                artist: joined(&self.artists).or_else(|| joined(&self.album_artists)),
+                artist: artist.or(whole_artist).or(album_artist.clone()),
             },
+            album_artist,
+            disc: self.disc,
+            track: self.track,
             cover: None,
-            level: self.level,
+            gains: self.gains,
         }
     }
+}
+
+/// Reads `3`, `03` or `3/12`. Zero means that the number is not set.
+fn number(text: &str) -> Option<u32> {
+    let number = text.split('/').next()?.trim().parse().ok()?;
+    (number > 0).then_some(number)
 }
 
 fn joined(names: &[String]) -> Option<String> {

@@ -9,7 +9,7 @@ use super::signal::{SECOND, ffmpeg, levels};
 
 #[test]
 fn songs_are_measured_or_believed_and_never_clipped_unless_that_is_switched_off() {
-    // How a song is made; its level as it is, and as it should be heard.
+    // How a song is made; its original level, and its normalised level.
     let songs = [
         ("quiet.wav", -32.0, -18.0),
         ("loud.flac", -3.0, -18.0),
@@ -27,7 +27,7 @@ fn songs_are_measured_or_believed_and_never_clipped_unless_that_is_switched_off(
         (
             "-metadata REPLAYGAIN_TRACK_GAIN=+15dB boosted.flac",
             -6.0,
-            -2.0,
+            -3.5,
         ),
     ];
     let runs = [None, Some("--no-loudness")].map(|flag| {

@@ -20,6 +20,7 @@ use symphonia::core::meta::{MetadataInfo, Visual};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::{Duration, Timestamp};
 
+use super::super::loudness::gain_tags::GainTags;
 use super::super::tags::{Field, revision, visual};
 use super::super::text::{code_page, decode};
 use super::{Container, Input, Opened, track};
@@ -285,7 +286,7 @@ fn picture(block: &[u8]) -> Option<Visual> {
     Some(visual(u32::from_be_bytes(*shows), picture))
 }
 
-/// What names the song among Vorbis comments.
+/// The Vorbis comments that lanradio uses.
 fn texts(comments: &[u8]) -> Vec<(Field, String)> {
     let mut rest = comments;
     // The program that wrote them, and their number.
@@ -299,9 +300,11 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
         let field = match &comment[..is].to_ascii_uppercase()[..] {
             b"TITLE" => Field::Title,
             b"ARTIST" => Field::Artist,
-            b"ALBUMARTIST" | b"ALBUM ARTIST" => Field::AlbumArtist,
+            b"ALBUMARTIST" | b"ALBUM ARTIST" | b"ALBUM_ARTIST" => Field::AlbumArtist,
             b"ALBUM" => Field::Album,
-            name if name.ends_with(b"_GAIN") || name.ends_with(b"_PEAK") => {
+            b"DISCNUMBER" | b"DISC" => Field::DiscNumber,
+            b"TRACKNUMBER" | b"TRACK" => Field::TrackNumber,
+            name if str::from_utf8(name).is_ok_and(GainTags::is_key) => {
                 found.push((Field::Other, comment));
                 continue;
             }

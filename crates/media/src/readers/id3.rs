@@ -1,4 +1,4 @@
-//! Tolerant reader for ID3 tags of any version: title, artists, album and artwork.
+//! Tolerant reader for ID3 tags of any version: title, artists, album, position in the album, gain and artwork.
 //!
 //! Tags are found at the start of a file, in its last 128 bytes, and as a chunk in WAV and AIFF. symphonia also reads them, but trusts the
 //! declared text encoding; other libraries discard a whole tag for one bad field. This reader skips a bad field and keeps the rest.
@@ -17,6 +17,7 @@ use symphonia::core::meta::{
     MetadataBuffer, MetadataInfo, MetadataOptions, MetadataReader, MetadataRevision, Visual,
 };
 
+use super::super::loudness::gain_tags::GainTags;
 use super::super::tags::{Field, revision, visual};
 use super::super::text::{code_page, decode, utf_16};
 
@@ -138,7 +139,7 @@ fn picture((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<Visual> {
     Some(visual(u32::from(*shows), rest.get((end + 1) * letter..)?))
 }
 
-/// A text with a name of its own, as those of ReplayGain are.
+/// A user-defined text, if it is a gain tag.
 fn user_text((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<(Field, String)> {
     let (kind, text) = content
         .split_first()
@@ -146,9 +147,7 @@ fn user_text((name, content): (&[u8], Cow<'_, [u8]>)) -> Option<(Field, String)>
     let text = read_text(*kind, text, encoding_rs::UTF_8)
         .replacen('\0', "=", 1)
         .replace(['\0', '\u{FEFF}'], "");
-    text.to_ascii_uppercase()
-        .contains("_TRACK_")
-        .then_some((Field::Other, text))
+    GainTags::is_key(&text).then_some((Field::Other, text))
 }
 
 /// A field's content: its encoding's number, then the text.
@@ -161,6 +160,8 @@ fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Fi
             b"TPE1" | b"TP1" => Field::Artist,
             b"TPE2" | b"TP2" => Field::AlbumArtist,
             b"TALB" | b"TAL" => Field::Album,
+            b"TPOS" | b"TPA" => Field::DiscNumber,
+            b"TRCK" | b"TRK" => Field::TrackNumber,
             _ => return None,
         };
         Some((field, content))
@@ -267,10 +268,10 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
     let texts =
         fields.map(|(field, text)| (field, text.split(|byte| *byte == 0).next().unwrap_or(text)));
     let page = code_page(texts.iter().map(|(_, text)| *text));
-    revision(
-        VERSION_1,
-        texts.map(|(field, text)| (field, decode(text, page))),
-    )
+    let texts = texts.map(|(field, text)| (field, decode(text, page)));
+    // ID3v1.1 ends the comment with a zero and the track number.
+    let track = (tag[125] == 0).then(|| (Field::TrackNumber, tag[126].to_string()));
+    revision(VERSION_1, texts.into_iter().chain(track))
 }
 
 /// What symphonia's probe finds before the sound.

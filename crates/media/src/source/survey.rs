@@ -1,37 +1,87 @@
-//! Loudness estimate for a file, made before its first frame is encoded.
+//! The level of a source, taken from its tags or measured before its first frame is encoded.
 //!
 //! Only excerpts are measured, because decoding the whole file twice would cost a fifth more.
 
 use super::{Source, Step};
 use crate::SAMPLE_RATE;
 use crate::guard::guarded;
-use crate::loudness::{Level, Leveller, Meter};
+use crate::loudness::Leveller;
+use crate::loudness::level::Level;
+use crate::loudness::meter::Meter;
 
 /// Seconds that are measured at a spot: a gating block of ITU-R BS.1770.
 const SPOT_S: f64 = 0.4;
-/// Seconds that are decoded for nothing before it: a packet may depend on those before.
+/// Seconds that are decoded and discarded before a spot, because a packet may depend on earlier ones.
 const RUN_UP_S: f64 = 0.07;
 /// Seconds from one spot to the next, unless that makes too few of them.
 const APART_S: f64 = 6.0;
 const LEAST_SPOTS: f64 = 24.0;
-/// Seconds that are looked at: all of them have to be read, and the music waits.
+/// Only this many seconds are surveyed, because the music waits while they are read.
 const MOST_S: f64 = 600.0;
 /// Spots are spread by the golden ratio, so that no beat is always hit or always missed.
 const SPREAD: f64 = 0.618_033_988_75;
+/// A survey that is this close to a tag, in LU, confirms it.
+const AGREEMENT_LU: f64 = 1.0;
 
 impl Source {
-    /// From now on it is as loud as all others. `again` opens the same sound once more, if that can be done, to measure it.
+    /// Normalises the loudness from here on. `again` opens the same sound once more, if that is possible, so that it can be measured.
     pub fn even_out(&mut self, again: impl FnOnce() -> Option<Source>) {
-        let mut level = self.tags.level;
-        if level.lufs.is_none() || level.peak.is_none() {
-            level = level.or(again()
-                .and_then(|source| guarded(|| source.survey()).ok())
-                .unwrap_or_default());
-        }
-        self.leveller = Some(Box::new(Leveller::new(level)));
+        let (tagged, downmix_db) = (self.tags.gains.track(), self.downmix_db());
+        let is_complete = tagged.lufs.is_some() && tagged.peak.is_some() && downmix_db == 0.0;
+        let measured = if is_complete {
+            Level::default()
+        } else {
+            measure(again)
+        };
+        // Most taggers measure mono as one channel, but some measure it as it is played, on two.
+        let is_as_played = |lufs: f64| {
+            measured
+                .lufs
+                .is_some_and(|played| (played - lufs).abs() < AGREEMENT_LU)
+        };
+        let level = Level {
+            lufs: (tagged.lufs).map(|lufs| {
+                if is_as_played(lufs) {
+                    lufs
+                } else {
+                    lufs + downmix_db
+                }
+            }),
+            // The peak of a surround channel says little about the mix.
+            peak: tagged.peak.filter(|_| downmix_db >= 0.0),
+        };
+        self.leveller = Some(Box::new(Leveller::song(level.or(measured), false)));
     }
 
-    /// Levels what is about to be delivered; says how many pairs that are.
+    /// Like [`Source::even_out`], but with the album gain if the tags have one, so that the songs of an album keep their relative levels.
+    pub fn even_out_as_album(&mut self, again: impl FnOnce() -> Option<Source>) {
+        let (album, track) = (self.tags.gains.album(), self.tags.gains.track());
+        let Some(lufs) = album.lufs else {
+            return self.even_out(again);
+        };
+        let level = Level {
+            lufs: Some(lufs + self.downmix_db()),
+            peak: album.peak.or(track.peak).or_else(|| measure(again).peak),
+        };
+        self.leveller = Some(Box::new(Leveller::song(level, true)));
+    }
+
+    /// How much louder the main channels are in stereo than in the file, in dB: 3 for mono, 0 for stereo, and less for surround sound.
+    fn downmix_db(&self) -> f64 {
+        let Some(downmix) = &self.downmix else {
+            return 0.0;
+        };
+        // Sample n is an impulse on channel n alone.
+        let channels = 0..downmix.channels();
+        let impulse = |channel| channels.clone().map(|n| f32::from(n == channel)).collect();
+        let impulses: Vec<Vec<f32>> = channels.clone().map(impulse).collect();
+        let mut stereo = [Vec::new(), Vec::new()];
+        downmix.mix(&impulses, &mut stereo);
+        let powers = channels.map(|n| stereo[0][n].powi(2) + stereo[1][n].powi(2));
+        10.0 * f64::from(powers.fold(0.0, f32::max)).log10()
+    }
+
+    /// Normalises samples that are about to be delivered, and returns the number of pairs.
     pub(super) fn level(&mut self, samples: &mut [f32]) -> usize {
         if let Some(leveller) = &mut self.leveller {
             leveller.apply(samples);
@@ -67,7 +117,7 @@ impl Source {
         meter.level()
     }
 
-    /// Reads packets of at most so many seconds without decoding them; says how many that were.
+    /// Skips packets for at most `seconds` without decoding them, and returns the seconds skipped.
     fn pass_over(&mut self, seconds: f64) -> f64 {
         let mut passed = 0.0;
         loop {
@@ -87,4 +137,10 @@ impl Source {
             }
         }
     }
+}
+
+/// Surveys the source that `again` opens. The level is unknown if there is none.
+fn measure(again: impl FnOnce() -> Option<Source>) -> Level {
+    let level = again().and_then(|source| guarded(|| source.survey()).ok());
+    level.unwrap_or_default()
 }

@@ -1,0 +1,94 @@
+//! Loudness meters for interleaved stereo, after ITU-R BS.1770.
+
+use ebur128::{EbuR128, Mode};
+
+use super::level::{Level, peak_of};
+use crate::SAMPLE_RATE;
+
+/// Measures the integrated loudness and the peak, in constant memory.
+pub(crate) struct Meter {
+    loudness: Option<EbuR128>,
+    peak: f32,
+}
+
+impl Meter {
+    /// A meter for samples at `rate` Hz.
+    pub(crate) fn new(rate: u32) -> Meter {
+        Meter {
+            loudness: EbuR128::new(2, rate, Mode::I | Mode::HISTOGRAM).ok(),
+            peak: 0.0,
+        }
+    }
+
+    /// Adds samples to the measurement.
+    pub(crate) fn add(&mut self, samples: &[f32]) {
+        self.peak = self.peak.max(peak_of(samples));
+        self.loudness
+            .take_if(|meter| meter.add_frames_f32(samples).is_err());
+    }
+
+    /// The level of all samples so far.
+    pub(crate) fn level(&self) -> Level {
+        let meter = self.loudness.as_ref();
+        let lufs = meter.and_then(|meter| meter.loudness_global().ok());
+        Level {
+            lufs: lufs.filter(|lufs| lufs.is_finite()),
+            peak: Some(self.peak),
+        }
+    }
+}
+
+/// Measures the loudness of short blocks at regular intervals, at 48 kHz.
+pub(super) struct BlockMeter {
+    filter: Option<EbuR128>,
+    block_ms: u32,
+    interval_ms: u32,
+    /// Values of the current interval so far.
+    position: usize,
+}
+
+impl BlockMeter {
+    /// A meter for the first `block_ms` of every `interval_ms`. A block lasts at most 400 ms.
+    pub(super) fn new(block_ms: u32, interval_ms: u32) -> BlockMeter {
+        BlockMeter {
+            filter: EbuR128::new(2, SAMPLE_RATE, Mode::M).ok(),
+            block_ms,
+            interval_ms,
+            position: 0,
+        }
+    }
+
+    /// Adds samples, and returns the loudness in LUFS of each block that they complete. Silence is minus infinity.
+    pub(super) fn add(&mut self, mut samples: &[f32]) -> Vec<f64> {
+        let values = |ms: u32| (2 * SAMPLE_RATE / 1_000 * ms) as usize;
+        let (block, interval) = (values(self.block_ms), values(self.interval_ms));
+        let mut blocks = Vec::new();
+        while let (Some(filter), false) = (&mut self.filter, samples.is_empty()) {
+            let is_measured = self.position < block;
+            let left = if is_measured { block } else { interval } - self.position;
+            let (part, rest) = samples.split_at(samples.len().min(left));
+            if is_measured && filter.add_frames_f32(part).is_ok() && part.len() == left {
+                blocks.extend(filter.loudness_window(self.block_ms));
+            }
+            (samples, self.position) = (rest, (self.position + part.len()) % interval);
+        }
+        blocks
+    }
+}
+
+/// Converts a loudness to a power, which can be averaged.
+pub(super) fn power(lufs: f64) -> f64 {
+    10f64.powf(lufs / 10.0)
+}
+
+/// Converts a power back to a loudness.
+pub(super) fn loudness(power: f64) -> f64 {
+    10.0 * power.log10()
+}
+
+/// The loudness of these blocks together, if there are any.
+pub(super) fn mean_loudness(blocks: impl IntoIterator<Item = f64>) -> Option<f64> {
+    let add = |(sum, count), lufs| (sum + power(lufs), count + 1.0);
+    let (sum, count) = blocks.into_iter().fold((0.0, 0.0), add);
+    (count > 0.0).then(|| loudness(sum / count))
+}

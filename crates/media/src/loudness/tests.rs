@@ -1,0 +1,186 @@
+//! Tests of the leveller, and test signals.
+//!
+//! A 1 kHz tone on both channels has as many LUFS as its peak has dBFS (EBU Tech 3341).
+
+use super::level::{TARGET_LUFS, factor};
+use super::*;
+use crate::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES};
+
+/// Values in a second.
+pub(crate) const SECOND: usize = 96_000;
+
+fn values(seconds: f64) -> usize {
+    2 * (seconds * 48_000.0) as usize
+}
+
+/// A 1 kHz tone.
+pub(crate) fn tone(seconds: f64, db: f64) -> Vec<f32> {
+    let wave = |n: usize| factor(db) * ((n / 2 % 48) as f32 / 48.0 * std::f32::consts::TAU).sin();
+    let period: Vec<f32> = (0..96).map(wave).collect();
+    period.into_iter().cycle().take(values(seconds)).collect()
+}
+
+/// White noise with this peak.
+pub(crate) fn noise(seconds: f64, db: f64) -> Vec<f32> {
+    let (mut state, peak) = (1u32, factor(db));
+    let next = |_| {
+        state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+        peak * state as i32 as f32 / i32::MAX as f32
+    };
+    (0..values(seconds)).map(next).collect()
+}
+
+/// A pulse of 2 ms near full scale.
+pub(crate) fn click() -> Vec<f32> {
+    vec![0.9; 192]
+}
+
+pub(crate) fn silence(seconds: f64) -> Vec<f32> {
+    vec![0.0; values(seconds)]
+}
+
+/// The peak in dBFS between two times in seconds.
+pub(crate) fn peak_db(samples: &[f32], from: f64, to: f64) -> f64 {
+    20.0 * f64::from(peak_of(&samples[values(from)..values(to)])).log10()
+}
+
+/// What a listener decodes from these packets.
+pub(crate) fn decoded(packets: impl IntoIterator<Item = Vec<u8>>) -> Vec<f32> {
+    let mut decoder = Decoder::new().unwrap();
+    let decode = |packet: Vec<u8>| {
+        let mut block = [0.0; FRAME_VALUES];
+        decoder.decode(&packet, &mut block).unwrap();
+        block
+    };
+    packets.into_iter().flat_map(decode).collect()
+}
+
+/// The packets of the whole frames among these samples.
+pub(crate) fn encoded(samples: &[f32]) -> Vec<Vec<u8>> {
+    let mut encoder = Encoder::new(EncoderConfig::default()).unwrap();
+    let encode = |frame| {
+        let mut packet = [0; MAX_PACKET_BYTES];
+        let length = encoder.encode(frame, &mut packet).unwrap();
+        packet[..length].to_vec()
+    };
+    samples.chunks_exact(FRAME_VALUES).map(encode).collect()
+}
+
+fn levelled(leveller: &mut Leveller, parts: &[Vec<f32>]) -> Vec<f32> {
+    let mut samples = parts.concat();
+    for block in samples.chunks_mut(2_304) {
+        leveller.apply(block);
+    }
+    samples
+}
+
+fn streamed(parts: &[Vec<f32>]) -> Vec<f32> {
+    levelled(&mut Leveller::stream(CEILING), parts)
+}
+
+fn level(lufs: f64, peak: f32) -> Level {
+    Level {
+        lufs: Some(lufs),
+        peak: Some(peak),
+    }
+}
+
+#[track_caller]
+fn assert_at_target(samples: &[f32], from: f64, to: f64) {
+    let db = peak_db(samples, from, to);
+    assert!((db - TARGET_LUFS).abs() < 0.5, "{db} dB from {from} s");
+}
+
+#[test]
+fn peak_that_the_tags_hide_lowers_the_gain_without_distortion() {
+    let mut leveller = Leveller::song(level(-30.0, 0.05), false);
+    let heard = levelled(&mut leveller, &[tone(1.0, -26.0), tone(1.0, -1.0)]);
+    assert!((peak_db(&heard, 0.0, 0.9) + 14.0).abs() < 0.1);
+    let mut pairs = heard[SECOND..].iter().zip(tone(1.0, 0.0));
+    assert!(pairs.all(|(heard, whole)| (heard - CEILING * whole).abs() < 1e-3));
+}
+
+#[test]
+fn quiet_song_keeps_the_gain_that_the_peak_of_its_album_has_forced() {
+    for (is_album, expected) in [(true, -23.5), (false, -14.0)] {
+        let mut first = Leveller::song(level(-24.0, 1.0), is_album);
+        levelled(&mut first, &[tone(0.1, 0.0)]);
+        let mut second = Leveller::song(level(-24.0, 0.1), is_album);
+        second.follow(first);
+        let db = peak_db(&levelled(&mut second, &[tone(1.0, -20.0)]), 0.5, 1.0);
+        assert!((db - expected).abs() < 0.1, "{db}");
+    }
+}
+
+#[test]
+fn stream_reaches_the_target_within_a_second_of_its_first_sound() {
+    for db in [-34.0, -1.0] {
+        assert_at_target(&streamed(&[silence(6.0), tone(3.0, db)]), 7.0, 9.0);
+    }
+}
+
+#[test]
+fn gain_falls_quickly_after_a_quiet_start() {
+    for (quiet_seconds, quiet, loud, within) in [
+        (1.0, -45.0, -8.0, 0.8),
+        (6.0, -38.0, -8.0, 0.8),
+        (40.0, -30.0, -15.0, 0.8),
+        (40.0, -20.0, -14.0, 2.0),
+    ] {
+        let heard = streamed(&[tone(quiet_seconds, quiet), tone(5.0, loud)]);
+        assert_at_target(&heard, quiet_seconds + within, quiet_seconds + 5.0);
+        assert!(peak_of(&heard) < CEILING + 1e-4);
+    }
+}
+
+#[test]
+fn gain_rises_slowly_in_a_quiet_passage() {
+    let heard = streamed(&[tone(20.0, -10.0), tone(100.0, -20.0)]);
+    assert!(peak_db(&heard, 20.1, 30.0) < -25.5);
+    assert_at_target(&heard, 115.0, 120.0);
+}
+
+#[test]
+fn neither_a_click_nor_dead_air_changes_the_gain_of_a_stream() {
+    let before = tone(10.0, -34.0);
+    for between in [[click(), tone(0.2, -34.0)].concat(), noise(30.0, -70.0)] {
+        let start = 10.0 + between.len() as f64 / SECOND as f64;
+        let heard = streamed(&[before.clone(), between, tone(1.1, -34.0)]);
+        assert_at_target(&heard, start, start + 1.0);
+    }
+}
+
+#[test]
+fn stream_that_reconnects_in_a_quiet_passage_keeps_its_gain() {
+    let (mut first, mut second) = (Leveller::stream(CEILING), Leveller::stream(CEILING));
+    levelled(&mut first, &[tone(20.0, -10.0)]);
+    second.follow(first);
+    assert!(peak_db(&levelled(&mut second, &[tone(3.0, -30.0)]), 0.0, 3.0) < -37.0);
+}
+
+#[test]
+fn peaks_stay_below_minus_two_dbfs_after_opus() {
+    let square = tone(0.5, 0.0)
+        .into_iter()
+        .map(|value| 0.9f32.copysign(value));
+    let loud = [
+        tone(0.5, 0.0),
+        click(),
+        noise(0.003, 0.0),
+        noise(0.5, 0.0),
+        square.collect(),
+    ];
+    for (kind, loud) in loud.into_iter().enumerate() {
+        let sound = [tone(0.7, -38.0), loud, tone(0.1, -38.0)];
+        for mut leveller in [
+            Leveller::stream(CEILING),
+            Leveller::song(level(-38.0, 0.01), false),
+        ] {
+            let peak = peak_of(&decoded(encoded(&levelled(&mut leveller, &sound))));
+            assert!(
+                (factor(-12.0)..factor(-2.0)).contains(&peak),
+                "sound {kind}: {peak}"
+            );
+        }
+    }
+}
