@@ -3,11 +3,14 @@
 //! The declared sizes are unreliable. A program that writes to a pipe does not know them, a recorder that lost power never wrote them, and
 //! many are off by a few bytes. The size of the whole file is therefore ignored, and the size of the audio is used only if it is plausible.
 //! symphonia rejects such files.
+//!
+//! Speech engines write one whole file for each line of text into the same pipe. A further header therefore starts a new part of the same
+//! track, whether it follows the declared end of the samples or interrupts them.
 
 use std::io;
 
 use symphonia::core::codecs::audio::AudioCodecParameters;
-use symphonia::core::errors::{Result, decode_error, unsupported_error};
+use symphonia::core::errors::{Error, Result, decode_error, unsupported_error};
 use symphonia::core::formats::probe::{ProbeDataMatchSpec, ProbeFormatData};
 use symphonia::core::formats::well_known::{FORMAT_ID_AIFF, FORMAT_ID_WAVE};
 use symphonia::core::formats::{FormatInfo, Track};
@@ -23,8 +26,8 @@ use super::coding::{Blocks, Coding};
 use super::mpeg::Mpeg;
 use super::{Container, Input, Opened, id3, track};
 
-/// Bytes of sound from which on a length is the placeholder of a program that wrote into a pipe, unless the file is that long. SoX
-/// has this one for AIFF, others are longer.
+/// A declared size of at least this many bytes is the placeholder of a program that wrote into a pipe, unless the file is that long. SoX
+/// uses this value for AIFF, and other placeholders are larger.
 const PLACEHOLDER_BYTES: u64 = 0x7F00_0000;
 /// Chunks looked at before giving up; there are rarely more than ten.
 const MAX_CHUNKS: usize = 1_000;
@@ -32,6 +35,8 @@ const MAX_CHUNKS: usize = 1_000;
 const MAX_TEXT_BYTES: u64 = 16 << 20;
 /// Samples of each channel in a packet, about.
 const PACKET_SAMPLES: u64 = 1_152;
+/// The bytes that identify a file or a list: a name, a size and a type.
+const HEADER_BYTES: usize = 12;
 
 const WAVE: FormatInfo = FormatInfo {
     format: FORMAT_ID_WAVE,
@@ -54,6 +59,8 @@ pub(super) enum Riff {
     /// Samples, or blocks of compressed ones, all alike.
     Blocks {
         blocks: Blocks,
+        /// The byte order of the chunks after them.
+        form: Form,
         /// Bytes that are left, as far as that is known.
         left: Option<u64>,
         /// Samples that were read.
@@ -63,9 +70,9 @@ pub(super) enum Riff {
     Mpeg(Mpeg),
 }
 
-/// Which of both it is; they differ in the order of a number's bytes.
+/// The kind of file. WAV is little-endian, and AIFF is big-endian.
 #[derive(Clone, Copy, PartialEq)]
-enum Form {
+pub(super) enum Form {
     Wave,
     Aiff,
     AiffCompressed,
@@ -110,15 +117,57 @@ impl Container for Riff {
     ];
 
     fn recognise(input: &mut ScopedStream<&mut MediaSourceStream<'_>>) -> bool {
-        let mut begin = [0; 12];
+        let mut begin = [0; HEADER_BYTES];
         input.read_buf_exact(&mut begin).is_ok() && Form::of(&begin).is_some()
     }
 
     fn open(input: &mut Input<'_>) -> Result<Opened<Riff>> {
-        let Some(form) = Form::of(&input.take(12)?) else {
+        Riff::open_part(input, true)
+    }
+
+    fn next_packet(&mut self, input: &mut Input<'_>, track: &mut Track) -> Result<Option<Packet>> {
+        let (blocks, form, left, samples) = match self {
+            Riff::Blocks {
+                blocks,
+                form,
+                left,
+                samples,
+            } => (*blocks, *form, left, samples),
+            Riff::Mpeg(mpeg) => return mpeg.next_packet(input, track),
+        };
+        // A header may begin in this packet's last byte. Nothing beyond the declared end is awaited, because a pipe may pause there.
+        let wanted = blocks.bytes * per_packet(blocks);
+        let reach = left
+            .unwrap_or(u64::MAX)
+            .min(wanted + HEADER_BYTES as u64 - 1) as usize;
+        let ahead = input.peek(reach)?;
+        let ahead = &ahead[..reach.min(ahead.len())];
+        // An incomplete last block is dropped.
+        let whole = wanted.min(find_end(ahead).unwrap_or(ahead.len()) as u64) / blocks.bytes;
+        if whole == 0 {
+            if !skip_to_next_part(form, input)? {
+                return Ok(None);
+            }
+            let part = Riff::open_part(input, false)?;
+            (*self, *track) = (part.container, part.track);
+            return Err(Error::ResetRequired);
+        }
+        let bytes = input.take((whole * blocks.bytes) as usize)?;
+        *left = left.map(|left| left - bytes.len() as u64);
+        let start = Timestamp::new(i64::try_from(*samples).unwrap_or(i64::MAX));
+        let length = whole * blocks.samples;
+        *samples += length;
+        Ok(Some(Packet::new(0, start, Duration::new(length), bytes)))
+    }
+}
+
+impl Riff {
+    /// Reads a header up to the samples. With `wants_tags`, the chunks after the samples are read too, if the input can seek.
+    fn open_part(input: &mut Input<'_>, wants_tags: bool) -> Result<Opened<Riff>> {
+        let Some(form) = Form::of(&input.take(HEADER_BYTES)?) else {
             return unsupported_error("neither WAVE nor AIFF");
         };
-        let mut chunks = Chunks::read(form, input)?;
+        let mut chunks = Chunks::read(form, input, wants_tags)?;
         let tags = chunks.tags();
         let Some((position, size)) = chunks.sound else {
             return decode_error("the file has a header but no audio");
@@ -143,32 +192,6 @@ impl Container for Riff {
         Ok(Opened { tags, ..opened })
     }
 
-    fn next_packet(&mut self, input: &mut Input<'_>, track: &mut Track) -> Result<Option<Packet>> {
-        let (blocks, left, samples) = match self {
-            Riff::Blocks {
-                blocks,
-                left,
-                samples,
-            } => (*blocks, left, samples),
-            Riff::Mpeg(mpeg) => return mpeg.next_packet(input, track),
-        };
-        let wanted = blocks.bytes * per_packet(blocks);
-        let mut bytes = input.take(left.unwrap_or(wanted).min(wanted) as usize)?;
-        let whole = bytes.len() as u64 / blocks.bytes;
-        // What a cut-off file has of its last block is dropped.
-        bytes.truncate((whole * blocks.bytes) as usize);
-        if bytes.is_empty() {
-            return Ok(None);
-        }
-        *left = left.map(|left| left - bytes.len() as u64);
-        let start = Timestamp::new(i64::try_from(*samples).unwrap_or(i64::MAX));
-        let length = whole * blocks.samples;
-        *samples += length;
-        Ok(Some(Packet::new(0, start, Duration::new(length), bytes)))
-    }
-}
-
-impl Riff {
     /// The samples that begin here and claim to have `size` bytes.
     pub(super) fn of_samples(
         coding: Coding,
@@ -193,6 +216,11 @@ impl Riff {
         Opened {
             container: Riff::Blocks {
                 blocks,
+                form: if info.format == FORMAT_ID_WAVE {
+                    Form::Wave
+                } else {
+                    Form::Aiff
+                },
                 left,
                 samples: 0,
             },
@@ -203,12 +231,40 @@ impl Riff {
     }
 }
 
+/// Where samples end within these bytes: at the header of another file, or at a list of tags.
+fn find_end(bytes: &[u8]) -> Option<usize> {
+    memchr::memchr3_iter(b'R', b'F', b'L', bytes).find(|&at| {
+        bytes.get(at..at + HEADER_BYTES).is_some_and(|header| {
+            Form::of(header).is_some() || header.starts_with(b"LIST") && header.ends_with(b"INFO")
+        })
+    })
+}
+
+/// Skips the chunks, padding and stray text after the samples. Returns whether the header of another file follows.
+fn skip_to_next_part(form: Form, input: &mut Input<'_>) -> io::Result<bool> {
+    for _ in 0..MAX_CHUNKS {
+        let bytes = input.peek(2 * HEADER_BYTES)?;
+        let mut headers = bytes.windows(HEADER_BYTES);
+        if let Some(at) = headers.position(|header| Form::of(header).is_some()) {
+            input.skip(at as u64)?;
+            return Ok(true);
+        }
+        let Some(size) = bytes.get(4..).and_then(|rest| rest.first_chunk()) else {
+            break;
+        };
+        let size = form.size(*size);
+        let is_chunk = starts_with_name(bytes) && size <= MAX_TEXT_BYTES;
+        input.skip(if is_chunk { 8 + size } else { 1 })?;
+    }
+    Ok(false)
+}
+
 /// Blocks that are read at a time.
 fn per_packet(blocks: Blocks) -> u64 {
     (PACKET_SAMPLES / blocks.samples).max(1)
 }
 
-/// What is in the chunks before the sound, and after it where one can look there.
+/// The contents of the chunks before the samples, and of those after them if the input can seek.
 #[derive(Default)]
 struct Chunks {
     coding: Option<Coding>,
@@ -223,9 +279,12 @@ struct Chunks {
 }
 
 impl Chunks {
-    fn read(form: Form, input: &mut Input<'_>) -> Result<Chunks> {
+    fn read(form: Form, input: &mut Input<'_>, wants_tags: bool) -> Result<Chunks> {
         let mut chunks = Chunks::default();
         for _ in 0..MAX_CHUNKS {
+            if chunks.sound.is_some() && Form::of(input.peek(HEADER_BYTES)?).is_some() {
+                break;
+            }
             let header = input.take(8)?;
             let Some((&name, size)) = header.split_first_chunk::<4>() else {
                 break;
@@ -241,9 +300,9 @@ impl Chunks {
             match &name {
                 b"data" | b"SSND" => {
                     chunks.find_sound(form, size, input)?;
-                    // Titles may come after it, but not in a pipe, and not if nobody knows where it ends.
-                    let can_go_on = input.length().is_some_and(|length| end < length) && size > 0;
-                    if !can_go_on && (chunks.coding.is_some() || chunks.is_mpeg) {
+                    // Tags may follow the samples. They are out of reach in a pipe, and if the size is unknown.
+                    let has_more = input.length().is_some_and(|length| end < length) && size > 0;
+                    if !(wants_tags && has_more) && (chunks.coding.is_some() || chunks.is_mpeg) {
                         break;
                     }
                 }
@@ -329,14 +388,17 @@ impl Chunks {
 /// Bytes between a chunk and what comes `next`: one after an odd length, mostly a zero. Some programs forget it, and the next chunk's
 /// name is there.
 fn padding(size: u64, next: &[u8]) -> usize {
-    let is_name = next.first_chunk::<4>().is_some_and(|name| {
-        let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b' ';
-        name[0] != b' ' && name.iter().all(is_letter)
-    });
-    usize::from(size % 2 == 1 && !next.is_empty() && !is_name)
+    usize::from(size % 2 == 1 && !next.is_empty() && !starts_with_name(next))
 }
 
-/// What names the song in a LIST chunk of the kind INFO.
+fn starts_with_name(bytes: &[u8]) -> bool {
+    bytes.first_chunk::<4>().is_some_and(|name| {
+        let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b' ';
+        name[0] != b' ' && name.iter().all(is_letter)
+    })
+}
+
+/// The fields of a LIST chunk of the type INFO.
 fn info_texts(mut list: &[u8]) -> Vec<(Field, Vec<u8>)> {
     let mut texts = Vec::new();
     while let Some((header, rest)) = list.split_first_chunk::<8>() {
@@ -348,6 +410,7 @@ fn info_texts(mut list: &[u8]) -> Vec<(Field, Vec<u8>)> {
             b"INAM" => Some(Field::Title),
             b"IART" => Some(Field::Artist),
             b"IPRD" => Some(Field::Album),
+            b"IPRT" | b"ITRK" => Some(Field::TrackNumber),
             _ => None,
         };
         let text = bytes.split(|byte| *byte == 0).next().unwrap_or(bytes);
@@ -362,6 +425,72 @@ mod tests {
     use std::io::Cursor;
 
     use super::*;
+    use crate::source::Source;
+    use crate::source::tests::wav_header;
+
+    /// A mono WAV of 0.1 s at a constant value, whose header declares `frames`.
+    fn line(rate: u32, value: i16, frames: u32) -> Vec<u8> {
+        let samples = value.to_le_bytes().repeat(rate as usize / 10);
+        [wav_header(rate, 1, 16, frames), samples].concat()
+    }
+
+    /// The left channel of these bytes, read from a pipe.
+    fn piped(bytes: Vec<u8>) -> Vec<i16> {
+        let mut source = Source::from_reader(Box::new(Cursor::new(bytes)), "-").unwrap();
+        let mut samples = Vec::new();
+        while source.read(&mut samples).unwrap() > 0 {}
+        let left = samples.iter().step_by(2);
+        left.map(|value| (value * 32_768.0).round() as i16)
+            .collect()
+    }
+
+    #[test]
+    fn every_wav_in_a_pipe_is_played_and_nothing_else() {
+        let expected = [[1; 4_800], [2; 4_800], [3; 4_800]].concat();
+        let tags = b"LIST\x10\0\0\0INFOINAM\x04\0\0\0Air\0".to_vec();
+        let picture = [b"id3 \0\x20\0\0".to_vec(), vec![7; 0x2000]].concat();
+        for (frames, after) in [
+            (4_800, vec![]),
+            (4_800, b"/tmp/line.wav\n".to_vec()),
+            (4_800, [tags.clone(), picture].concat()),
+            (4_822, vec![]),
+            (0, vec![]),
+            (0x7FFF_F000 / 2, vec![]),
+            (u32::MAX / 2, vec![0]),
+            (u32::MAX / 2, tags),
+            (4_800, wav_header(48_000, 1, 16, 0)),
+        ] {
+            let lines =
+                [1, 2, 3].map(|value| [line(48_000, value, frames), after.clone()].concat());
+            assert!(
+                piped(lines.concat()) == expected,
+                "{frames} frames, then {} bytes",
+                after.len()
+            );
+        }
+    }
+
+    #[test]
+    fn header_is_found_wherever_it_lies_in_a_packet() {
+        for frames in 1_140..1_160 {
+            let first = [wav_header(48_000, 1, 16, 0), [1, 0].repeat(frames)].concat();
+            let heard = piped([first, line(48_000, 2, 0)].concat());
+            assert!(
+                heard == [vec![1; frames], vec![2; 4_800]].concat(),
+                "{frames}"
+            );
+        }
+    }
+
+    #[test]
+    fn wavs_in_a_pipe_may_differ_in_rate_and_channels() {
+        let stereo = crate::source::tests::wav(44_100, &[[3_000; 2]; 4_410]);
+        let heard = piped([line(22_050, 1_000, 0), line(16_000, 2_000, 1_600), stereo].concat());
+        assert_eq!(heard.len(), 3 * 4_800);
+        for (part, value) in heard.chunks(4_800).zip([1_000, 2_000, 3_000]) {
+            assert!((part[2_400] - value).abs() < 5, "{}", part[2_400]);
+        }
+    }
 
     /// Three bytes of sound, the title behind them, and zeros after odd lengths or not.
     fn titled(whole: &[u8], sound: &[u8], zero: &[u8]) -> Vec<u8> {
