@@ -3,11 +3,14 @@
 //! The music must not shift by a single sample where mixed frames meet unmixed ones. Decoded audio lags by the encoder's look-ahead, and
 //! encoding it again would double that lag. Each frame is therefore built from the end of its own decoded block and the start of the next.
 
+mod ducking;
+
 use std::cell::RefCell;
 
 use super::library::Library;
 use super::live::LiveBuffer;
 use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_PACKET_BYTES};
+use ducking::Ducking;
 use lanradio_wire::cover::Cover;
 use lanradio_wire::fade::linear_ramp;
 use lanradio_wire::frames::Frames;
@@ -15,15 +18,15 @@ use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, TrackId};
 
-/// Frames that new codecs make for nothing. Without prediction that brings them to where others would be.
+/// Frames that new codecs process and discard. Without prediction, that brings them to the state of codecs that have been running.
 const RUN_UP: u64 = 4;
 
 type Block = [f32; FRAME_VALUES];
 
-/// Mixes frames; cheapest one after the other.
+/// Mixes frames. Consecutive frames are cheapest, because they need no run-up.
 #[derive(Default)]
 pub struct Mixer {
-    /// How it encodes.
+    /// The encoder's settings.
     pub config: EncoderConfig,
     /// The live sound of this node.
     pub live: Option<LiveBuffer>,
@@ -34,6 +37,7 @@ struct Codecs {
     music: Decoder,
     voice: Decoder,
     encoder: Encoder,
+    ducking: Ducking,
     /// The frame that they are ready for, and its decoded block.
     next: FrameIndex,
     block: Block,
@@ -63,7 +67,11 @@ impl Mixer {
         }
         if let (Some(buffer), Some(due)) = (&mut self.live, live_due) {
             buffer.take(due, &mut live);
-            linear_ramp(&mut live, recipe(index).gain);
+            let gain = recipe(index).gain;
+            if gain != [1.0; 2] {
+                codecs.ducking.add_music(&live);
+                linear_ramp(&mut live, codecs.ducking.deepen(gain));
+            }
         }
         self.codecs
             .insert(codecs)
@@ -87,6 +95,7 @@ impl Codecs {
             music,
             voice,
             encoder,
+            ducking: Ducking::default(),
             next,
             block: [0.0; FRAME_VALUES],
         });
@@ -108,11 +117,19 @@ impl Codecs {
             Sound::Live(_) | Sound::Silence => None,
         };
         let voice = recipe.voice.and_then(|(track, k)| frames.packet(track, k));
-        let mut block = decode(&mut self.music, music);
-        linear_ramp(&mut block, recipe.gain);
+        let (mut block, spoken) = (
+            decode(&mut self.music, music),
+            decode(&mut self.voice, voice),
+        );
+        if music.is_some() {
+            self.ducking.add_music(&block);
+        }
+        self.ducking
+            .advance(recipe.gain, voice.map(|_| &spoken[..]));
+        linear_ramp(&mut block, self.ducking.deepen(recipe.gain));
         block
             .iter_mut()
-            .zip(decode(&mut self.voice, voice))
+            .zip(spoken)
             .for_each(|(sum, voice)| *sum += voice);
         block
     }
@@ -174,6 +191,58 @@ impl Frames for Desk<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::loudness::tests::{decoded, encoded, peak_db, silence, tone};
+
+    /// Mixes 1 s of a voice from 0.5 s on into 4 s of music, with the timeline's ramps.
+    fn announced(music_db: f64, voice: &[f32]) -> Vec<f32> {
+        let (tracks, mut library) = ([TrackId([1; 16]), TrackId([2; 16])], Library::new(1 << 20));
+        for (track, sound) in tracks.into_iter().zip([&tone(4.0, music_db)[..], voice]) {
+            for (packet, k) in encoded(sound).iter().zip(0..) {
+                library.keep(track, k, packet);
+            }
+        }
+        let gain = |k: u64| {
+            let depth = (k as f32 / 25.0).min((175.0 - k as f32) / 75.0);
+            10f32.powf(-0.75 * depth.clamp(0.0, 1.0))
+        };
+        let recipe = |FrameIndex(k)| Recipe {
+            music: Sound::Stored(lanradio_wire::asset::Asset::Audio(tracks[0]), k),
+            gain: [gain(k), gain(k + 1)],
+            voice: (25..75).contains(&k).then(|| (tracks[1], k - 25)),
+        };
+        let mut mixer = Mixer::default();
+        decoded((0..200).map(|k| mixer.mix(FrameIndex(k), &recipe, None, &library).unwrap()))
+    }
+
+    #[test]
+    fn loud_music_is_ducked_further_until_the_voice_stands_out() {
+        // The music's level, the voice's, and the music's under the voice.
+        for (music_db, voice_db, expected) in [
+            (-18.0, -18.0, -33.0),
+            (-2.0, -18.0, -31.0),
+            (-2.0, -40.0, -32.0),
+            (-6.0, -6.0, -21.0),
+        ] {
+            // The music is measured in a pause of the voice, soon after its beginning, and after its end.
+            let voice = [tone(0.06, voice_db), silence(0.14), tone(0.8, voice_db)].concat();
+            let heard = announced(music_db, &voice);
+            for (from, to) in [(0.62, 0.66), (1.6, 2.0)] {
+                let db = peak_db(&heard, from, to);
+                assert!(
+                    (db - expected).abs() < 1.5,
+                    "{music_db}, {voice_db}: {db} at {from} s"
+                );
+            }
+            let rise: Vec<f64> = (100..199)
+                .map(|k| peak_db(&heard, f64::from(k) / 50.0, f64::from(k + 1) / 50.0))
+                .collect();
+            assert!(
+                rise.windows(2).all(|two| (two[1] - two[0]).abs() < 1.0),
+                "{rise:.1?}"
+            );
+            assert!((peak_db(&heard, 3.52, 3.6) - music_db).abs() < 0.5);
+        }
+    }
 
     #[test]
     fn music_does_not_move_where_mixing_begins_changes_hands_or_ends() {

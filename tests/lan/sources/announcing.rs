@@ -3,9 +3,9 @@
 use std::ops::Range;
 
 use nix::sys::signal::Signal;
-use testkit::Studio;
 use testkit::measure::percentile;
-use testkit::sound::tone;
+use testkit::sound::{tone, wav};
+use testkit::{Process, Studio};
 
 use super::signal::{Room, card, client, levels};
 
@@ -148,4 +148,31 @@ fn where_nothing_is_on_air_the_rooms_hear_a_chime_and_the_voice() {
                 .iter()
                 .any(|level| *level > 4_000.0)
     );
+}
+
+#[test]
+fn quiet_memo_with_a_click_stands_out_over_loud_live_sound() {
+    let studio = Studio::new();
+    let mut memo: Vec<i16> = tone(2_000, 1_500.0)
+        .iter()
+        .map(|value| value / 32)
+        .collect();
+    memo[..192].fill(30_000);
+    std::fs::write(studio.path("memo.wav"), wav(48_000, &memo, &[])).unwrap();
+    let room = Room::new(&studio);
+    let (_live, pipe) = studio.start_piped("send --live - --live-rate 48000 --buffer 1s");
+    card(pipe, &tone(1_000, 400.0), 0.0, || false);
+    room.await_tone(400.0, true);
+    let mut announce = studio.command(["announce", "memo.wav"]);
+    announce.env_remove("LANRADIO_NO_LOUDNESS");
+    Process::spawn(announce).finish().exits(0);
+    room.hear(1.5);
+    let heard = room.heard();
+    let frames = levels(&heard, 1_500.0)
+        .into_iter()
+        .zip(levels(&heard, 400.0));
+    let (voice, live): (Vec<f64>, Vec<f64>) = frames.filter(|(voice, _)| *voice > 2_000.0).unzip();
+    assert!(voice.len() > 50, "{} frames of the voice", voice.len());
+    let ratio = percentile(&voice, 50.0) / percentile(&live, 50.0);
+    assert!(ratio > 3.0, "the voice is {ratio} times as strong");
 }
