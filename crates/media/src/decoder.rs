@@ -90,6 +90,11 @@ impl PacketDecoder {
         }
     }
 
+    /// Whether each packet decodes to the same samples without those before it, as in PCM and the lossless codecs.
+    pub(super) fn has_independent_packets(&self) -> bool {
+        matches!(self, PacketDecoder::Pcm16(_) | PacketDecoder::Symphonia(_)) && !self.is_aac()
+    }
+
     /// Samples at the start that the container counts and nobody is meant to hear.
     pub(super) fn hidden_samples(&self) -> u64 {
         match self {

@@ -1,0 +1,55 @@
+//! Selection of one track from a file that holds a whole album.
+
+use std::time::Duration;
+
+use super::{Source, State};
+use crate::guard::guarded;
+
+impl Source {
+    /// Plays only the part from `start` to `end`, or to the end of the file. Call it before the first [`Source::read`].
+    ///
+    /// The cut is exact to the sample, so consecutive parts join without a gap.
+    pub fn limit_to(&mut self, start: Duration, end: Option<Duration>) {
+        let rate = f64::from(self.playing.rate());
+        let samples = |time: Duration| (time.as_secs_f64() * rate).round() as u64;
+        let (first, end) = (samples(start), end.map_or(u64::MAX, samples));
+        let length_within = |whole: u64| whole.min(end).saturating_sub(first);
+        self.window.skip = self.window.skip.saturating_add(first);
+        self.window.keep = length_within(self.window.keep);
+        self.chosen.length.known = self.chosen.length.known.map(length_within);
+        if self.chosen.decoder.has_independent_packets() {
+            self.drop_skipped_packets();
+        }
+    }
+
+    /// Drops the packets before the window without decoding them, which would take seconds for the last track.
+    fn drop_skipped_packets(&mut self) {
+        let primed = self.planes.first().map_or(0, Vec::len) as u64;
+        if !matches!(self.state, State::Primed) || primed > self.window.skip {
+            return;
+        }
+        (self.state, self.window.skip) = (State::Running, self.window.skip - primed);
+        loop {
+            let next = self.ahead.pop_front();
+            let next = next.unwrap_or_else(|| guarded(|| self.format.next_packet()));
+            let samples = match &next {
+                Ok(Ok(Some(packet))) if packet.track_id != self.chosen.track_id => continue,
+                Ok(Ok(Some(packet))) => self.samples_in(packet.dur.get()),
+                _ => None,
+            };
+            match samples.filter(|samples| (1..=self.window.skip).contains(samples)) {
+                Some(samples) => self.window.skip -= samples,
+                None => return self.ahead.push_front(next),
+            }
+        }
+    }
+
+    /// The samples in a packet of this duration, if the container counts in samples. Matroska rounds to milliseconds.
+    fn samples_in(&self, duration: u64) -> Option<u64> {
+        let counts_samples = self
+            .chosen
+            .time_base
+            .is_none_or(|base| (base.numer.get(), base.denom.get()) == (1, self.playing.rate()));
+        counts_samples.then_some(duration)
+    }
+}
