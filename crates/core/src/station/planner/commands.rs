@@ -17,6 +17,8 @@ use lanradio_wire::{FrameIndex, TrackId};
 const HUSHES_AFTER: u64 = 6;
 /// How far beyond the encoded part a seek may go, in frames. The encoder needs some seconds for these 15 minutes.
 const SEEKS_AHEAD: u64 = 45_000;
+/// How far before its newest frame a chosen radio starts: the 4 s in which its sender can reconnect.
+const RADIO_RESERVE: u64 = 200;
 
 /// What users hear at frame `heard`, and how many of its frames are over. After a skip or in a pause, it is what they will hear next.
 pub fn heard_song(
@@ -188,16 +190,25 @@ impl Planning<'_> {
         }
         // The next song is cued if a pause or a repetition must know it, or if it has to be waited for and so may be skipped in turn.
         let is_cued = |next: &&SharedEntry| {
-            queue.is_paused() || queue.state().repeats_one || self.frames.end(next.encoding) == 0
+            let is_awaited = self.frames.end(next.encoding) == 0;
+            queue.is_paused() || queue.state().repeats_one || is_awaited || next.is_radio()
         };
         let next = queue
             .playable()
             .find(|next| next.id != song)
             .or_else(|| queue.playable().next())
             .filter(is_cued);
-        if let Some(next) = next.map(|next| next.id) {
+        if let Some((next, start)) = next.map(|next| (next.id, self.start_of(next))) {
             self.apply(Op::Pass(next)); // keeps unavailable entries ahead of the cursor
-            self.apply(Op::Cue(next, 0));
+            self.apply(Op::Cue(next, start));
+        }
+    }
+
+    /// The frame at which a chosen song starts. A radio starts live.
+    pub(super) fn start_of(&self, entry: &Entry) -> u64 {
+        match entry.is_radio() && entry.loss.is_none() {
+            true => (self.frames.end(entry.encoding)).saturating_sub(RADIO_RESERVE),
+            false => 0,
         }
     }
 
@@ -209,7 +220,8 @@ impl Planning<'_> {
     }
 
     fn play(&mut self, id: TrackId) -> Outcome {
-        self.jump(&*self.song(id)?, 0)?;
+        let song = self.song(id)?;
+        self.jump(&song, self.start_of(&song))?;
         if self.plan.queue().is_paused() {
             self.apply(Op::Pause(false));
         }

@@ -245,10 +245,15 @@ impl Planning<'_> {
         }
         let queue = self.plan.queue();
         if self.plan.entry_of(audio).is_none()
-            && queue
+            && let Some(entry) = queue
                 .get(id)
-                .is_some_and(|entry| queue.unavailable(entry).is_none())
+                .filter(|entry| queue.unavailable(entry).is_none())
         {
+            let frame = if entry.is_radio() {
+                self.start_of(entry)
+            } else {
+                frame
+            };
             self.apply(Op::Cue(id, frame));
         }
     }

@@ -136,8 +136,16 @@ impl Queue {
         {
             self.state.cleared.insert(new.owner);
         }
-        self.lane_of(new.id).0.update(new.id, |entry| {
+        let (lane, cursor) = self.lane_of(new.id);
+        lane.update(new.id, |entry| {
             let is_same_encoding = entry.encoding == new.encoding && new.packets.is_some();
+            // A position in one recording of a radio means nothing in the next.
+            if entry.is_radio()
+                && !is_same_encoding
+                && matches!(*cursor, Cursor::At(id, _) if id == new.id)
+            {
+                *cursor = Cursor::At(new.id, 0);
+            }
             *entry = Entry {
                 list: entry.list,
                 turn: entry.turn,

@@ -139,6 +139,8 @@ pub struct Packets {
     pub has_ending: bool,
     /// The encoding that a [`Joint::Lap`] leads into, and the joint's length.
     pub lap: Option<(TrackId, NonZeroU16)>,
+    /// They record a radio, so another encoding of the entry has other sound.
+    pub is_radio: bool,
 }
 
 impl Packets {
@@ -150,6 +152,7 @@ impl Packets {
             follows: None,
             has_ending: false,
             lap: None,
+            is_radio: false,
         }
     }
 }
@@ -242,6 +245,12 @@ impl Entry {
         (self.owner, self.source, self.encoding, self.is_missing)
             == (other.owner, other.source, other.encoding, other.is_missing)
             && (&self.label, &self.packets) == (&other.label, &other.packets)
+    }
+
+    /// Whether its packets record a radio that is still sending.
+    pub fn is_radio(&self) -> bool {
+        (self.packets.as_ref())
+            .is_some_and(|packets| packets.is_radio && packets.finished.is_none())
     }
 
     /// The assets that make up a full copy, each with its length if that is known.

@@ -252,6 +252,7 @@ impl Track {
             follows: hints.after,
             has_ending: hints.ends_elsewhere,
             lap: hints.lap,
+            is_radio: false,
         };
         Entry {
             list: Some(ListId(self.owner.0)),

@@ -49,6 +49,7 @@ fn songs() -> [Entry; 4] {
             lap: NonZeroU16::new(191)
                 .filter(|_| n == 2)
                 .map(|frames| (id(1).into(), frames)),
+            is_radio: false,
         };
         Entry {
             list: Some(ListId(SENDER.0)),

@@ -37,6 +37,8 @@ pub enum EncoderEvent {
     Follows(TrackId),
     /// It is the last of a loop. It has an ending, and a lap of this many frames into this other encoding, unless that number is 0.
     Laps(TrackId, u16),
+    /// It records a radio.
+    Endless,
     /// It is complete.
     Finished(Finished),
     /// Its packets are not held here any more. The song is encoded afresh if its turn comes again.
@@ -104,6 +106,7 @@ impl Supplier {
                 (packets.has_ending, packets.lap) =
                     (true, NonZeroU16::new(frames).map(|frames| (first, frames)));
             }),
+            EncoderEvent::Endless => self.change(encoding, |_, packets| packets.is_radio = true),
             EncoderEvent::Finished(Finished { frames: 0, .. }) => {
                 if let Some(id) = self.encoded(encoding).map(|entry| entry.id) {
                     self.withdraw(id);
