@@ -170,7 +170,7 @@ pub enum Command {
 /// `lanradio send`.
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// Music files, folders, playlists (M3U, PLS, XSPF) or URLs, played in order; - reads from standard input.
+    /// Music files, folders, playlists, cue sheets or URLs, played in order; - reads from standard input.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Start over when everything has been played.
@@ -225,7 +225,7 @@ pub struct EncoderArgs {
 /// `lanradio add`.
 #[derive(Debug, Args)]
 pub struct AddArgs {
-    /// Music files, folders or playlists (M3U, PLS).
+    /// Music files, folders, playlists or cue sheets.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Insert the music after the current song.

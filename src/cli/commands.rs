@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::args::{
-    AddArgs, Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, SendArgs,
+    Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, SendArgs,
 };
 use super::conflicts::buffer_limits;
 use super::qr;
@@ -28,6 +28,7 @@ use crate::node::target::{Station, Target};
 use crate::node::{listen, send};
 use crate::outlets::{bridge, relay};
 use crate::sources::files::music_files;
+use crate::sources::item::Item;
 use lanradio_core::playout::player::BufferChoice;
 use lanradio_core::station::random::Random;
 use lanradio_media::opus::EncoderConfig;
@@ -70,22 +71,24 @@ pub(super) fn run(
             let options = Options {
                 replaces: args.replace,
                 live: device.or(pipe),
-                fallback: fallback(args, console)?,
                 room: room(&args.remotes, false),
                 remotes: remotes(&args.remotes, &args.encoder.loudness),
                 ..options(&args.encoder)
             };
             let extras = Extras {
+                fallback: fallback(args, console)?,
+                items: shuffled_if(args.shuffle, find_music(&args.files, console)?)?,
+                is_shuffled: args.shuffle,
                 live_format: order.live_format,
+                live_idle: order.live_idle,
                 is_unicast_only: args.unicast,
             };
-            send::run_with_extras(
-                &send_config(args, console)?,
-                &target()?,
-                &options,
-                extras,
-                console,
-            )
+            let config = SendConfig {
+                looped: args.r#loop,
+                listens: args.listen,
+                ..send_config(&args.encoder, &args.common)
+            };
+            send::run_with_extras(&config, &target()?, &options, extras, console)
         }
         Command::Announce(args) if args.cancel => {
             queue::cancel_announcements(config, &target()?, console)
@@ -95,7 +98,7 @@ pub(super) fn run(
                 || Speech::Microphone(args.input.clone().unwrap_or_default()),
                 Speech::File,
             );
-            let config = config_of((&[], &args.encoder, &args.common), console)?;
+            let config = send_config(&args.encoder, &args.common);
             send::announce(
                 &config,
                 &target()?,
@@ -125,11 +128,15 @@ pub(super) fn run(
                 (None, true) => Place::Next,
                 (None, false) => Place::End,
             };
-            send::add(
-                &add_config(args, console)?,
+            let extras = Extras {
+                items: find_music(&args.files, console)?,
+                ..Extras::default()
+            };
+            send::add_with_extras(
+                &send_config(&args.encoder, &args.common),
                 &target()?,
                 &options(&args.encoder),
-                place,
+                (place, extras),
                 console,
             )
         }
@@ -269,20 +276,19 @@ fn options(args: &EncoderArgs) -> Options {
 }
 
 /// The files that `--fallback` means.
-fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<PathBuf>, AppError> {
+fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
     let Some(folder) = &args.order.fallback else {
         return Ok(Vec::new());
     };
-    let mut files = music_files::find(std::slice::from_ref(folder))?.files;
+    let music = music_files::find(std::slice::from_ref(folder))?;
+    music.warnings.iter().for_each(|text| console.warn(text));
+    let mut files = shuffled_if(args.shuffle, music.files)?;
     // Its absence would be noticed only when it is needed.
-    if !files.iter().any(|file| file.exists()) {
+    if !files.iter().any(|item| item.path.exists()) {
         return Err(AppError::Files(format!(
             "--fallback: there is no music in {}; name a folder on this computer",
             folder.display()
         )));
-    }
-    if args.shuffle {
-        Random::new(random::node_id()?).shuffle(&mut files);
     }
     if files.len() > MAX_FALLBACK {
         console.warn(&format!(
@@ -308,34 +314,20 @@ fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
     }
 }
 
-/// What `send` is to do.
-fn send_config(args: &SendArgs, console: &mut dyn Console) -> Result<SendConfig, AppError> {
-    let mut config = config_of((&args.files, &args.encoder, &args.common), console)?;
-    if args.shuffle {
-        Random::new(random::node_id()?).shuffle(&mut config.files);
+fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
+    if shuffles {
+        Random::new(random::node_id()?).shuffle(&mut items);
     }
-    Ok(SendConfig {
-        looped: args.r#loop,
-        listens: args.listen,
-        ..config
-    })
+    Ok(items)
 }
 
-/// What `add` is to do.
-fn add_config(args: &AddArgs, console: &mut dyn Console) -> Result<SendConfig, AppError> {
-    config_of((&args.files, &args.encoder, &args.common), console)
-}
-
-/// To send files once: those that the words mean.
-fn config_of(
-    (files, encoder, common): (&[PathBuf], &EncoderArgs, &CommonArgs),
-    console: &mut dyn Console,
-) -> Result<SendConfig, AppError> {
-    let music = if files.is_empty() {
-        Default::default()
-    } else {
-        music_files::find(files)?
-    };
+/// The music that the arguments name. Reports what is left out.
+fn find_music(words: &[PathBuf], console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
+    if words.is_empty() {
+        return Ok(Vec::new());
+    }
+    let music = music_files::find(words)?;
+    music.warnings.iter().for_each(|text| console.warn(text));
     if !music.left_out.is_empty() {
         let names = music.left_out.iter().take(NAMED);
         let names: Vec<_> = names.map(|path| path.display().to_string()).collect();
@@ -348,9 +340,14 @@ fn config_of(
             names.join(", ")
         ));
     }
-    Ok(SendConfig {
+    Ok(music.files)
+}
+
+/// The settings that `send`, `add` and `announce` share. The music goes into [`Extras`].
+fn send_config(encoder: &EncoderArgs, common: &CommonArgs) -> SendConfig {
+    SendConfig {
         common: common_config(common),
-        files: music.files,
+        files: Vec::new(),
         looped: false,
         encoder: EncoderConfig {
             bitrate_kbps: encoder.bitrate,
@@ -361,7 +358,7 @@ fn config_of(
             Some(Buffer::Auto) | None => DEFAULT_BUFFER,
         },
         listens: false,
-    })
+    }
 }
 
 fn listen_config(args: &ListenArgs) -> ListenConfig {

@@ -12,7 +12,6 @@ mod requests;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
 use crate::control::artwork::Artwork;
 use crate::control::remotes::Control;
@@ -20,6 +19,7 @@ use crate::control::request::{Answer, Request};
 use crate::node::http_client::Job;
 use crate::node::session::Stranger;
 use crate::notice::Notice;
+use crate::sources::item::Item;
 use crate::sources::upload::uploads::Upload;
 use copies::Copies;
 use lanradio_core::engine::{self, Engine};
@@ -128,7 +128,7 @@ pub(crate) struct Member {
     /// Renders live sound and announcements.
     pub(crate) mixer: RefCell<Mixer>,
     /// The files from which this node's own songs are encoded.
-    pub(crate) files: BTreeMap<EntryId, PathBuf>,
+    pub(crate) files: BTreeMap<EntryId, Item>,
     /// The packets that were encoded here, and are dropped once the node has no use for them.
     pub(crate) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,

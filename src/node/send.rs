@@ -19,6 +19,8 @@ use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
 use crate::sources::announcement::Announcement;
 use crate::sources::encoder::Encoding;
+use crate::sources::item::Item;
+use crate::sources::live::DEFAULT_IDLE;
 pub use crate::sources::live::capture::Input;
 use crate::sources::live::live_source::LiveSource;
 use crate::sources::live::sample_format::SampleFormat;
@@ -73,18 +75,39 @@ impl Options {
         Encoding {
             config,
             levels: self.levels,
-            has_fallback: !self.fallback.is_empty(),
+            has_fallback: false,
         }
     }
 }
 
 /// The settings of `send` beyond [`Options`], which is released and cannot gain fields either.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Extras {
+    /// What plays after [`SendConfig::files`], which cannot hold what playlists say about their entries.
+    pub(crate) items: Vec<Item>,
+    /// The same for [`Options::fallback`].
+    pub(crate) fallback: Vec<Item>,
+    /// The items are in random order.
+    pub(crate) is_shuffled: bool,
     /// The sample format of raw PCM in a live pipe.
     pub(crate) live_format: SampleFormat,
+    /// How long a live pipe may be silent before the music returns. Zero means for ever.
+    pub(crate) live_idle: Duration,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
+}
+
+impl Default for Extras {
+    fn default() -> Extras {
+        Extras {
+            items: Vec::new(),
+            fallback: Vec::new(),
+            is_shuffled: false,
+            live_format: SampleFormat::default(),
+            live_idle: DEFAULT_IDLE,
+            is_unicast_only: false,
+        }
+    }
 }
 
 /// Runs until the music has been heard to its end, or until Ctrl-C.
@@ -130,11 +153,22 @@ pub fn add(
     place: Place,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
+    add_with_extras(config, target, options, (place, Extras::default()), console)
+}
+
+/// The same with the settings that only the command line has.
+pub(crate) fn add_with_extras(
+    config: &SendConfig,
+    target: &Target,
+    options: &Options,
+    (place, extras): (Place, Extras),
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
     start(
         config,
         target,
         options,
-        (Role::Add(place), None, Extras::default()),
+        (Role::Add(place), None, extras),
         console,
     )
 }
@@ -168,13 +202,20 @@ fn start(
     (role, announcement, extras): (Role, Option<Announcement>, Extras),
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let mut sources = Sources::new(options.encoding(config.encoder), Rc::new(Threads));
+    let items =
+        |files: &[PathBuf], more| files.iter().cloned().map(Item::from).chain(more).collect();
     let songs = Songs {
-        files: config.files.clone(),
-        fallback: options.fallback.clone(),
+        files: items(&config.files, extras.items),
+        fallback: items(&options.fallback, extras.fallback),
         is_new: matches!(role, Role::Add(_)),
+        is_shuffled: extras.is_shuffled,
         name: None,
     };
+    let encoding = Encoding {
+        has_fallback: !songs.fallback.is_empty(),
+        ..options.encoding(config.encoder)
+    };
+    let mut sources = Sources::new(encoding, Rc::new(Threads));
     sources.music.list(songs, config.looped)?;
     sources.announcement = announcement;
     let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
@@ -188,6 +229,7 @@ fn start(
         sources.live = Some(LiveSource::start(
             input,
             extras.live_format,
+            extras.live_idle,
             config.listens,
             console,
         )?);

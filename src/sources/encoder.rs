@@ -9,12 +9,16 @@
 
 mod radio;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use crate::error::AppError;
+use crate::sources::ffmpeg::{self, OpenError, Trust};
+use crate::sources::files::artwork;
+use crate::sources::item::Item;
 use crate::sources::radio::{address_of, shown};
+use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Source;
@@ -52,10 +56,10 @@ pub struct Title {
 /// What an encoder is to do when it has read a file.
 #[derive(Debug)]
 pub enum Next {
-    /// Go on with this one.
-    File(TrackId, PathBuf),
-    /// The loop begins again, with this track, which was made from this file.
-    Lap(TrackId, PathBuf),
+    /// Continue with this one.
+    File(TrackId, Item),
+    /// The loop begins again, with this track, which was made from this item.
+    Lap(TrackId, Item),
     /// Nothing follows.
     End,
 }
@@ -117,14 +121,14 @@ impl Encoder {
     ///
     /// # Errors
     /// If the thread cannot be started.
-    pub fn start(track: TrackId, file: PathBuf, encoding: Encoding) -> Result<Encoder, AppError> {
+    pub fn start(track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
         let (to, encoded) = bounded(CHANNEL_PACKETS);
         let (next, asked) = bounded(1);
         thread::spawn("encoder", move || {
             // The receiver is gone when the sender has stopped: nothing is left to do.
-            let _: Result<(), SendError<Encoded>> = match address_of(&file) {
-                Some(address) => radio::encode(track, address, encoding, &to),
-                None => encode((track, file), encoding, &asked, &to),
+            let _: Result<(), SendError<Encoded>> = match address_of(&item.path) {
+                Some(_) => radio::encode(track, &item, encoding, &to),
+                None => encode((track, item), encoding, &asked, &to),
             };
         })?;
         Ok(Encoder::from_channels(encoded, next))
@@ -147,7 +151,7 @@ impl Encoder {
 }
 
 fn encode(
-    (mut track, mut file): (TrackId, PathBuf),
+    (mut track, mut item): (TrackId, Item),
     encoding: Encoding,
     next: &Receiver<Next>,
     to: &Sender<Encoded>,
@@ -155,16 +159,16 @@ fn encode(
     let mut sound: Option<Sound> = None;
     loop {
         let skipped = |why: String| Encoded::Problem {
-            text: format!("{}: {why}", name(&file)),
+            text: format!("{}: {why}", name(&item.path)),
             skipped: true,
         };
-        match (encoding.open(&file), &mut sound) {
-            (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&file))))?,
+        match (encoding.open(&item), &mut sound) {
+            (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&item.path))))?,
             (Ok(source), Some(sound)) => {
-                sound.go_on(Track::new(track, &file, &source), source, to)?
+                sound.go_on(Track::new(track, &item, &source), source, to)?
             }
             (Ok(source), none) => {
-                let track = Track::new(track, &file, &source);
+                let track = Track::new(track, &item, &source);
                 match TrackEncoder::new(source, encoding.config) {
                     Ok(encoder) => {
                         let before = None;
@@ -181,9 +185,9 @@ fn encode(
         }
         to.send(Encoded::Read)?;
         match (next.recv().unwrap_or(Next::End), sound.take()) {
-            (Next::File(id, path), still) => ((track, file), sound) = ((id, path), still),
-            (Next::Lap(first, file), Some(sound)) => {
-                sound.go_round(encoding.open(&file).ok(), first, to)?;
+            (Next::File(id, next), still) => (track, item, sound) = (id, next, still),
+            (Next::Lap(first, item), Some(sound)) => {
+                sound.go_round(encoding.open(&item).ok(), first, to)?;
                 break;
             }
             (Next::End, Some(sound)) => {
@@ -217,16 +221,17 @@ struct Track {
 }
 
 impl Track {
-    fn new(id: TrackId, file: &Path, source: &Source) -> Track {
-        let (title, artist) = title_of(file, source);
-        let tags = source.all_tags();
+    fn new(id: TrackId, item: &Item, source: &Source) -> Track {
+        let label = label_of(item, &item.path, source);
+        let has_folder = !item.is_upload && !is_stdin(&item.path);
+        let beside = || artwork::beside(Some(&item.path).filter(|_| has_folder)?);
         Track {
-            name: name(file),
+            name: name(&item.path),
             id,
-            title,
-            artist,
-            album: tags.album.clone().unwrap_or_default(),
-            cover: tags.cover.clone(),
+            title: label.title.into(),
+            artist: label.artist.into(),
+            album: label.album.into(),
+            cover: source.artwork().or_else(beside),
             frames: 0,
         }
     }
@@ -322,26 +327,40 @@ impl Sound {
 }
 
 impl Encoding {
-    fn open(self, file: &Path) -> Result<Source, String> {
-        let mut source = open(file)?;
-        if self.levels {
-            source.even_out(|| (!is_stdin(file)).then(|| Source::open(file).ok())?);
+    fn open(self, item: &Item) -> Result<Source, String> {
+        let mut source = open_item(item)?;
+        let again = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
+        match self.levels {
+            true if item.is_in_album || item.part.is_some() => source.even_out_as_album(again),
+            true => source.even_out(again),
+            false => {}
+        }
+        if let Some(part) = &item.part {
+            source.limit_to(part.start, part.end);
         }
         Ok(source)
     }
 }
 
-/// A file in which there is sound; else why it cannot be played.
-pub(crate) fn open(file: &Path) -> Result<Source, String> {
+/// Opens the whole file of an item; see [`open`].
+pub(super) fn open_item(item: &Item) -> Result<Source, String> {
+    match item.is_upload {
+        true => open(&item.path, Trust::Uploaded),
+        false => open(&item.path, Trust::Named),
+    }
+}
+
+/// Opens a file, or standard input for `-`. The error says why it cannot be played, also if it has no sound.
+pub(crate) fn open(file: &Path, trust: Trust) -> Result<Source, String> {
     let source = if is_stdin(file) {
         // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
         let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
-        Source::from_reader(Box::new(descriptor), "stdin")
+        ffmpeg::open_stream(Box::new(descriptor), "stdin")
     } else {
-        Source::open(file)
+        ffmpeg::open_file(file, trust)
     };
     let mut source = source.map_err(|error| match error {
-        SourceError::Empty if is_stdin(file) => {
+        OpenError::Source(SourceError::Empty) if is_stdin(file) => {
             "no data came through the pipe: check the messages of the program that writes to it"
                 .into()
         }
@@ -354,11 +373,26 @@ pub(crate) fn open(file: &Path) -> Result<Source, String> {
     }
 }
 
-/// Title and artist, as the tags have it.
-pub(crate) fn title_of(file: &Path, source: &Source) -> (String, String) {
-    let tags = source.tags();
-    let title = tags.title.clone().unwrap_or_else(|| stem(file));
-    (title, tags.artist.clone().unwrap_or_default())
+/// The title, artist and album of an item, from its tags and its list. Without either, the title comes from `file_name`.
+pub(super) fn label_of(item: &Item, file_name: &Path, source: &Source) -> Label {
+    let tags = source.all_tags();
+    let choose = |tagged: &Option<String>, listed: Option<&str>| {
+        let (tagged, listed) = (tagged.clone(), listed.map(terminal::sanitize));
+        match item.part {
+            Some(_) => listed.or(tagged),
+            None => tagged.or(listed),
+        }
+    };
+    let title = choose(&tags.names.title, item.title.as_deref());
+    let artist = choose(&tags.names.artist, item.artist.as_deref());
+    let album = item.part.as_ref().and_then(|part| part.album.as_deref());
+    Label {
+        album: choose(&tags.album, album).unwrap_or_default().into(),
+        ..Label::new(
+            &title.unwrap_or_else(|| stem(file_name)),
+            &artist.unwrap_or_default(),
+        )
+    }
 }
 
 pub(crate) fn is_stdin(file: &Path) -> bool {

@@ -6,12 +6,14 @@
 //! * `uploads`: so do songs that arrive by HTTP
 //! * `scheduling`: which song is encoded next, and how fast
 //! * `encoded`: the encoders' packets go into the library
+//! * `radio`: radios are connected only around their turn
 //! * `missing`: files that have gone away are watched until they return
 
 mod encoded;
 mod listing;
 mod missing;
 mod pace;
+mod radio;
 mod scheduling;
 mod uploads;
 
@@ -36,7 +38,7 @@ use uploads::Uploads;
 /// How often an idle source checks whether there is something to encode.
 const IDLE_POLL: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The state machine that queues and encodes this node's songs.
 pub(crate) struct MusicSource {
     pub(crate) workers: Rc<dyn Workers>,
     pub(crate) encoding: Encoding,

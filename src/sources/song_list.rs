@@ -5,27 +5,32 @@
 
 use std::path::{Path, PathBuf};
 
-use crossbeam_channel::{Receiver, Sender, bounded};
+use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
-use super::encoder::{is_stdin, name, open, stem, title_of};
+use super::album::AlbumPlace;
+use super::encoder::{is_stdin, label_of, name, open_item, stem};
+use super::item::Item;
 use crate::error::AppError;
 use crate::sources::files::origin::Origins;
 use crate::sources::radio;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
+use lanradio_media::SAMPLE_RATE;
+use lanradio_media::source::Source;
 use lanradio_media::track_encoder::frames_of;
 use lanradio_sys::{random, thread};
 
 /// Songs that wait to be listed. The thread waits, too, when there are more.
 const CHANNEL_SONGS: usize = 64;
 
-/// What is in a file.
+/// The result of scanning one item.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "nearly every result is a song")]
 pub enum Found {
     /// A song.
     Song(Song),
-    /// Whatever comes through standard input: nobody can look into it beforehand.
+    /// Standard input, which cannot be read in advance.
     Pipe(EntryId),
-    /// Nothing that can be played: what to tell the user.
+    /// Nothing that can be played, with a message for the user.
     Nothing(String),
 }
 
@@ -34,8 +39,8 @@ pub enum Found {
 pub struct Song {
     /// Drawn at random.
     pub id: EntryId,
-    /// Where it is.
-    pub file: PathBuf,
+    /// What to encode.
+    pub item: Item,
     /// Lets a restarted sender recognise it.
     pub source: Option<SourceId>,
     /// Its tags and its length, which may be an estimate.
@@ -46,89 +51,131 @@ pub struct Song {
     pub missing: Option<String>,
 }
 
-/// What somebody wants to send.
-#[derive(Clone, Debug)]
+/// The music of one command or upload.
+#[derive(Clone, Debug, Default)]
 pub struct Songs {
-    /// In order; `-` is standard input.
-    pub files: Vec<PathBuf>,
+    /// In play order.
+    pub files: Vec<Item>,
     /// What plays when there is nothing else.
-    pub fallback: Vec<PathBuf>,
-    /// They are played also if the same files are in the queue already.
+    pub fallback: Vec<Item>,
+    /// They are played even if the same files are in the queue already.
     pub is_new: bool,
-    /// What they are called if their tags do not say it; none: by their files.
+    /// Their order is random, so no album plays in order.
+    pub is_shuffled: bool,
+    /// The name of an upload, which replaces that of its temporary file.
     pub name: Option<String>,
 }
 
-/// Looks through the files, in order.
+/// Starts to scan the files, in order.
 ///
 /// # Errors
-/// If the system gives no thread.
+/// If the thread cannot be started.
 pub fn start(songs: Songs) -> Result<Receiver<Found>, AppError> {
     let (to, found) = bounded(CHANNEL_SONGS);
     thread::spawn("songs", move || {
         // The receiver is gone when the sender has stopped: nothing is left to do.
-        let _stopped: Option<()> = look(songs, &to);
+        let _stopped = scan(songs, &to);
     })?;
     Ok(found)
 }
 
-/// None if nobody wants to know any more.
-fn look(songs: Songs, to: &Sender<Found>) -> Option<()> {
-    let mut origins = Origins::new();
-    let called = songs.name.as_deref().map(Path::new);
-    // What follows a pipe is not listed until something comes through that.
-    let pipe = songs.files.iter().position(|file| is_stdin(file));
+fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
+    let send = |found| to.send(found).map_err(|_| SendError(()));
+    let mut scanner = Scanner {
+        origins: (!songs.is_new).then(Origins::new),
+        name: songs.name.map(PathBuf::from),
+        last_opened: None,
+    };
+    // The songs after a pipe are not listed until it has sound, and the fallback must not wait for that.
     let mut files = songs.files;
+    let pipe = files.iter().position(|item| is_stdin(&item.path));
     let from = pipe.unwrap_or(files.len());
     let fallback = from..from + songs.fallback.len();
     files.splice(from..from, songs.fallback);
-    let mut last_opened: Option<PathBuf> = None;
-    for (at, file) in files.into_iter().enumerate() {
-        let called = called.unwrap_or(&file);
-        let song = |id, label| Song {
-            id,
-            file: file.clone(),
-            source: None,
-            label,
-            is_fallback: fallback.contains(&at),
-            missing: None,
-        };
-        let found = match random::track_id().map(EntryId) {
-            Err(error) => Found::Nothing(format!("{}: {error}", name(&file))),
-            Ok(id) if is_stdin(&file) => Found::Pipe(id),
-            Ok(id) if radio::address_of(&file).is_some() => {
-                Found::Song(song(id, Label::new(&name(&file), "")))
+    // A song of an album waits for the next file, which shows whether the album continues.
+    let mut waiting: Option<(Song, AlbumPlace)> = None;
+    for (at, item) in files.into_iter().enumerate() {
+        let (mut found, place) = scanner.scan(item, fallback.contains(&at));
+        if let Some((mut previous, previous_place)) = waiting.take() {
+            if let (Found::Song(song), Some(place)) = (&mut found, &place)
+                && previous_place.precedes(place)
+            {
+                (previous.item.is_in_album, song.item.is_in_album) = (true, true);
             }
-            Ok(id) => match open(&file).map_err(|why| format!("{}: {why}", name(called))) {
-                Ok(source) => {
-                    let (title, artist) = title_of(called, &source);
-                    let label = Label {
-                        album: source
-                            .all_tags()
-                            .album
-                            .as_deref()
-                            .unwrap_or_default()
-                            .into(),
-                        expected_frames: source.known_samples().map_or(0, frames_of),
-                        ..Label::new(&title, &artist)
-                    };
-                    last_opened = Some(file.clone());
-                    Found::Song(Song {
-                        source: origins.of(&file).filter(|_| !songs.is_new),
-                        ..song(id, label)
-                    })
+            send(Found::Song(previous))?;
+        }
+        match (found, place.filter(|_| !songs.is_shuffled)) {
+            (Found::Song(song), Some(place)) => waiting = Some((song, place)),
+            (found, _) => send(found)?,
+        }
+    }
+    waiting.map_or(Ok(()), |(song, _)| send(Found::Song(song)))
+}
+
+struct Scanner {
+    /// None if the songs need not be recognised after a restart.
+    origins: Option<Origins>,
+    /// See [`Songs::name`].
+    name: Option<PathBuf>,
+    last_opened: Option<PathBuf>,
+}
+
+impl Scanner {
+    fn scan(&mut self, item: Item, is_fallback: bool) -> (Found, Option<AlbumPlace>) {
+        let shown: &Path = self.name.as_deref().unwrap_or(&item.path);
+        let id = match random::track_id().map(EntryId) {
+            Ok(id) if is_stdin(&item.path) => return (Found::Pipe(id), None),
+            Ok(id) => id,
+            Err(error) => return (Found::Nothing(format!("{}: {error}", name(shown))), None),
+        };
+        let listed_as = |otherwise: String| {
+            let artist = item.artist.as_deref().unwrap_or_default();
+            Label::new(item.title.as_deref().unwrap_or(&otherwise), artist)
+        };
+        let (mut source, mut missing, mut place) = (None, None, None);
+        let label = if radio::address_of(&item.path).is_some() {
+            listed_as(name(&item.path))
+        } else {
+            match open_item(&item).map_err(|why| format!("{}: {why}", name(shown))) {
+                Ok(opened) => {
+                    self.last_opened = Some(item.path.clone());
+                    source = self.origins.as_mut().and_then(|origins| origins.of(&item));
+                    place = AlbumPlace::of(&item.path, opened.all_tags());
+                    Label {
+                        expected_frames: frames_of(samples_of(&item, &opened).unwrap_or(0)),
+                        ..label_of(&item, shown, &opened)
+                    }
                 }
                 // A file that was there a moment ago has gone too, so the fault is the disk's and not this file's.
-                Err(why) if last_opened.as_ref().is_some_and(|last| !last.exists()) => {
-                    Found::Song(Song {
-                        missing: Some(why),
-                        ..song(id, Label::new(&stem(&file), ""))
-                    })
+                Err(why) if self.last_opened.as_ref().is_some_and(|last| !last.exists()) => {
+                    missing = Some(why);
+                    listed_as(stem(&item.path))
                 }
-                Err(why) => Found::Nothing(why),
-            },
+                Err(why) => return (Found::Nothing(why), None),
+            }
         };
-        to.send(found).ok()?;
+        let song = Song {
+            id,
+            item,
+            source,
+            label,
+            is_fallback,
+            missing,
+        };
+        (Found::Song(song), place)
     }
-    Some(())
+}
+
+/// The length of an item at 48 kHz, if it is known. `file` is the whole file.
+fn samples_of(item: &Item, file: &Source) -> Option<u64> {
+    let Some(part) = &item.part else {
+        return file.known_samples();
+    };
+    let samples = |time: std::time::Duration| (time.as_secs_f64() * f64::from(SAMPLE_RATE)) as u64;
+    let ends = part
+        .end
+        .map(samples)
+        .into_iter()
+        .chain(file.known_samples());
+    Some(ends.min()?.saturating_sub(samples(part.start)))
 }

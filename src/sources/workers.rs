@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use crossbeam_channel::{Receiver, bounded};
 
-use super::encoder::{Encoder, Encoding, open};
+use super::encoder::{Encoder, Encoding, open_item};
+use super::item::Item;
 use super::song_list::{self, Found, Songs};
 use super::voice::{self, Voice};
 use crate::error::AppError;
@@ -20,12 +21,7 @@ pub(crate) trait Workers {
     /// Reads the tags of files, in order.
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError>;
     /// Encodes a file, an address or standard input. The encoder's messages call it `track`.
-    fn encode(
-        &self,
-        track: TrackId,
-        file: PathBuf,
-        encoding: Encoding,
-    ) -> Result<Encoder, AppError>;
+    fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError>;
     /// Encodes a recorded announcement. Errors call it `name`.
     fn encode_voice(
         &self,
@@ -35,7 +31,7 @@ pub(crate) trait Workers {
         encoding: Encoding,
     ) -> Result<Voice, AppError>;
     /// Reports the songs whose files can be opened.
-    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError>;
+    fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError>;
 }
 
 /// Runs each piece of work on a thread of its own.
@@ -46,13 +42,8 @@ impl Workers for Threads {
         song_list::start(songs)
     }
 
-    fn encode(
-        &self,
-        track: TrackId,
-        file: PathBuf,
-        encoding: Encoding,
-    ) -> Result<Encoder, AppError> {
-        Encoder::start(track, file, encoding)
+    fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
+        Encoder::start(track, item, encoding)
     }
 
     fn encode_voice(
@@ -69,10 +60,12 @@ impl Workers for Threads {
         Ok(Voice::recording(packets))
     }
 
-    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError> {
+    fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError> {
         let (to, back) = bounded(files.len());
         thread::spawn("probe", move || {
-            let mut back = files.into_iter().filter(|(_, file)| open(file).is_ok());
+            let mut back = files
+                .into_iter()
+                .filter(|(_, item)| open_item(item).is_ok());
             let _stopped = back.try_for_each(|(song, _)| to.send(song));
         })?;
         Ok(back)

@@ -44,6 +44,8 @@ const PURE: &[&str] = &[
     "crates/wire",
     "crates/core",
     "src/control/mpd/protocol",
+    "src/discovery/mdns/probing",
+    "src/discovery/mdns/responder",
     "src/output/device/clock",
     "src/output/device/servo",
     "src/output/device/supervisor",

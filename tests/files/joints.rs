@@ -235,13 +235,13 @@ fn a_list_is_encoded_with_what_its_files_need_without_each_other() {
     ] {
         let ids = [TrackId([1; 16]), TrackId([2; 16])];
         let [first, second] = &files;
-        let encoder = Encoder::start(ids[0], first.clone(), Default::default()).unwrap();
+        let encoder = Encoder::start(ids[0], first.clone().into(), Default::default()).unwrap();
         let mut next = vec![
             match looped {
-                true => Next::Lap(ids[0], first.clone()),
+                true => Next::Lap(ids[0], first.clone().into()),
                 false => Next::End,
             },
-            Next::File(ids[1], second.clone()),
+            Next::File(ids[1], second.clone().into()),
         ];
         let (mut tracks, mut came) = (vec![], vec![]);
         for encoded in encoder.encoded() {

@@ -72,7 +72,7 @@ on_laptop send --quiet --loop assets/demo.ogg &
 echo "two commands, and it plays"
 began=$(date +%s%3N)
 # With this machine's network, for what the package depends on.
-nsenter --mount --pid --target "$init" env -i PATH=/usr/sbin:/usr/bin apt-get -qq install /opt/package.deb >/dev/null
+nsenter --mount --pid --target "$init" env -i PATH=/usr/sbin:/usr/bin apt-get -qq install --no-install-recommends /opt/package.deb >/dev/null
 inside systemctl enable --now lanradio-listen
 await music has_music "$heard"
 took=$(($(date +%s%3N) - began))

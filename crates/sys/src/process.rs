@@ -92,7 +92,8 @@ impl Drop for Child {
     }
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::io::{BufRead, BufReader, Read};
     use std::process::Stdio;

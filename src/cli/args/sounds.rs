@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 
@@ -37,6 +38,9 @@ pub struct OrderArgs {
     /// that is clearly in another format is muted, with a warning.
     #[arg(long, env = "LANRADIO_LIVE_FORMAT", value_name = "FORMAT", default_value = "s16le", value_parser = str::parse::<SampleFormat>, hide_short_help = true)]
     pub live_format: SampleFormat,
+    /// Let the music return after the --live pipe has been silent for this long; 0 means never.
+    #[arg(long, env = "LANRADIO_LIVE_IDLE", value_name = "TIME", default_value = "5s", value_parser = values::duration, hide_short_help = true)]
+    pub live_idle: Duration,
     /// Music to play on repeat whenever there is nothing else.
     #[arg(long, env = "LANRADIO_FALLBACK", value_name = "FOLDER")]
     pub fallback: Option<PathBuf>,

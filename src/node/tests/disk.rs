@@ -1,25 +1,34 @@
 //! Files and encoders in memory.
 //!
-//! A song is only a length. Its packets name the song and the frame, so a test can tell exactly what was heard.
+//! A song is only a length. Its packets name the song and the frame, so a test can tell exactly what was heard. An address is a radio,
+//! whose frames are numbered by the clock.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use crossbeam_channel::{Receiver, Sender, TrySendError, bounded, unbounded};
+use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded, unbounded};
 
 use crate::error::AppError;
 use crate::outlets::on_air::SILENT_PACKET;
 use crate::sources::encoder::{Encoded, Encoder, Encoding, Next};
+use crate::sources::item::Item;
+use crate::sources::radio::address_of;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::voice::Voice;
 use crate::sources::workers::Workers;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
 use lanradio_wire::TrackId;
+use lanradio_wire::time::Instant;
 
 /// The first byte of an Opus packet with 20 ms of stereo.
 const OPUS_20_MS: u8 = 0xfc;
+
+/// The length of a radio.
+const ENDLESS: u64 = u64::MAX;
+/// A radio server begins with this many frames that it has already broadcast.
+pub(super) const BURST: u64 = 200;
 
 /// A frame of a song.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,12 +64,17 @@ struct Files {
     /// The title of each song, and its length in frames.
     songs: BTreeMap<PathBuf, (String, u64)>,
     is_away: bool,
+    /// The number of the frame that every radio is about to broadcast.
+    broadcast: u64,
     /// By title: the settings of its last encoder, and how many frames all of them have made.
     encoded: BTreeMap<String, (Encoding, u64)>,
 }
 
 impl Files {
     fn open(&self, file: &Path) -> Option<(String, u64)> {
+        if let Some(address) = address_of(file) {
+            return Some((address.into(), 0));
+        }
         self.songs.get(file).filter(|_| !self.is_away).cloned()
     }
 }
@@ -103,16 +117,22 @@ impl Disk {
         self.0.borrow().files.encoded[title].1
     }
 
+    /// The number of the frame that every radio is about to broadcast.
+    pub(super) fn broadcast(&self) -> u64 {
+        self.0.borrow().files.broadcast
+    }
+
     /// How many encoders are running.
     pub(super) fn encoders(&self) -> usize {
         self.0.borrow().encoders.len()
     }
 
     /// Lets every encoder run until it blocks.
-    pub(super) fn work(&self) {
+    pub(super) fn work(&self, now: Instant) {
         let State {
             files, encoders, ..
         } = &mut *self.0.borrow_mut();
+        files.broadcast = BURST + now.since(Instant::default()).as_millis() as u64 / 20;
         encoders.retain_mut(|encoder| encoder.work(files));
     }
 }
@@ -120,7 +140,8 @@ impl Disk {
 impl Workers for Disk {
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError> {
         let (state, (to, found)) = (&mut *self.0.borrow_mut(), unbounded());
-        for file in songs.files {
+        for item in songs.files {
+            let file = &item.path;
             state.ids += 1;
             let name = songs
                 .name
@@ -132,11 +153,11 @@ impl Workers for Disk {
                     .first_chunk()
                     .unwrap(),
             );
-            let song = match state.files.open(&file) {
+            let song = match state.files.open(file) {
                 None => Found::Nothing(format!("{name}: no such file")),
                 Some((title, expected_frames)) => Found::Song(Song {
                     id: EntryId(state.ids.to_be_bytes()),
-                    file,
+                    item,
                     source: (!songs.is_new).then_some(SourceId(hash)),
                     label: Label {
                         expected_frames,
@@ -151,12 +172,7 @@ impl Workers for Disk {
         Ok(found)
     }
 
-    fn encode(
-        &self,
-        track: TrackId,
-        file: PathBuf,
-        encoding: Encoding,
-    ) -> Result<Encoder, AppError> {
+    fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
         let (state, (to, encoded), (answers, next)) =
             (&mut *self.0.borrow_mut(), bounded(1_000), bounded(1));
         let mut encoder = FakeEncoder {
@@ -167,7 +183,7 @@ impl Workers for Disk {
             has_open_track: false,
             encoding,
         };
-        encoder.open(track, &file, &mut state.files);
+        encoder.open(track, &item.path, &mut state.files);
         state.encoders.push(encoder);
         Ok(Encoder::from_channels(encoded, answers))
     }
@@ -191,11 +207,11 @@ impl Workers for Disk {
         Ok(Voice::recording(packets))
     }
 
-    fn probe(&self, files: Vec<(EntryId, PathBuf)>) -> Result<Receiver<EntryId>, AppError> {
+    fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError> {
         let (to, back) = unbounded();
         for (song, _) in files
             .iter()
-            .filter(|(_, file)| self.0.borrow().files.open(file).is_some())
+            .filter(|(_, item)| self.0.borrow().files.open(&item.path).is_some())
         {
             to.send(*song).unwrap();
         }
@@ -213,7 +229,13 @@ impl FakeEncoder {
         };
         self.close();
         files.encoded.entry(title.clone()).or_default().0 = self.encoding;
-        self.reading = Some((title.clone(), 0, frames));
+        let (first, frames) = match address_of(file) {
+            Some(_) => (files.broadcast.saturating_sub(BURST), ENDLESS),
+            None => (0, frames),
+        };
+        self.waiting
+            .extend((frames == ENDLESS).then_some(Encoded::Endless));
+        self.reading = Some((title.clone(), first, frames));
         // A real encoder reports a track with its first packet.
         if frames > 0 {
             self.has_open_track = true;
@@ -246,6 +268,9 @@ impl FakeEncoder {
                 }
                 return true;
             }
+            if matches!(self.reading, Some((_, number, ENDLESS)) if number >= files.broadcast) {
+                return !matches!(self.next.try_recv(), Err(TryRecvError::Disconnected));
+            }
             match self.reading.take() {
                 Some((song, number, frames)) if number < frames => {
                     let packet = [&[OPUS_20_MS], format!("{song}#{number}").as_bytes()].concat();
@@ -255,7 +280,7 @@ impl FakeEncoder {
                 }
                 Some(_) => self.waiting.push_back(Encoded::Read),
                 None => match self.next.try_recv() {
-                    Ok(Next::File(track, file)) => self.open(track, &file, files),
+                    Ok(Next::File(track, item)) => self.open(track, &item.path, files),
                     Ok(Next::Lap(..) | Next::End) => {
                         self.close();
                         self.waiting.push_back(Encoded::End);

@@ -7,6 +7,8 @@ mod events;
 mod files;
 mod joining;
 mod listing;
+mod live;
+mod radio;
 mod status;
 mod uploads;
 mod world;
@@ -134,16 +136,18 @@ impl World {
     }
 
     fn music(&self, files: &[impl AsRef<Path>], is_new: bool, flags: &Flags) -> Sources {
-        let files = files.iter().map(|file| file.as_ref().to_owned()).collect();
+        let files = files
+            .iter()
+            .map(|file| file.as_ref().to_owned().into())
+            .collect();
         let mut sources = self.sources(flags);
         sources
             .music
             .list(
                 Songs {
                     files,
-                    fallback: Vec::new(),
                     is_new,
-                    name: None,
+                    ..Songs::default()
                 },
                 flags.looped,
             )

@@ -247,7 +247,7 @@ impl World {
                 self.turn(Id(at), inbox);
             }
         }
-        self.disk.work();
+        self.disk.work(self.now);
         let running = self.hosts.iter().filter(|host| host.participant.is_some());
         let wakes = running.map(|host| {
             if host.inbox.is_empty() {

@@ -205,7 +205,8 @@ fn forward(mut pipe: impl Read, to: &Sender<Vec<u8>>) {
     }
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::process::Command;
 

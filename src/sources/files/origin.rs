@@ -6,21 +6,22 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
+use crate::sources::item::Item;
 use lanradio_core::station::queue::SourceId;
 use lanradio_sys::host;
 
-/// Where the files of one list come from.
+/// Makes the fingerprints of one list's items.
 #[derive(Debug)]
 pub struct Origins {
     machine: String,
-    /// How often each of them is in it.
-    times: BTreeMap<PathBuf, u64>,
+    /// How often each file has occurred, by the start of its part.
+    times: BTreeMap<(PathBuf, Duration), u64>,
 }
 
 impl Origins {
-    /// Of a new list.
+    /// For a new list.
     #[expect(
         clippy::new_without_default,
         reason = "it asks the system for its name"
@@ -32,17 +33,23 @@ impl Origins {
         }
     }
 
-    /// Where the next file comes from; none where that is not known, as of standard input. A file that is in the list again is another
-    /// one.
-    pub fn of(&mut self, file: &Path) -> Option<SourceId> {
-        let path = fs::canonicalize(file).ok()?;
-        let times = self.times.entry(path.clone()).or_default();
+    /// The fingerprint of the next item, or none if it is not a file. An item that occurs again gets another one.
+    pub fn of(&mut self, item: &Item) -> Option<SourceId> {
+        let path = fs::canonicalize(&item.path).ok()?;
+        let start = item
+            .part
+            .as_ref()
+            .map(|part| part.start)
+            .unwrap_or_default();
+        let times = self.times.entry((path.clone(), start)).or_default();
         *times += 1;
-        origin(&self.machine, &path, *times)
+        // The number of a whole file is that of the releases, so a restarted sender recognises their lists too.
+        let number = (start.as_millis() as u64) << 20 | *times;
+        origin(&self.machine, &path, number)
     }
 }
 
-fn origin(machine: &str, path: &Path, times: u64) -> Option<SourceId> {
+fn origin(machine: &str, path: &Path, number: u64) -> Option<SourceId> {
     let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
     let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
     let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
@@ -50,7 +57,7 @@ fn origin(machine: &str, path: &Path, times: u64) -> Option<SourceId> {
     let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
     let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
     Some(SourceId::new(
-        hash(&[&place[..], &[&times.to_be_bytes()]].concat()),
+        hash(&[&place[..], &[&number.to_be_bytes()]].concat()),
         hash(&state),
     ))
 }
@@ -95,7 +102,7 @@ mod tests {
         ];
         let of_files = |files: &[PathBuf]| {
             let mut origins = Origins::new();
-            let files = files.iter().map(|file| origins.of(file));
+            let files = files.iter().map(|file| origins.of(&file.clone().into()));
             files.collect::<Vec<_>>()
         };
         let before = of_files(&list);

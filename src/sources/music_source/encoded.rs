@@ -23,7 +23,11 @@ impl MusicSource {
             member.engine.node.stop_encoding();
         }
         for mut working in std::mem::take(&mut self.encoders) {
-            let continues = match self.pace_of(&working, easy, member) {
+            let radio = working.current.filter(|_| working.is_endless);
+            let node = &member.engine.node;
+            let is_stale =
+                radio.is_some_and(|(radio, _)| working.freshness.is_stale(radio, node, now));
+            let continues = match self.pace_of(&working, easy, member).filter(|_| !is_stale) {
                 None => {
                     self.abandon(&working, member);
                     false
@@ -171,6 +175,10 @@ impl MusicSource {
                     .engine
                     .node
                     .handle_encoder(encoding, EncoderEvent::Labelled(album, cover));
+                if working.is_endless {
+                    let node = &mut member.engine.node;
+                    node.handle_encoder(encoding, EncoderEvent::Endless);
+                }
                 // The scan knows nothing of a file that was missing then.
                 if self.untagged.remove(&song) {
                     member
@@ -239,7 +247,12 @@ impl MusicSource {
             (Encoded::Problem { text, skipped }, _) => {
                 self.handle_problem(working, text, skipped, member)
             }
-            (Encoded::Endless, _) => working.is_endless = true,
+            (Encoded::Endless, encoding) => {
+                working.is_endless = true;
+                if let Some(encoding) = encoding {
+                    node.handle_encoder(encoding, EncoderEvent::Endless);
+                }
+            }
             _ => {}
         }
         true
@@ -253,9 +266,9 @@ impl MusicSource {
         skipped: bool,
         member: &mut Member,
     ) {
-        if let Some(file) = working.song().and_then(|song| member.files.get(&song)) {
+        if let Some(item) = working.song().and_then(|song| member.files.get(&song)) {
             // The encoder knows an upload only by its temporary file.
-            text = text.replacen(&name(file), &self.name_of(working.song(), member), 1);
+            text = text.replacen(&name(&item.path), &self.name_of(working.song(), member), 1);
         }
         if let Some(song) = working.next.take_if(|_| skipped) {
             self.withdraw(song, member);
@@ -278,7 +291,7 @@ impl MusicSource {
         }
     }
 
-    /// Ends an encoding whose song was skipped or removed.
+    /// Ends an encoding whose song was skipped or removed, or that has fallen behind its radio.
     fn abandon(&mut self, working: &Working, member: &mut Member) {
         let Some((song, encoding)) = working.current else {
             return;
@@ -306,7 +319,7 @@ impl MusicSource {
             .map(str::to_owned);
         let file = || {
             song.and_then(|song| member.files.get(&song))
-                .map(|file| name(file))
+                .map(|item| name(&item.path))
         };
         uploaded.or_else(file).unwrap_or_else(|| "stdin".into())
     }

@@ -1,6 +1,6 @@
 //! Transfer of the command's files into the queue, as fast as the leader takes them.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use crossbeam_channel::{Receiver, TryRecvError};
 
@@ -37,7 +37,7 @@ impl Listing {
             pipe: None,
             place: None,
             turn: if looped { Turn::Looped } else { Turn::Once },
-            reads_stdin: songs.files.iter().any(|file| is_stdin(file)),
+            reads_stdin: songs.files.iter().any(|item| is_stdin(&item.path)),
             is_new: songs.is_new,
             found: Some(workers.scan(songs)?),
         })
@@ -107,7 +107,7 @@ impl MusicSource {
             match next {
                 Ok(Found::Song(Song {
                     id,
-                    file,
+                    item,
                     source,
                     label,
                     is_fallback,
@@ -115,7 +115,7 @@ impl MusicSource {
                 })) => {
                     self.playable += 1;
                     listing.add(id, source, label, is_fallback, member);
-                    member.files.insert(id, file);
+                    member.files.insert(id, item);
                     if let Some(why) = missing {
                         self.untagged.insert(id);
                         self.missing.insert(id, &why, member);
@@ -124,7 +124,7 @@ impl MusicSource {
                 Ok(Found::Pipe(id)) => {
                     self.playable += 1;
                     listing.pipe = Some(id);
-                    self.start_encoder(id, Path::new("-"), false)?;
+                    self.start_encoder(id, PathBuf::from("-").into(), false)?;
                 }
                 Ok(Found::Nothing(why)) => {
                     self.skipped += 1;

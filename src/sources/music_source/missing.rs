@@ -23,7 +23,7 @@ const WAITS: Duration = Duration::from_secs(10);
 /// Files that go missing within this time of each other are one outage, with one warning.
 const SAME_OUTAGE: Duration = Duration::from_secs(60);
 
-/// See the module.
+/// The songs whose files are away, and the search for them.
 #[derive(Default)]
 pub(super) struct MissingFiles {
     songs: BTreeSet<EntryId>,
@@ -95,7 +95,7 @@ impl MissingFiles {
         let (mut files, before) = (Vec::new(), self.songs.len());
         for song in songs {
             match member.files.get(&song) {
-                Some(file) => files.push((song, file.clone())),
+                Some(item) => files.push((song, item.clone())),
                 None => _ = self.songs.remove(&song),
             }
         }

@@ -3,12 +3,12 @@
 //! Songs are encoded up to half an hour ahead of playback, and slowly once enough is ready. Consecutive songs go to the same encoder,
 //! which joins them without a gap.
 
-use std::path::Path;
-
 use super::MusicSource;
+use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
 use crate::error::AppError;
 use crate::node::member::Member;
 use crate::sources::encoder::{Encoder, Next, Title};
+use crate::sources::item::Item;
 use crate::sources::radio::address_of;
 use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::supplier::Job;
@@ -20,8 +20,6 @@ pub(super) const MINUTE: u64 = 60 * 50;
 const READY: u64 = 30 * MINUTE;
 /// A song that was begun is encoded to its end, unless this much is ready.
 const MOST_READY: u64 = 90 * MINUTE;
-/// An address is requested no earlier, so that a radio stream is heard live.
-const TUNES_IN: u64 = MINUTE / 4;
 /// With this much ready, there is no hurry.
 const ENOUGH: u64 = 2 * MINUTE;
 /// This much of the song on air is hurried, so that it plays to its end if this computer dies.
@@ -48,6 +46,7 @@ pub(super) struct Working {
     /// It has read its file, and waits to be told what comes next.
     pub(super) is_read: bool,
     pub(super) is_endless: bool,
+    pub(super) freshness: Freshness,
     is_fallback: bool,
 }
 
@@ -84,9 +83,9 @@ impl MusicSource {
         let mut songs = self.encoders.iter().filter_map(Working::song);
         if !songs.any(|song| self.uploads.is_awaited(song))
             && let Some(song) = self.uploads.next_to_encode()
-            && let Some(file) = member.files.get(&song)
+            && let Some(item) = member.files.get(&song)
         {
-            self.start_encoder(song, file, false)?;
+            self.start_encoder(song, item.clone(), false)?;
         }
         Ok(())
     }
@@ -94,19 +93,18 @@ impl MusicSource {
     pub(super) fn start_encoder(
         &mut self,
         song: EntryId,
-        file: &Path,
+        item: Item,
         is_fallback: bool,
     ) -> Result<(), AppError> {
         self.encoders.push(Working {
-            encoder: self
-                .workers
-                .encode(song.into(), file.to_owned(), self.encoding)?,
+            encoder: self.workers.encode(song.into(), item, self.encoding)?,
             next: Some(song),
             current: None,
             previous: None,
             titles: Vec::new(),
             is_read: false,
             is_endless: false,
+            freshness: Freshness::default(),
             is_fallback,
         });
         Ok(())
@@ -168,12 +166,13 @@ impl MusicSource {
         if ready >= READY && !self.is_urgent {
             return Ok(());
         }
-        let Some(file) = member.files.get(&entry) else {
+        let Some(item) = item_of(entry, member) else {
             // A pipe, or an upload whose file has made room for another, cannot be encoded again.
             member.engine.node.withdraw_song(entry);
             return Ok(());
         };
-        let is_address = address_of(file).is_some();
+        let is_address = address_of(&item.path).is_some();
+        let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(&member.engine.node));
         let most = if ready < AT_ONCE {
             2 * MAX_ENCODERS
         } else {
@@ -185,11 +184,11 @@ impl MusicSource {
             Some(working) if is_address || working.next.is_some() => working.resume(Next::End),
             Some(working) => {
                 working.next = Some(entry);
-                working.resume(Next::File(entry.into(), file.clone()));
+                working.resume(Next::File(entry.into(), item));
             }
-            None if is_address && ready >= TUNES_IN && !self.is_urgent => {}
+            None if is_address && !is_due() && !self.is_urgent => {}
             None if may_start => {
-                self.start_encoder(entry, file, fallback)?;
+                self.start_encoder(entry, item, fallback)?;
             }
             None => {}
         }
@@ -208,9 +207,21 @@ impl MusicSource {
             return;
         }
         let lap = last.and_then(|last| node.lap_after(last));
-        let lap = lap.and_then(|(first, encoding)| {
-            Some(Next::Lap(encoding, member.files.get(&first)?.clone()))
-        });
+        let lap =
+            lap.and_then(|(first, encoding)| Some(Next::Lap(encoding, item_of(first, member)?)));
         self.encoders[at].resume(lap.unwrap_or(Next::End));
     }
+}
+
+/// What to encode for a song. If an edit of the queue has parted it from its album, it gets a gain of its own.
+fn item_of(song: EntryId, member: &Member) -> Option<Item> {
+    let (mut item, queue) = (
+        member.files.get(&song)?.clone(),
+        member.engine.node.plan().queue(),
+    );
+    if let (Some(own), Some(after)) = (queue.get(song), queue.after(song)) {
+        let mut neighbours = queue.before(song).into_iter().chain([after]);
+        item.is_in_album &= neighbours.any(|other| other.label.album == own.label.album);
+    }
+    Some(item)
 }

@@ -11,6 +11,7 @@ use super::MusicSource;
 use super::scheduling::MINUTE;
 use crate::control::news::ms_of;
 use crate::node::member::Member;
+use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Songs};
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Progress, Reply, Upload};
@@ -35,7 +36,7 @@ const KNOWS_STANDBYS: Duration = Duration::from_millis(1_500);
 const NO_SPACE: &str = "too many uploaded songs are waiting on this computer; remove some from the queue, or upload to another computer";
 const NOT_QUEUED: &str = "the station did not accept the song; see lanradio status";
 
-/// See the module.
+/// The uploads that this node holds.
 #[derive(Default)]
 pub(super) struct Uploads {
     /// The HTTP server limits how many there are.
@@ -68,10 +69,13 @@ impl MusicSource {
             return upload.reply.fail(NO_SPACE);
         }
         let songs = Songs {
-            files: vec![upload.file.path().to_owned()],
-            fallback: Vec::new(),
+            files: vec![Item {
+                is_upload: true,
+                ..upload.file.path().to_owned().into()
+            }],
             is_new: true,
             name: Some(upload.name.clone()),
+            ..Songs::default()
         };
         match self.workers.scan(songs) {
             Ok(found) => self.uploads.scanning.push((upload, place, found)),
@@ -141,7 +145,7 @@ impl Uploads {
                         file, name, reply, ..
                     } = upload;
                     let (id, label) = (song.id, song.label);
-                    member.files.insert(id, song.file);
+                    member.files.insert(id, song.item);
                     (member.engine.node).add_song(&NewSong {
                         id,
                         source: None,

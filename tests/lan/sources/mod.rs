@@ -5,6 +5,7 @@
 mod announcing;
 mod live;
 mod loudness;
+mod pipes;
 mod radio;
 pub(crate) mod signal;
 mod soak;

@@ -1,0 +1,90 @@
+//! Radios are heard live, whatever came before their turn.
+
+use super::{Id, World, flags, looped};
+use lanradio_wire::command::Change;
+
+const JAZZ: &str = "http://radio/jazz";
+const NEWS: &str = "http://radio/news";
+
+/// Asserts that a room is playing this radio, no more than ten seconds behind the broadcast.
+#[track_caller]
+fn assert_live(world: &World, room: Id, radio: &str) {
+    let runs = world[room].runs();
+    let (song, first, count) = *runs.last().unwrap();
+    let behind = world.disk.broadcast() - (first + count);
+    assert!(song == radio && behind < 500, "{behind} behind: {runs:?}");
+}
+
+fn playing(files: &[&str], flags: &super::Flags) -> (World, Id) {
+    let mut world = World::new();
+    world.disk.put("song", 60);
+    let room = world.listen("room", &super::flags());
+    world.run(1.0);
+    world.send("kitchen", files, flags);
+    world.run(30.0);
+    (world, room)
+}
+
+#[test]
+fn returning_to_a_radio_plays_it_live() {
+    for flags in [flags(), looped()] {
+        for other in [NEWS, "song"] {
+            let (mut world, room) = playing(&[JAZZ, other], &flags);
+            world.change(room, Change::Next(None));
+            world.run(20.0);
+            assert_eq!(world[room].songs(), [JAZZ, other]);
+            world.change(room, Change::Previous);
+            world.run(5.0);
+            assert_live(&world, room, JAZZ);
+        }
+    }
+}
+
+#[test]
+fn choosing_the_radio_that_plays_does_not_replay_it() {
+    let (mut world, room) = playing(&[JAZZ], &looped());
+    for change in [Change::Next(None), Change::Play(world.song(room, JAZZ))] {
+        world.change(room, change);
+        world.run(5.0);
+        assert_live(&world, room, JAZZ);
+    }
+}
+
+#[test]
+fn a_short_pause_resumes_where_it_stopped() {
+    let (mut world, room) = playing(&[JAZZ], &flags());
+    world.change(room, Change::Pause);
+    world.run(50.0);
+    world.change(room, Change::Resume);
+    world.run(5.0);
+    let runs = world[room].runs();
+    let (_, first, count) = *runs.last().unwrap();
+    let played = first + count - runs[0].1;
+    assert!((1_600..1_800).contains(&played), "{runs:?}");
+}
+
+#[test]
+fn a_long_pause_disconnects_the_radio_and_resumes_live() {
+    let (mut world, room) = playing(&[JAZZ], &flags());
+    world.change(room, Change::Pause);
+    world.run(90.0);
+    assert_eq!(world.disk.encoders(), 0);
+    let heard = world[room].heard.len();
+    world.change(room, Change::Resume);
+    world.run(5.0);
+    assert!(world[room].heard.len() > heard + 100);
+    assert_live(&world, room, JAZZ);
+}
+
+#[test]
+fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
+    let (mut world, room) = playing(&["song", "song", "song"], &flags());
+    world.send("office", &[JAZZ], &flags());
+    world.run(100.0);
+    assert_eq!(world.disk.encoders(), 0);
+    world.run(60.0);
+    assert_eq!(world[room].songs(), ["song", "song", "song", JAZZ]);
+    // It is connected 15 s before its turn.
+    let (_, first, count) = *world[room].runs().last().unwrap();
+    assert!(world.disk.broadcast() - (first + count) < 1_100);
+}
