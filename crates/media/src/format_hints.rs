@@ -13,6 +13,58 @@ pub const HEAD_BYTES: usize = 512;
 /// The same of a file, where looking costs no time: to the codecs of a Matroska file.
 pub(super) const FILE_HEAD_BYTES: usize = 8192;
 
+/// The first bytes and the names of the audio formats that only another decoder reads.
+const FOREIGN_FORMATS: &[(&[u8], &str)] = &[
+    (
+        &[0x30, 0x26, 0xB2, 0x75, 0x8E, 0x66, 0xCF, 0x11],
+        "Windows Media, WMA",
+    ),
+    (b"riff\x2E\x91\xCF\x11", "a Sony Wave64 file"),
+    (&[0x0B, 0x77], "Dolby AC-3"),
+    (&[0x7F, 0xFE, 0x80, 0x01], "DTS"),
+    (b"wvpk", "WavPack"),
+    (b"MAC ", "Monkey's Audio"),
+    (b"MPCK", "Musepack"),
+    (b"MP+", "Musepack"),
+    (b"TTA1", "True Audio"),
+    (b"DSD ", "DSD"),
+    (b"FRM8", "DSD"),
+    (b".RMF", "RealAudio"),
+    (b"#!AMR", "AMR"),
+    (&[0x56, 0xE0], "AAC in LATM"),
+    (&[0x56, 0xE1], "AAC in LATM"),
+    (b"NSV", "Nullsoft video"),
+    (b"FLV\x01", "Flash video"),
+    (b".snd", "Sun AU"),
+    (b"Creative Voice File", "Creative Voice"),
+    (b"ajkg", "Shorten"),
+    (b"tBaK", "TAK"),
+    (b"OFR ", "OptimFROG"),
+    (&[0x00, 0x00, 0x01, 0xBA], "an MPEG program stream"),
+];
+
+/// Whether `head` begins like an audio file. Signatures that are short or begin with zeros do not count: samples often match them.
+pub fn has_signature(head: &[u8]) -> bool {
+    const OWN: [&[u8]; 7] = [
+        b"RIFF",
+        b"RF64",
+        b"FORM",
+        b"caff",
+        b"OggS",
+        b"fLaC",
+        b"\x1A\x45\xDF\xA3",
+    ];
+    let foreign = FOREIGN_FORMATS
+        .iter()
+        .map(|(magic, _)| *magic)
+        .filter(|magic| magic.len() >= 4 && magic[0] != 0);
+    OWN.into_iter()
+        .chain(foreign)
+        .any(|magic| head.starts_with(magic))
+        || matches!(head, [b'I', b'D', b'3', 2..=4, 0, ..])
+        || begins_like_mp4(head)
+}
+
 /// What a file is, if its first bytes show that no decoder will find audio in it.
 pub fn describe_non_audio(head: &[u8]) -> Option<&'static str> {
     let is_text = || is_text(head) && describe(head).is_none();
@@ -96,35 +148,7 @@ pub(super) fn begins_like_mp4(head: &[u8]) -> bool {
 /// What a file of a kind that cannot be played is, by its first bytes. To be asked first: symphonia looks for what it knows
 /// further on in a file, and finds pieces of MP2 in a film.
 fn describe(head: &[u8]) -> Option<&'static str> {
-    const MAGIC: &[(&[u8], &str)] = &[
-        (
-            &[0x30, 0x26, 0xB2, 0x75, 0x8E, 0x66, 0xCF, 0x11],
-            "Windows Media, WMA",
-        ),
-        (b"riff\x2E\x91\xCF\x11", "a Sony Wave64 file"),
-        (&[0x0B, 0x77], "Dolby AC-3"),
-        (&[0x7F, 0xFE, 0x80, 0x01], "DTS"),
-        (b"wvpk", "WavPack"),
-        (b"MAC ", "Monkey's Audio"),
-        (b"MPCK", "Musepack"),
-        (b"MP+", "Musepack"),
-        (b"TTA1", "True Audio"),
-        (b"DSD ", "DSD"),
-        (b"FRM8", "DSD"),
-        (b".RMF", "RealAudio"),
-        (b"#!AMR", "AMR"),
-        (&[0x56, 0xE0], "AAC in LATM"),
-        (&[0x56, 0xE1], "AAC in LATM"),
-        (b"NSV", "Nullsoft video"),
-        (b"FLV\x01", "Flash video"),
-        (b".snd", "Sun AU"),
-        (b"Creative Voice File", "Creative Voice"),
-        (b"ajkg", "Shorten"),
-        (b"tBaK", "TAK"),
-        (b"OFR ", "OptimFROG"),
-        (&[0x00, 0x00, 0x01, 0xBA], "an MPEG program stream"),
-    ];
-    name_by(MAGIC, head)
+    name_by(FOREIGN_FORMATS, head)
         .or_else(|| non_audio_by_magic(head))
         .or_else(|| describe_container(head))
 }

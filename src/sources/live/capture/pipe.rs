@@ -14,8 +14,9 @@ use super::{Captured, Teller};
 use crate::sources::ffmpeg;
 use crate::sources::live::format_guard::FormatGuard;
 use crate::sources::live::sample_format::SampleFormat;
-use headers::{CHUNK_HEADER_BYTES, Frames};
+use headers::{CHUNK_HEADER_BYTES, Frames, MAX_FRAME_BYTES};
 use lanradio_media::SAMPLE_RATE;
+use lanradio_media::format_hints::has_signature;
 use lanradio_media::source::SourceError;
 use lanradio_sys::thread;
 use reader::Reader;
@@ -58,11 +59,23 @@ fn decode(mut stream: Stream, rate: u32, format: SampleFormat, to: &Teller) -> b
 }
 
 fn has_header(stream: &mut Stream, format: SampleFormat) -> bool {
+    let head = stream.peek(CHUNK_HEADER_BYTES);
+    if has_signature(head) {
+        return true;
+    }
+    // A radio stream begins inside a frame. The search delays the first sound, so it is made only for what would play as noise.
+    let is_noise = head
+        .get(..MIN_RAW_BYTES)
+        .is_some_and(headers::is_loud_noise);
+    let searched = if is_noise { MAX_FRAME_BYTES } else { 1 };
+    (0..searched).any(|at| has_frames_at(stream, at, format))
+}
+
+fn has_frames_at(stream: &mut Stream, at: usize, format: SampleFormat) -> bool {
     let mut wanted = CHUNK_HEADER_BYTES;
     loop {
-        let head = stream.peek(wanted);
+        let head = stream.peek(at + wanted).get(at..).unwrap_or_default();
         match headers::has_frames(head, format, head.len() < wanted) {
-            _ if headers::has_magic(head) => return true,
             Frames::Needs(count) => wanted = count,
             answer => return answer == Frames::Yes,
         }

@@ -9,35 +9,20 @@ use crate::sources::live::sample_format::SampleFormat;
 pub(super) const CHUNK_HEADER_BYTES: usize = 12;
 /// Lengths outside this range are the placeholders of programs that do not know how much they will write.
 const REAL_LENGTHS: std::ops::Range<u32> = 128..0x7F00_0000;
-/// MP3 or ADTS frames that must follow each other.
+/// Compressed frames that must follow each other.
 const FRAMES: usize = 4;
+/// No frame is longer, so a stream that begins inside one has a header within this distance.
+pub(super) const MAX_FRAME_BYTES: usize = 4_096;
 /// The shortest ADTS frame.
 const MIN_FRAME_BYTES: usize = 8;
 
-/// What the first bytes of a stream say about MP3 and ADTS.
+/// What the first bytes of a stream say about compressed frames.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Frames {
     Yes,
     No,
     /// The answer needs this many bytes in total.
     Needs(usize),
-}
-
-/// Whether `head` begins with the signature of a file format.
-pub(super) fn has_magic(head: &[u8]) -> bool {
-    const MAGIC: [&[u8]; 8] = [
-        b"RIFF",
-        b"RF64",
-        b"FORM",
-        b"caff",
-        b".snd",
-        b"OggS",
-        b"fLaC",
-        b"\x1A\x45\xDF\xA3",
-    ];
-    MAGIC.iter().any(|magic| head.starts_with(magic))
-        || matches!(head, [b'I', b'D', b'3', 2..=4, 0, ..])
-        || head.get(4..8) == Some(b"ftyp")
 }
 
 /// Whether `bytes` match the beginning of a WAV or AIFF file, as far as they go.
@@ -64,7 +49,7 @@ pub(super) fn declared_length(head: &[u8]) -> Option<usize> {
     REAL_LENGTHS.contains(&size).then(|| size as usize + 8)
 }
 
-/// Whether `head` is MP3 or ADTS rather than samples in `format`. If the stream `has_ended`, two frames are enough.
+/// Whether `head` is MP2, MP3, ADTS or AC-3 rather than samples in `format`. If the stream `has_ended`, two frames are enough.
 ///
 /// Ordinary sample values can look like a frame header, and a steady tone can repeat them at just the right distance. So several frames
 /// must follow each other, and the bytes must not be a smooth waveform.
@@ -89,14 +74,47 @@ pub(super) fn has_frames(head: &[u8], format: SampleFormat, has_ended: bool) -> 
     }
 }
 
-/// The length of the MP3 or ADTS frame that starts with these bytes. MP1 and MP2 are left out: near silence has their sync words.
+/// Whether the bytes, played as 16-bit samples, would be loud noise on both sides, as compressed data is.
+pub(super) fn is_loud_noise(bytes: &[u8]) -> bool {
+    let samples: Vec<f32> = SampleFormat::S16.decode(bytes).collect();
+    [0, 1].into_iter().all(|side| {
+        let steps = samples.windows(3).skip(side).step_by(2);
+        // The mean step of random samples is 0.67.
+        steps.map(|x| (x[0] - x[2]).abs()).sum::<f32>() > 0.3 * (samples.len() / 2) as f32
+    })
+}
+
+/// The length of the AC-3 or E-AC-3 frame that starts with these bytes (ATSC A/52, 5.4.1 and E.2.3.1).
+fn ac3_frame_bytes(header: &[u8]) -> Option<usize> {
+    const KBPS: [usize; 19] = [
+        32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320, 384, 448, 512, 576, 640,
+    ];
+    let &[0x0B, 0x77, a, b, code, version, ..] = header else {
+        return None;
+    };
+    let [a, b, code] = [a, b, code].map(usize::from);
+    let words = match version >> 3 {
+        ..=10 => {
+            let rate = *[48_000, 44_100, 32_000].get(code >> 6)?;
+            KBPS.get(code >> 1 & 0x1F)? * 96_000 / rate + (code & usize::from(rate == 44_100))
+        }
+        11..=16 => ((a & 7) << 8 | b) + 1,
+        _ => return None,
+    };
+    Some(2 * words).filter(|bytes| *bytes >= MIN_FRAME_BYTES)
+}
+
+/// The length of the frame that starts with these bytes. MP1 is left out: near silence has its sync word.
 fn frame_bytes(header: &[u8]) -> Option<usize> {
+    const MP2_KBPS: [usize; 14] = [
+        32, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320, 384,
+    ];
     const MPEG_1_KBPS: [usize; 14] = [
         32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320,
     ];
     const MPEG_2_KBPS: [usize; 14] = [8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160];
     let &[0xFF, kind, a, b, c, d, ..] = header else {
-        return None;
+        return ac3_frame_bytes(header);
     };
     let [a, b, c, d] = [a, b, c, d].map(usize::from);
     let (kbps, samples, rate_divisor) = match kind & 0xFE {
@@ -104,6 +122,8 @@ fn frame_bytes(header: &[u8]) -> Option<usize> {
             let (rate_index, length) = (a >> 2 & 0x0F, (b & 3) << 11 | c << 3 | d >> 5);
             return (rate_index < 13 && length >= MIN_FRAME_BYTES).then_some(length);
         }
+        0xFC => (MP2_KBPS, 1_152, 1),
+        0xF4 => (MPEG_2_KBPS, 1_152, 2),
         0xFA => (MPEG_1_KBPS, 1_152, 1),
         0xF2 => (MPEG_2_KBPS, 576, 2),
         0xE2 => (MPEG_2_KBPS, 576, 4),

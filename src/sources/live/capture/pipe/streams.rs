@@ -10,6 +10,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 
 use super::headers::{self, CHUNK_HEADER_BYTES};
+use lanradio_media::format_hints::has_signature;
 use lanradio_sys::thread;
 
 /// The most bytes that are passed on at a time: 23 ms of CD audio.
@@ -140,7 +141,7 @@ impl Stream {
                 Ok(Piece::Bytes(bytes)) => self.ahead.extend(bytes),
                 Ok(Piece::Pause) => {
                     let head = self.ahead.make_contiguous();
-                    if head.len() < MIN_RAW_BYTES && !headers::has_magic(head) {
+                    if head.len() < MIN_RAW_BYTES && !has_signature(head) {
                         self.ahead.clear();
                     }
                 }

@@ -164,6 +164,33 @@ fn mp3_and_adts_are_recognised_by_several_frames() {
 }
 
 #[test]
+fn compressed_streams_are_recognised_even_inside_a_frame() {
+    let mut random = lanradio_core::station::random::Random::new(1);
+    let mut noise = |count| Vec::from_iter((0..count).map(|_| random.bits() as u8));
+    let is_recognised = |bytes: &[u8]| {
+        let (mut splitter, streams) = Splitter::new();
+        splitter.handle_bytes(bytes);
+        splitter.handle_end();
+        has_header(&mut streams.recv().unwrap().unwrap(), SampleFormat::S16)
+    };
+    for (name, header, length) in [
+        ("MP3", &[0xFF, 0xFB, 0x94, 0x00][..], 384),
+        ("MP2", &[0xFF, 0xFD, 0xA4, 0x00], 576),
+        ("AC-3", &[0x0B, 0x77, 0, 0, 0x55, 0x40], 836),
+        ("E-AC-3", &[0x0B, 0x77, 0x01, 0x7F, 0x34, 0x80], 768),
+    ] {
+        let frames = (0..8).flat_map(|_| [header, &noise(length - header.len())].concat());
+        let frames = Vec::from_iter(frames);
+        assert!(
+            is_recognised(&frames) && is_recognised(&frames[101..]),
+            "{name}"
+        );
+    }
+    assert!(is_recognised(&[b"wvpk", &noise(1_000)[..]].concat()));
+    assert!(!is_recognised(&noise(20_000)));
+}
+
+#[test]
 fn raw_pcm_may_start_with_any_sample() {
     let mut bytes = raw(10_000);
     for first in i16::MIN..=i16::MAX {
@@ -172,7 +199,7 @@ fn raw_pcm_may_start_with_any_sample() {
             bytes[2..4].copy_from_slice(&second.to_le_bytes());
             let frames = headers::has_frames(&bytes, S16, false);
             assert!(
-                frames == Frames::No && !headers::has_magic(&bytes),
+                frames == Frames::No && !has_signature(&bytes),
                 "{first} {second}"
             );
         }
