@@ -7,8 +7,12 @@ use std::io::{self, ErrorKind, Read};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use lanradio_media::format_hints::has_signature;
+
 /// A decoder that has read this much without finding sound is stopped. There is room for a tag with a large picture.
 const MAX_RECORDED_BYTES: usize = 20 << 20;
+/// The limit for a stream that begins without a header. Frames follow within a few kilobytes, and a radio sends no faster than it plays.
+const MAX_SEARCHED_BYTES: usize = 32 << 10;
 /// The most that a decoder reads ahead if another may have to continue, and so the most that is lost then: 0.2 s at 48 kbit/s.
 const SMALL_READ_BYTES: usize = 1_024;
 
@@ -79,7 +83,11 @@ impl Stream {
         let Some(recording) = &mut self.recording else {
             return (self.error.take()).map_or_else(|| self.input.read(out), Err);
         };
-        if recording.len() >= MAX_RECORDED_BYTES {
+        let limit = match has_signature(recording) {
+            true => MAX_RECORDED_BYTES,
+            false => MAX_SEARCHED_BYTES,
+        };
+        if recording.len() >= limit {
             return Err(io::Error::other("unknown format"));
         }
         let error = match self.error.take() {
@@ -125,9 +133,12 @@ mod tests {
 
     #[test]
     fn recording_is_bounded_but_an_accepted_stream_is_not() {
-        let (replay, mut tap) = Replay::new(Box::new(io::repeat(0)));
-        assert!(io::copy(&mut tap, &mut io::sink()).is_err());
-        assert_eq!(replay.take().unwrap().0.len(), MAX_RECORDED_BYTES);
+        for (head, limit) in [(b"RIFF", MAX_RECORDED_BYTES), (b"junk", MAX_SEARCHED_BYTES)] {
+            let (replay, mut tap) = Replay::new(Box::new(head.chain(io::repeat(0))));
+            assert!(io::copy(&mut tap, &mut io::sink()).is_err());
+            let recorded = replay.take().unwrap().0.len();
+            assert!((limit..limit + SMALL_READ_BYTES).contains(&recorded));
+        }
 
         let length = 2 * MAX_RECORDED_BYTES as u64;
         let (replay, mut tap) = Replay::new(Box::new(io::repeat(0).take(length)));
