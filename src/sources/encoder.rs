@@ -10,6 +10,7 @@
 mod radio;
 
 use std::path::Path;
+use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
@@ -328,7 +329,8 @@ impl Sound {
 
 impl Encoding {
     fn open(self, item: &Item) -> Result<Source, String> {
-        let mut source = open_item(item)?;
+        let start = item.part.as_ref().map(|part| part.start);
+        let mut source = open_from(&item.path, trust_in(item), start.unwrap_or_default())?;
         let again = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
         match self.levels {
             true if item.is_in_album || item.part.is_some() => source.even_out_as_album(again),
@@ -344,20 +346,28 @@ impl Encoding {
 
 /// Opens the whole file of an item; see [`open`].
 pub(super) fn open_item(item: &Item) -> Result<Source, String> {
+    open(&item.path, trust_in(item))
+}
+
+fn trust_in(item: &Item) -> Trust {
     match item.is_upload {
-        true => open(&item.path, Trust::Uploaded),
-        false => open(&item.path, Trust::Named),
+        true => Trust::Uploaded,
+        false => Trust::Named,
     }
 }
 
 /// Opens a file, or standard input for `-`. The error says why it cannot be played, also if it has no sound.
 pub(crate) fn open(file: &Path, trust: Trust) -> Result<Source, String> {
+    open_from(file, trust, Duration::ZERO)
+}
+
+fn open_from(file: &Path, trust: Trust, start: Duration) -> Result<Source, String> {
     let source = if is_stdin(file) {
         // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
         let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;
         ffmpeg::open_stream(Box::new(descriptor), "stdin")
     } else {
-        ffmpeg::open_file(file, trust)
+        ffmpeg::open_file_for(file, trust, start)
     };
     let mut source = source.map_err(|error| match error {
         OpenError::Source(SourceError::Empty) if is_stdin(file) => {

@@ -36,12 +36,21 @@ const MAX_SPOOLED_BYTES: u64 = 2 << 30;
 /// # Errors
 /// If neither our decoders nor ffmpeg can decode it, or if it needs ffmpeg and that is not installed.
 pub fn open_file(path: &Path, trust: Trust) -> Result<Source, OpenError> {
+    open_file_for(path, trust, Duration::ZERO)
+}
+
+/// Opens a file of which nothing before `start` is wanted. ffmpeg seeks to just before it; [`Source::limit_to`] makes the exact cut.
+///
+/// # Errors
+/// As [`open_file`].
+pub fn open_file_for(path: &Path, trust: Trust, start: Duration) -> Result<Source, OpenError> {
     let file = Stored {
         path: path.to_owned(),
         trust,
         _spool: None,
     };
-    file.open()
+    // A whole second is a whole number of samples at any rate.
+    file.open(Duration::from_secs(start.as_secs()))
 }
 
 /// Opens a stream, and waits for its first sound. `name` may end in an extension that helps to guess the format.
@@ -58,7 +67,7 @@ pub fn open_stream(reader: Input, name: &str) -> Result<Source, OpenError> {
     };
     let (beginning, rest) = replay.take().map_err(SourceError::Unreadable)?;
     if format_hints::needs_seeking(&beginning) {
-        return Stored::spool(Cursor::new(beginning).chain(rest))?.open();
+        return Stored::spool(Cursor::new(beginning).chain(rest))?.open(Duration::ZERO);
     }
     let Some(what) = error::format_of(&refusal, &beginning)? else {
         return Err(refusal.into());
@@ -179,7 +188,7 @@ impl Stored {
         })
     }
 
-    fn open(self) -> Result<Source, OpenError> {
+    fn open(self, start: Duration) -> Result<Source, OpenError> {
         let refusal = match Source::open(&self.path) {
             Ok(source) => return Ok(self.accept(source)),
             Err(refusal) => refusal,
@@ -187,7 +196,7 @@ impl Stored {
         let Some(what) = error::format_of(&refusal, &self.head().unwrap_or_default())? else {
             return Err(refusal.into());
         };
-        self.decode(Duration::ZERO)
+        self.decode(start)
             .map_err(|failure| OpenError::new(refusal, what, failure))
     }
 
@@ -217,7 +226,8 @@ impl Stored {
     /// Has ffmpeg decode the file from `start` on.
     fn decode(&self, start: Duration) -> Result<Source, Failure> {
         let mut ffmpeg = self.run(|path, trust| command::file(path, trust, start))?;
-        let header = ffmpeg.wait_for_sound()?;
+        let mut header = ffmpeg.wait_for_sound()?;
+        header.description.start = start;
         let picture = header.picture;
         let mut source = source_of(ffmpeg, header)?;
         if let Some(stream) = picture {

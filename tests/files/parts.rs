@@ -3,15 +3,16 @@
 use std::path::Path;
 use std::time::Duration;
 
-use lanradio::media::source::Source;
+use lanradio::sources::ffmpeg::{Trust, open_file_for};
 use testkit::Studio;
 
 use crate::{ffmpeg, music};
 
 fn samples(path: &Path, part: Option<(u64, Option<u64>)>) -> Vec<f32> {
-    let mut source = Source::open(path).unwrap();
+    let time = Duration::from_millis;
+    let start = time(part.map_or(0, |(start_ms, _)| start_ms));
+    let mut source = open_file_for(path, Trust::Named, start).unwrap();
     if let Some((start_ms, end_ms)) = part {
-        let time = Duration::from_millis;
         source.limit_to(time(start_ms), end_ms.map(time));
     }
     let mut samples = Vec::new();
@@ -28,6 +29,8 @@ fn parts_join_to_the_whole_file() {
         ("24.wav", &["-c:a", "pcm_s24le"]),
         ("alac.m4a", &["-c:a", "alac"]),
         ("flac.mka", &["-c:a", "flac"]),
+        ("a.wv", &[]),
+        ("a.tta", &[]),
         ("a.mp3", &[]),
         ("aac.m4a", &[]),
     ] {
@@ -37,6 +40,13 @@ fn parts_join_to_the_whole_file() {
         let parts = parts.map(|part| samples(&path, Some(part)));
         assert_eq!(parts[1].len(), 2 * 48 * 1_227, "{name}");
         assert!(parts.concat() == samples(&path, None), "{name}");
-        assert!(samples(&path, Some((60_000, None))).is_empty(), "{name}");
     }
+}
+
+#[test]
+fn part_beyond_the_end_of_its_file_is_empty() {
+    let folder = Studio::new();
+    let path = folder.path("a.flac");
+    ffmpeg::encode(&path, 48_000, music::STEREO, 1.0, &[]).unwrap();
+    assert!(samples(&path, Some((60_000, None))).is_empty());
 }

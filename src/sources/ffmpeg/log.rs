@@ -210,6 +210,7 @@ mod tests {
             ("replaygain_track_gain", "-3 dB"),
         ];
         let expected = Description {
+            start: Duration::ZERO,
             tags: tags.map(|(name, value)| (name.into(), value.into())).into(),
             length: Some(Duration::from_millis(3_723_500)),
             is_length_declared: true,

@@ -23,6 +23,8 @@ pub struct Description {
     pub length: Option<Duration>,
     /// True if the input declares that length, so that much less sound means a truncated input.
     pub is_length_declared: bool,
+    /// Where in the input the decoder begins.
+    pub start: Duration,
 }
 
 /// The part of a [`Source`] that concerns an external decoder.
@@ -30,6 +32,8 @@ pub struct Description {
 pub(super) struct External {
     /// True if the samples come from one, so that a read error is no sign of damage.
     pub(super) is_decoding: bool,
+    /// See [`Description::start`].
+    pub(super) start: Duration,
     artwork: Option<Box<dyn Fn() -> Option<Picture> + Send + Sync>>,
     successor: Option<Box<dyn FnOnce(Duration) -> Option<Source> + Send + Sync>>,
 }
@@ -49,10 +53,11 @@ impl Source {
         let media = Box::new(ReadOnlySource::new(wav));
         let tags = revision_of(description.tags);
         let mut source = Source::with_tags(media, &[], Some("wav"), Some(tags))?;
-        source.external.is_decoding = true;
+        (source.external.is_decoding, source.external.start) = (true, description.start);
         let rate = u64::from(source.playing.rate());
         let samples = |length: Duration| (length.as_secs_f64() * rate as f64).round() as u64;
-        let known = description.length.map(samples).filter(|known| *known > 0);
+        let rest = (description.length).map(|length| length.saturating_sub(description.start));
+        let known = rest.map(samples).filter(|known| *known > 0);
         source.chosen.length = Length {
             known,
             exact: description.is_length_declared,

@@ -11,7 +11,10 @@ impl Source {
     /// The cut is exact to the sample, so consecutive parts join without a gap.
     pub fn limit_to(&mut self, start: Duration, end: Option<Duration>) {
         let rate = f64::from(self.playing.rate());
-        let samples = |time: Duration| (time.as_secs_f64() * rate).round() as u64;
+        let samples = |time: Duration| {
+            let time = time.saturating_sub(self.external.start);
+            (time.as_secs_f64() * rate).round() as u64
+        };
         let (first, end) = (samples(start), end.map_or(u64::MAX, samples));
         let length_within = |whole: u64| whole.min(end).saturating_sub(first);
         self.window.skip = self.window.skip.saturating_add(first);
