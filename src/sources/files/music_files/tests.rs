@@ -576,3 +576,9 @@ fn long_list_of_foreign_paths_reads_each_folder_once() {
     let entries = (0..1_000).map(|n| format!("C:\\Music\\band\\{n}.MP3\n"));
     assert_eq!(shelf.listed("a.m3u", &entries.collect::<String>()).0, files);
 }
+
+#[test]
+fn address_with_one_slash_is_an_address() {
+    let found = find(&["http:/u:secret@host/a".into()]).unwrap().files;
+    assert_eq!(found[0].path.to_str(), Some("http://u:secret@host/a"));
+}

@@ -31,6 +31,13 @@ pub(super) fn meant(word: &Path) -> Result<PathBuf, MusicError> {
     {
         return Ok(folder.to_owned());
     }
+    // Browsers and curl accept `http:/host`. As a file name, it would be shown with its password.
+    if let Some((scheme, rest)) = text.split_once(":/")
+        && let address = PathBuf::from(format!("{scheme}://{rest}"))
+        && address_of(&address).is_some()
+    {
+        return Ok(address);
+    }
     if has_scheme(&text) {
         return Err(MusicError::Address(text.into_owned()));
     }
