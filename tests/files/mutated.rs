@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 
-use lanradio::media::source::Source;
+use lanradio::sources::ffmpeg::{Trust, open_file};
 use testkit::{Process, Studio, TIMEOUT};
 
 use crate::decoded::each;
@@ -97,9 +97,9 @@ enum Fate {
     Refused(String),
 }
 
-/// Plays a file to its end.
+/// Plays a file to its end as the program does, with ffmpeg if our decoders refuse it.
 fn play(path: &Path) -> Fate {
-    let mut source = match Source::open(path) {
+    let mut source = match open_file(path, Trust::Named) {
         Ok(source) => source,
         Err(error) => return Fate::Refused(error.to_string()),
     };

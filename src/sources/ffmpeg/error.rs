@@ -76,7 +76,7 @@ pub enum Failure {
     BadOutput,
     /// The input has a format that ffmpeg is not allowed to read.
     #[error(
-        "lanradio lets ffmpeg read only formats that contain their own audio; choose an audio file or stream"
+        "it is damaged, or no audio file: ffmpeg may read only formats that contain their own audio; choose another file or copy it again"
     )]
     Forbidden,
     /// The input has no audio track.
