@@ -208,6 +208,7 @@ fn start(
         files: items(&config.files, extras.items),
         fallback: items(&options.fallback, extras.fallback),
         is_new: matches!(role, Role::Add(_)),
+        is_looped: config.looped,
         is_shuffled: extras.is_shuffled,
         name: None,
     };
@@ -216,7 +217,7 @@ fn start(
         ..options.encoding(config.encoder)
     };
     let mut sources = Sources::new(encoding, Rc::new(Threads));
-    sources.music.list(songs, config.looped)?;
+    sources.music.list(songs)?;
     sources.announcement = announcement;
     let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();

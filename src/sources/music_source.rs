@@ -89,9 +89,9 @@ impl MusicSource {
     ///
     /// # Errors
     /// If the system has no thread for the scan.
-    pub(crate) fn list(&mut self, songs: Songs, looped: bool) -> Result<(), AppError> {
+    pub(crate) fn list(&mut self, songs: Songs) -> Result<(), AppError> {
         (self.is_urgent, self.is_open) = (songs.is_new, true);
-        self.listing = Some(Listing::start(songs, looped, &*self.workers)?);
+        self.listing = Some(Listing::start(songs, &*self.workers)?);
         Ok(())
     }
 

@@ -60,6 +60,8 @@ pub struct Songs {
     pub fallback: Vec<Item>,
     /// They are played even if the same files are in the queue already.
     pub is_new: bool,
+    /// They play on repeat.
+    pub is_looped: bool,
     /// Their order is random, so no album plays in order.
     pub is_shuffled: bool,
     /// The name of an upload, which replaces that of its temporary file.
@@ -84,6 +86,7 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
     let mut scanner = Scanner {
         origins: (!songs.is_new).then(Origins::new),
         name: songs.name.map(PathBuf::from),
+        is_looped: songs.is_looped,
         last_opened: None,
     };
     // The songs after a pipe are not listed until it has sound, and the fallback must not wait for that.
@@ -117,6 +120,7 @@ struct Scanner {
     origins: Option<Origins>,
     /// See [`Songs::name`].
     name: Option<PathBuf>,
+    is_looped: bool,
     last_opened: Option<PathBuf>,
 }
 
@@ -134,6 +138,12 @@ impl Scanner {
         };
         let (mut source, mut missing, mut place) = (None, None, None);
         let label = if radio::address_of(&item.path).is_some() {
+            // Elsewhere a radio counts as played once its sender is gone, so recognising it would keep it from returning.
+            let origins = self
+                .origins
+                .as_mut()
+                .filter(|_| self.is_looped || is_fallback);
+            source = origins.map(|origins| origins.of_address(&item.path));
             listed_as(name(&item.path))
         } else {
             match open_item(&item).map_err(|why| format!("{}: {why}", name(shown))) {

@@ -143,14 +143,12 @@ impl World {
         let mut sources = self.sources(flags);
         sources
             .music
-            .list(
-                Songs {
-                    files,
-                    is_new,
-                    ..Songs::default()
-                },
-                flags.looped,
-            )
+            .list(Songs {
+                files,
+                is_new,
+                is_looped: flags.looped,
+                ..Songs::default()
+            })
             .unwrap();
         sources
     }

@@ -77,6 +77,26 @@ fn a_long_pause_disconnects_the_radio_and_resumes_live() {
 }
 
 #[test]
+fn a_restarted_loop_takes_over_its_radios_and_plays_them_live() {
+    let mut world = World::new();
+    let room = world.listen("room", &flags());
+    world.run(1.0);
+    let sender = world.send("kitchen", &[JAZZ, NEWS], &looped());
+    world.run(20.0);
+    world.kill(sender);
+    world.run(1.0);
+    world.send("kitchen", &[JAZZ, NEWS], &looped());
+    world.run(60.0);
+    assert_eq!(world.titles(room).len(), 2);
+    for radio in [JAZZ, NEWS] {
+        let song = world.song(room, radio);
+        world.change(room, Change::Play(song));
+        world.run(5.0);
+        assert_live(&world, room, radio);
+    }
+}
+
+#[test]
 fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
     let (mut world, room) = playing(&["song", "song", "song"], &flags());
     world.send("office", &[JAZZ], &flags());

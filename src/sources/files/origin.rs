@@ -47,6 +47,20 @@ impl Origins {
         let number = (start.as_millis() as u64) << 20 | *times;
         origin(&self.machine, &path, number)
     }
+
+    /// The same for an address, which has no size or time.
+    pub fn of_address(&mut self, address: &Path) -> SourceId {
+        let times = self
+            .times
+            .entry((address.into(), Duration::ZERO))
+            .or_default();
+        *times += 1;
+        let address = address.as_os_str().as_encoded_bytes();
+        SourceId::new(
+            hash(&[self.machine.as_bytes(), address, &times.to_be_bytes()]),
+            0,
+        )
+    }
 }
 
 fn origin(machine: &str, path: &Path, number: u64) -> Option<SourceId> {

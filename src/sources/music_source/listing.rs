@@ -28,15 +28,15 @@ pub(super) struct Listing {
 }
 
 impl Listing {
-    pub(super) fn start(
-        songs: Songs,
-        looped: bool,
-        workers: &dyn Workers,
-    ) -> Result<Listing, AppError> {
+    pub(super) fn start(songs: Songs, workers: &dyn Workers) -> Result<Listing, AppError> {
         Ok(Listing {
             pipe: None,
             place: None,
-            turn: if looped { Turn::Looped } else { Turn::Once },
+            turn: if songs.is_looped {
+                Turn::Looped
+            } else {
+                Turn::Once
+            },
             reads_stdin: songs.files.iter().any(|item| is_stdin(&item.path)),
             is_new: songs.is_new,
             found: Some(workers.scan(songs)?),

@@ -140,10 +140,8 @@ impl Queue {
         lane.update(new.id, |entry| {
             let is_same_encoding = entry.encoding == new.encoding && new.packets.is_some();
             // A position in one recording of a radio means nothing in the next.
-            if entry.is_radio()
-                && !is_same_encoding
-                && matches!(*cursor, Cursor::At(id, _) if id == new.id)
-            {
+            let is_cued = matches!(*cursor, Cursor::At(id, _) if id == new.id);
+            if is_cued && !is_same_encoding && (entry.is_radio() || new.is_radio()) {
                 *cursor = Cursor::At(new.id, 0);
             }
             *entry = Entry {

@@ -230,8 +230,11 @@ impl Supplier {
                 && let Some(song) = songs.pop_front()
             {
                 let entry = plan.queue().get(song.id);
-                let is_usable =
-                    entry.is_some_and(|entry| entry.is_whole() && entry.source == song.source);
+                let is_usable = entry.is_some_and(|entry| {
+                    let is_outdated =
+                        (entry.packets.as_ref()).is_some_and(|packets| packets.is_radio);
+                    entry.is_whole() && entry.source == song.source && !is_outdated
+                });
                 match entry {
                     Some(entry) if entry.owner == self.me => {}
                     Some(entry) if entry.owner != owner => self.resuming.claim(entry.owner, song),
