@@ -135,11 +135,14 @@ impl Container for Riff {
             } => (*blocks, *form, left, samples),
             Riff::Mpeg(mpeg) => return mpeg.next_packet(input, track),
         };
-        // A header may begin in this packet's last byte. Nothing beyond the declared end is awaited, because a pipe may pause there.
+        // A pipe may pause after any packet, so more is awaited only if a header may have begun, and never beyond the declared end.
         let wanted = blocks.bytes * per_packet(blocks);
-        let reach = left
-            .unwrap_or(u64::MAX)
-            .min(wanted + HEADER_BYTES as u64 - 1) as usize;
+        let within = |bytes: u64| left.unwrap_or(u64::MAX).min(bytes) as usize;
+        let packet = input.peek(within(wanted))?;
+        let reach = match may_end_in_header(&packet[..within(wanted).min(packet.len())]) {
+            true => within(wanted + HEADER_BYTES as u64 - 1),
+            false => within(wanted),
+        };
         let ahead = input.peek(reach)?;
         let ahead = &ahead[..reach.min(ahead.len())];
         // An incomplete last block is dropped.
@@ -237,6 +240,15 @@ fn find_end(bytes: &[u8]) -> Option<usize> {
         bytes.get(at..at + HEADER_BYTES).is_some_and(|header| {
             Form::of(header).is_some() || header.starts_with(b"LIST") && header.ends_with(b"INFO")
         })
+    })
+}
+
+/// Whether the last bytes may be the beginning of something that [`find_end`] looks for.
+fn may_end_in_header(bytes: &[u8]) -> bool {
+    let names: [&[u8]; 4] = [b"RIFF", b"RF64", b"FORM", b"LIST"];
+    (bytes.len().saturating_sub(HEADER_BYTES - 1)..bytes.len()).any(|at| {
+        let tail = &bytes[at..];
+        (names.iter()).any(|name| tail.starts_with(name) || name.starts_with(tail))
     })
 }
 
