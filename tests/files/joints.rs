@@ -54,7 +54,7 @@ fn part(folder: &Studio, format: &Format, from_s: f64, until_s: f64) -> PathBuf 
         .map(|at| value(at) as f32)
         .collect();
     let path = folder.path(&format!("{from_s:.4}-{rate}.{ending}"));
-    let source = path.with_extension("source.wav");
+    let source = path.with_extension(format!("{ending}.source.wav"));
     let stereo = [samples.clone(), samples];
     std::fs::write(&source, music::wav(*rate, music::STEREO, &stereo)).unwrap();
     let mut arguments = vec!["-i", source.to_str().unwrap()];
