@@ -2,8 +2,6 @@
 //!
 //! `LANRADIO_RELEASED` names the earlier binary. The tests read only events and recordings, because messages differ between releases.
 
-use std::process::Command;
-
 use testkit::{Lan, Process, binary, reference, wav};
 
 use super::common::{BUFFER, song};
@@ -63,12 +61,9 @@ fn play_without_multicast(room_is_old: bool) {
         &sent[first_frame(&room) + SETTLING_BLOCKS..],
         "room",
     );
-    // A released node counts every message that it does not know. The first release, which has no `next`, does not know those of b316df9.
+    // A released node counts every message that it does not know.
     let released = if room_is_old { &room } else { &sender };
-    let help = Command::new(&old).args(["next", "--help"]).output();
-    if room_is_old || help.unwrap().status.success() {
-        assert_eq!(released.last_stat("rejected"), 0);
-    }
+    assert_eq!(released.last_stat("rejected"), 0);
 }
 
 fn released_binary() -> String {
