@@ -3,13 +3,14 @@
 //! The clock must keep counting during suspend: with Linux's `CLOCK_MONOTONIC`, a laptop would wake up trusting a lease that expired hours
 //! ago. Wall time is used in calculations only to find the age of the kernel's receive timestamps, which are in wall time.
 
+use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
 use super::system;
 use lanradio_wire::time::Instant;
 
-/// A stamp older than this is a wall clock that was set, not a packet that waited.
-const MAX_STAMP_AGE: Duration = Duration::from_secs(1);
+/// How much earlier than possible a stamp may be. Beyond that, the wall clock was set while the datagram waited.
+const STAMP_TOLERANCE: Duration = Duration::from_secs(1);
 
 /// No right clock is older than this program.
 const YEAR_2026_S: u64 = 1_767_225_600;
@@ -67,10 +68,12 @@ impl Clock {
         since_1970().unwrap_or_default().as_secs()
     }
 
-    /// Puts a kernel receive stamp (wall time since 1970) on this clock.
-    pub(crate) fn arrival(&self, stamp: Option<Duration>) -> Arrival {
+    /// Puts a kernel receive stamp (wall time since 1970) on this clock. The datagram cannot have arrived before `earliest`.
+    pub(crate) fn arrival(&self, stamp: Option<Duration>, earliest: Instant) -> Arrival {
+        // In this order, a stall between the two readings makes the stamp implausible, and `now` is still right.
+        let now = self.now();
         let wall = stamp.and_then(|_| since_1970());
-        arrival(self.now(), wall, stamp)
+        arrival(earliest..now, wall, stamp)
     }
 }
 
@@ -86,13 +89,14 @@ pub fn local_time(time: jiff::Timestamp) -> String {
     local.strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
-/// `now − (wall − stamp)`; `now` if the age is negative or above [`MAX_STAMP_AGE`]: then the wall clock was set meanwhile.
-fn arrival(now: Instant, wall: Option<Duration>, stamp: Option<Duration>) -> Arrival {
+/// The end of `possible`, which is now, less the stamp's age. If that is not a possible time, the wall clock was set meanwhile.
+fn arrival(possible: Range<Instant>, wall: Option<Duration>, stamp: Option<Duration>) -> Arrival {
+    let now = possible.end;
     let age = wall
         .zip(stamp)
         .and_then(|(wall, stamp)| wall.checked_sub(stamp));
     match age {
-        Some(age) if age <= MAX_STAMP_AGE => Arrival {
+        Some(age) if age <= now.since(possible.start) + STAMP_TOLERANCE => Arrival {
             at: now - age,
             stamped: true,
         },
@@ -161,10 +165,19 @@ mod tests {
         ];
         for (wall, stamp, at, stamped) in cases {
             assert_eq!(
-                arrival(now, wall, stamp),
+                arrival(now..now, wall, stamp),
                 Arrival { at, stamped },
                 "{wall:?} {stamp:?}"
             );
         }
+    }
+
+    #[test]
+    fn old_stamp_is_used_if_the_socket_was_not_read_for_that_long() {
+        let now = Instant::from_micros(50_000_000);
+        let (wall, unread) = (Duration::from_secs(1_000), Duration::from_secs(3));
+        let of_age = |age| arrival(now - unread..now, Some(wall), Some(wall - age)).at;
+        assert_eq!(of_age(unread), now - unread);
+        assert_eq!(of_age(2 * unread), now);
     }
 }

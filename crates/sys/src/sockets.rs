@@ -343,6 +343,10 @@ impl StationSockets {
             if let Some(port) = port.as_mut().filter(|port| !port.has_failed()) {
                 let unknown = index == MEDIA && !self.wakes_for_media;
                 port.ready = unknown || waited_for.next().is_some_and(|at| ready.is_readable(at));
+                if !port.ready {
+                    // Not the current time: the thread may have stalled since the wait.
+                    port.read_until = self.woke_at;
+                }
             }
         }
         self.woke_at = self.clock.now();
@@ -389,7 +393,10 @@ impl StationSockets {
                     stamp,
                 } => {
                     port.failures = 0;
-                    let arrival = self.clock.arrival(stamp);
+                    let arrival = self.clock.arrival(stamp, port.read_until);
+                    if arrival.stamped {
+                        port.read_until = arrival.at;
+                    }
                     self.unstamped += u32::from(!arrival.stamped);
                     // All that was waiting has been read; the rest is for the next wait, which will not wait.
                     let drained = arrival.stamped && arrival.at > self.woke_at
@@ -412,6 +419,7 @@ impl StationSockets {
                 Read::Empty => {
                     port.failures = 0;
                     port.ready = false;
+                    port.read_until = self.woke_at;
                 }
                 // Reading has consumed the error (an ICMP of an earlier send, an interface that went down), or not.
                 Read::Failed => {

@@ -5,8 +5,10 @@ use std::net::SocketAddr;
 use socket2::Socket;
 
 use super::SocketError;
+use crate::clock::Clock;
 use crate::system::sockets::Reader;
 use crate::system::wait::Source;
+use lanradio_wire::time::Instant;
 
 /// Errors in a row after which a socket is given up until the groups are joined again.
 pub(super) const MAX_FAILURES: u32 = 16;
@@ -18,6 +20,8 @@ pub(super) struct Port {
     /// What it is bound to.
     pub(super) address: SocketAddr,
     pub(super) ready: bool,
+    /// Every datagram that arrived before this time has been read.
+    pub(super) read_until: Instant,
     pub(super) failures: u32,
 }
 
@@ -31,6 +35,7 @@ impl Port {
             reader,
             address,
             ready: false,
+            read_until: Clock::new().now(),
             failures: 0,
         })
     }

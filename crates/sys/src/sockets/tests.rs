@@ -135,6 +135,25 @@ fn arrival_lies_between_send_and_the_moment_after_it() {
     assert!(tries.len() < 20, "{tries:#?}");
 }
 
+/// Otherwise old heartbeats would look new to a node that has stalled, and its player would rewind.
+#[test]
+#[cfg(unix)]
+fn datagram_that_waits_through_a_long_stall_keeps_its_arrival_time() {
+    let (config, clock, waiter) = (config(), Clock::new(), Waiter::new().unwrap());
+    let (mut node, mut buffer) = (open(&config), [0; MAX_DATAGRAM]);
+    let age_after = |stall: Duration, node: &mut StationSockets, buffer: &mut [u8]| {
+        node.send_control(b"heartbeat").unwrap();
+        waiter.wait([], Some(clock.now() + stall), &clock);
+        let reading = clock.now();
+        reading.since(next(node, buffer).arrived)
+    };
+    // Until Linux has switched stamping on.
+    let short = Duration::from_millis(20);
+    assert!((0..100).any(|_| age_after(short, &mut node, &mut buffer) > short / 2));
+    let long = Duration::from_millis(1_500);
+    assert!(age_after(long, &mut node, &mut buffer) > long / 3);
+}
+
 #[test]
 fn long_datagram_is_flagged() {
     let mut node = open(&config());
