@@ -110,32 +110,39 @@ pub fn fill<T: Sample + FromSample<f32>>(
     health: &DeviceHealth,
 ) {
     let mut chunk = [0.0f32; CHUNK];
-    let mut rest = out.chunks_exact_mut(channels.max(1));
+    let (channels, mut rest) = (channels.max(1), out);
     loop {
-        let wanted = (2 * rest.len()).min(CHUNK);
+        let wanted = (rest.len() / channels * 2).min(CHUNK);
         let got = ring.pop_slice(&mut chunk[..wanted]);
-        health.hush.apply(&mut chunk[..got]);
-        for (pair, frame) in chunk[..got].chunks_exact(2).zip(&mut rest) {
-            write_frame(frame, pair[0].clamp(-1.0, 1.0), pair[1].clamp(-1.0, 1.0));
-        }
+        let pairs = &mut chunk[..got];
+        health.hush.apply(pairs);
+        (pairs.iter_mut()).for_each(|value| *value = value.clamp(-1.0, 1.0));
+        let frames;
+        (frames, rest) = rest.split_at_mut(got / 2 * channels);
+        write_frames(frames, channels, pairs);
         if got < wanted || wanted == 0 {
             break;
         }
     }
-    let missing = rest.len() as u64;
-    rest.for_each(|frame| frame.fill(T::EQUILIBRIUM));
+    let missing = (rest.len() / channels) as u64;
+    rest.fill(T::EQUILIBRIUM);
     health.missing.fetch_add(missing, Ordering::Relaxed);
     health.callbacks.fetch_add(1, Ordering::Relaxed);
 }
 
-fn write_frame<T: Sample + FromSample<f32>>(frame: &mut [T], left: f32, right: f32) {
-    match frame {
-        [mono] => *mono = T::from_sample(0.5 * (left + right)),
-        [first, second, others @ ..] => {
-            (*first, *second) = (T::from_sample(left), T::from_sample(right));
-            others.fill(T::EQUILIBRIUM);
+fn write_frames<T: Sample + FromSample<f32>>(out: &mut [T], channels: usize, pairs: &[f32]) {
+    // The usual case, as a loop that the compiler vectorises.
+    if channels == 2 {
+        return (out.iter_mut().zip(pairs)).for_each(|(to, from)| *to = T::from_sample(*from));
+    }
+    for (frame, &[left, right]) in out.chunks_exact_mut(channels).zip(pairs.as_chunks().0) {
+        match frame {
+            [first, second, others @ ..] => {
+                (*first, *second) = (T::from_sample(left), T::from_sample(right));
+                others.fill(T::EQUILIBRIUM);
+            }
+            mono => mono.fill(T::from_sample(0.5 * (left + right))),
         }
-        [] => {}
     }
 }
 
