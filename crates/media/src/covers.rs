@@ -3,10 +3,10 @@
 //! Artwork shares the music's memory budget and may use a quarter of it. That is enough for songs of normal length; with short songs and
 //! large pictures, the music has priority. A complete picture is shared, not copied, however many clients request it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::picture::Picture;
+use super::shelf::{Held, Shelf};
 use lanradio_wire::TrackId;
 use lanradio_wire::cover::{COVER, Cover, MAX_COVER_BYTES, packets};
 use lanradio_wire::media::MAX_PAYLOAD_BYTES;
@@ -17,7 +17,7 @@ const SHARE: u64 = 4;
 /// Pictures, whole or as far as they were copied.
 #[derive(Debug)]
 pub(super) struct Covers {
-    held: BTreeMap<TrackId, Arc<Vec<u8>>>,
+    held: Shelf<Arc<Vec<u8>>>,
     limit_bytes: u64,
 }
 
@@ -25,7 +25,7 @@ impl Covers {
     /// None yet, beside music within this budget.
     pub(super) fn new(budget_bytes: u64) -> Covers {
         Covers {
-            held: BTreeMap::new(),
+            held: Shelf::new(),
             limit_bytes: budget_bytes / SHARE,
         }
     }
@@ -50,26 +50,27 @@ impl Covers {
         if !has_room || packet.is_empty() || k != COVER + self.held_from(id, COVER) {
             return false;
         }
-        let picture = self.held.entry(id).or_default();
-        // Only the last packet is shorter than others, and whole pictures are shared.
-        let can_grow =
-            picture.len().is_multiple_of(MAX_PAYLOAD_BYTES) && picture.len() < MAX_COVER_BYTES;
-        let picture = Arc::get_mut(picture).filter(|_| can_grow);
-        picture.is_some_and(|picture| {
-            picture.extend_from_slice(packet);
-            true
+        self.held.edit_or(id, Arc::default, |picture| {
+            // Only the last packet is shorter than others, and whole pictures are shared.
+            let can_grow =
+                picture.len().is_multiple_of(MAX_PAYLOAD_BYTES) && picture.len() < MAX_COVER_BYTES;
+            let picture = Arc::get_mut(picture).filter(|_| can_grow);
+            picture.is_some_and(|picture| {
+                picture.extend_from_slice(packet);
+                true
+            })
         })
     }
 
     /// The packet of number `k`.
     pub(super) fn get(&self, id: TrackId, k: u64) -> Option<&[u8]> {
         let at = usize::try_from(k.checked_sub(COVER)?).ok()?;
-        packets(self.held.get(&id)?).nth(at)
+        packets(self.held.get(id)?).nth(at)
     }
 
     /// How many packets are here from number `k` on.
     pub(super) fn held_from(&self, id: TrackId, k: u64) -> u64 {
-        let held = self.held.get(&id);
+        let held = self.held.get(id);
         let held = held.map_or(0, |held| packets(held).len() as u64);
         (COVER + held).saturating_sub(k)
     }
@@ -78,18 +79,23 @@ impl Covers {
     pub(super) fn whole(&self, cover: Cover) -> Option<Picture> {
         let numbers = cover.numbers();
         let is_whole = self.held_from(cover.id, numbers.start) >= numbers.end - numbers.start;
-        let held = self.held.get(&cover.id).filter(|_| is_whole)?;
+        let held = self.held.get(cover.id).filter(|_| is_whole)?;
         Picture::shared(Arc::clone(held))
     }
 
     pub(super) fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
-        self.held.retain(|id, _| is_needed(*id));
+        self.held.retain(is_needed);
     }
 
     /// Bytes of pictures in memory.
     pub(super) fn bytes_held(&self) -> u64 {
-        let bytes = self.held.values().map(|held| held.capacity() as u64);
-        bytes.sum()
+        self.held.bytes_held()
+    }
+}
+
+impl Held for Arc<Vec<u8>> {
+    fn bytes_held(&self) -> usize {
+        self.capacity()
     }
 }
 

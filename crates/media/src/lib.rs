@@ -42,6 +42,7 @@ mod guard;
 mod matroska;
 mod passed_over;
 mod readers;
+mod shelf;
 mod silent;
 #[doc(hidden)]
 pub mod text;

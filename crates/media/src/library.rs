@@ -5,11 +5,10 @@
 
 mod released;
 
-use std::collections::BTreeMap;
-
 use super::copied_track::CopiedTrack;
 use super::covers::Covers;
 use super::picture::Picture;
+use super::shelf::{Held, Shelf};
 use super::track::{Digest, PushError, Track};
 use lanradio_wire::TrackId;
 use lanradio_wire::apart::{Apart, BEGINNING, ENDING, LAP, pieces_of};
@@ -25,10 +24,10 @@ const MAX_COPIES: usize = lanradio_wire::frames::MAX_TRACKS;
 #[derive(Debug)]
 pub struct Library {
     /// Encoded here.
-    own: BTreeMap<TrackId, Track>,
-    copies: BTreeMap<TrackId, CopiedTrack>,
+    own: Shelf<Track>,
+    copies: Shelf<CopiedTrack>,
     /// What tracks of both kinds need to sound right alone, by its own name; there are a few frames for each.
-    alone: BTreeMap<TrackId, CopiedTrack>,
+    alone: Shelf<CopiedTrack>,
     covers: Covers,
     budget_bytes: u64,
     /// The tracks of both kinds, in the order in which they came.
@@ -50,13 +49,23 @@ pub enum Kept {
     Refused(PushError),
 }
 
+impl Kept {
+    fn of(inserted: Result<bool, PushError>) -> Kept {
+        match inserted {
+            Ok(true) => Kept::New,
+            Ok(false) => Kept::Known,
+            Err(error) => Kept::Refused(error),
+        }
+    }
+}
+
 impl Library {
     /// Nothing yet, and room for `budget_bytes`.
     pub fn new(budget_bytes: u64) -> Library {
         Library {
-            own: BTreeMap::new(),
-            copies: BTreeMap::new(),
-            alone: BTreeMap::new(),
+            own: Shelf::new(),
+            copies: Shelf::new(),
+            alone: Shelf::new(),
             covers: Covers::new(budget_bytes),
             budget_bytes,
             order: Vec::new(),
@@ -91,16 +100,15 @@ impl Library {
 
     /// Appends a frame to a track that is encoded here; answers how long it is now.
     pub fn push_to(&mut self, id: TrackId, packet: &[u8]) -> Option<u64> {
-        let track = self.own.get_mut(&id)?;
-        track.push(packet).ok()?;
-        Some(track.len())
+        (self.own).edit(id, |track| track.push(packet).ok().map(|_| track.len()))?
     }
 
     /// Ends a track that is encoded here; answers how long it is, and its hash.
     pub fn finish_track(&mut self, id: TrackId) -> Option<(u64, Digest)> {
-        let track = self.own.get_mut(&id)?;
-        let digest = track.finish();
-        Some((track.len(), digest))
+        self.own.edit(id, |track| {
+            let digest = track.finish();
+            (track.len(), digest)
+        })
     }
 
     /// Keeps what two tracks that were encoded here need to sound right one without the other.
@@ -123,16 +131,10 @@ impl Library {
 
     fn keep_alone(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
         let new = || CopiedTrack::new(track);
-        match self
-            .alone
-            .entry(track)
-            .or_insert_with(new)
-            .insert(k, packet)
-        {
-            Ok(true) => Kept::New,
-            Ok(false) => Kept::Known,
-            Err(error) => Kept::Refused(error),
-        }
+        Kept::of(
+            self.alone
+                .edit_or(track, new, |alone| alone.insert(k, packet)),
+        )
     }
 
     /// Keeps frame `k` of a track that another node encodes.
@@ -143,39 +145,38 @@ impl Library {
                 false => Kept::Known,
             };
         }
-        if self.own.contains_key(&track) {
+        if self.own.contains(track) {
             return Kept::Known;
         }
         if self.is_full() {
             return Kept::Full;
         }
         if k >= ENDING {
-            let is_known = self.alone.contains_key(&track);
+            let is_known = self.alone.contains(track);
             return match self.alone.len() < MAX_COPIES || is_known {
                 true => self.keep_alone(track, k, packet),
                 false => Kept::Full,
             };
         }
-        if self.copies.len() >= MAX_COPIES && !self.copies.contains_key(&track) {
+        if self.copies.len() >= MAX_COPIES && !self.copies.contains(track) {
             return Kept::Full;
         }
         let new = || {
             self.order.push(track);
             CopiedTrack::new(track)
         };
-        match (self.copies.entry(track).or_insert_with(new)).insert(k, packet) {
-            Ok(true) => Kept::New,
-            Ok(false) => Kept::Known,
-            Err(error) => Kept::Refused(error),
-        }
+        Kept::of(
+            self.copies
+                .edit_or(track, new, |copy| copy.insert(k, packet)),
+        )
     }
 
     /// Whether a copy is what its owner encoded, once all `frames` are here; a copy that is not is dropped.
     pub fn verify(&mut self, track: TrackId, frames: u64, digest: [u8; 32]) -> bool {
-        let held = (self.copies.get(&track)).and_then(|copy| copy.digest(frames));
+        let held = (self.copies.get(track)).and_then(|copy| copy.digest(frames));
         let right = held.is_none_or(|held| held.0 == digest);
         if !right {
-            self.copies.remove(&track);
+            self.copies.remove(track);
             self.order.retain(|other| *other != track);
         }
         right
@@ -217,9 +218,9 @@ impl Library {
             if self.bytes_held() <= kept_bytes {
                 break;
             }
-            let own = self.own.remove(&track).is_some();
-            if own | self.copies.remove(&track).is_some() {
-                self.alone.remove(&pieces_of(track));
+            let own = self.own.remove(track);
+            if own | self.copies.remove(track) {
+                self.alone.remove(pieces_of(track));
                 self.order.retain(|other| *other != track);
                 self.dropped_any |= own;
                 dropped.push(track);
@@ -230,46 +231,44 @@ impl Library {
 
     /// Drops the copies that nobody needs any more.
     pub fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
-        self.copies.retain(|copy, _| is_needed(*copy));
+        self.copies.retain(&is_needed);
         let own = &self.own;
         self.order
-            .retain(|track| own.contains_key(track) || is_needed(*track));
-        (self.alone).retain(|pieces, _| {
-            let track = pieces_of(*pieces);
-            is_needed(*pieces) || is_needed(track) || own.contains_key(&track)
+            .retain(|track| own.contains(*track) || is_needed(*track));
+        (self.alone).retain(|pieces| {
+            let track = pieces_of(pieces);
+            is_needed(pieces) || is_needed(track) || own.contains(track)
         });
     }
 
     /// Drops what comes before frame `k` of a track.
     pub fn forget_before(&mut self, track: TrackId, k: u64) {
         let (track, k) = of_track((track, k));
-        if let Some(own) = self.own.get_mut(&track) {
+        self.own.edit(track, |own| {
             own.drop_before(k);
             self.dropped_any |= own.first_held() > 0;
-        }
-        if let Some(copy) = self.copies.get_mut(&track) {
-            copy.drop_before(k);
-        }
+        });
+        self.copies.edit(track, |copy| copy.drop_before(k));
     }
 
     /// Whether anything of a track is here, or is being encoded.
     pub fn has(&self, track: TrackId) -> bool {
-        self.own.contains_key(&track) || self.copies.contains_key(&track)
+        self.own.contains(track) || self.copies.contains(track)
     }
 
     /// How many frames of a track are held.
     pub fn held(&self, track: TrackId) -> u64 {
-        match self.own.get(&track) {
+        match self.own.get(track) {
             Some(own) => own.len() - own.first_held(),
-            None => self.copies.get(&track).map_or(0, CopiedTrack::held),
+            None => self.copies.get(track).map_or(0, CopiedTrack::held),
         }
     }
 
     /// Bytes of packets of a track in memory.
     pub fn bytes(&self, track: TrackId) -> u64 {
-        let bytes = match self.own.get(&track) {
+        let bytes = match self.own.get(track) {
             Some(own) => own.bytes_held(),
-            None => (self.copies.get(&track)).map_or(0, CopiedTrack::bytes_held),
+            None => (self.copies.get(track)).map_or(0, CopiedTrack::bytes_held),
         };
         bytes as u64
     }
@@ -281,10 +280,22 @@ impl Library {
 
     /// Bytes of packets in memory.
     pub fn bytes_held(&self) -> u64 {
-        let own: usize = self.own.values().map(Track::bytes_held).sum();
-        let copies = self.copies.values().chain(self.alone.values());
-        let copies: usize = copies.map(CopiedTrack::bytes_held).sum();
-        (own + copies) as u64 + self.covers.bytes_held()
+        self.own.bytes_held()
+            + self.copies.bytes_held()
+            + self.alone.bytes_held()
+            + self.covers.bytes_held()
+    }
+}
+
+impl Held for Track {
+    fn bytes_held(&self) -> usize {
+        Track::bytes_held(self)
+    }
+}
+
+impl Held for CopiedTrack {
+    fn bytes_held(&self) -> usize {
+        CopiedTrack::bytes_held(self)
     }
 }
 
@@ -310,11 +321,11 @@ impl Frames for Library {
             return self.covers.get(track, k);
         }
         if k >= ENDING {
-            return self.alone.get(&track)?.get(k);
+            return self.alone.get(track)?.get(k);
         }
-        match self.own.get(&track) {
+        match self.own.get(track) {
             Some(own) => own.get(k),
-            None => self.copies.get(&track)?.get(k),
+            None => self.copies.get(track)?.get(k),
         }
     }
 
@@ -323,19 +334,19 @@ impl Frames for Library {
             return self.covers.held_from(track, k);
         }
         if k >= ENDING {
-            return self.alone.get(&track).map_or(0, |alone| alone.held_from(k));
+            return self.alone.get(track).map_or(0, |alone| alone.held_from(k));
         }
-        match self.own.get(&track) {
+        match self.own.get(track) {
             Some(own) if k >= own.first_held() => own.len().saturating_sub(k),
             Some(_) => 0,
-            None => (self.copies.get(&track)).map_or(0, |copy| copy.held_from(k)),
+            None => (self.copies.get(track)).map_or(0, |copy| copy.held_from(k)),
         }
     }
 
     fn end(&self, track: TrackId) -> u64 {
-        match self.own.get(&track) {
+        match self.own.get(track) {
             Some(own) => own.len(),
-            None => self.copies.get(&track).map_or(0, CopiedTrack::end),
+            None => self.copies.get(track).map_or(0, CopiedTrack::end),
         }
     }
 

@@ -54,6 +54,8 @@ pub struct Track {
     id: TrackId,
     /// Full blocks that are still held; the first has the number `dropped`.
     blocks: VecDeque<Block>,
+    /// The memory of their packets and offsets.
+    block_bytes: usize,
     /// Blocks dropped from the front.
     dropped: usize,
     /// The block that grows; its buffers are used again for the next one.
@@ -73,6 +75,12 @@ struct Block {
     ends: Box<[u16]>,
 }
 
+impl Block {
+    fn bytes_held(&self) -> usize {
+        self.bytes.len() + 2 * self.ends.len()
+    }
+}
+
 #[derive(Debug, Default)]
 struct Building {
     bytes: Vec<u8>,
@@ -87,6 +95,7 @@ impl Track {
         Track {
             id,
             blocks: VecDeque::new(),
+            block_bytes: 0,
             dropped: 0,
             open: Building::default(),
             block_digests: Vec::new(),
@@ -180,12 +189,7 @@ impl Track {
 
     /// Memory held, in bytes: packets, offsets and hashes.
     pub fn bytes_held(&self) -> usize {
-        let closed: usize = self
-            .blocks
-            .iter()
-            .map(|block| block.bytes.len() + 2 * block.ends.len())
-            .sum();
-        closed
+        self.block_bytes
             + self.blocks.capacity() * size_of::<Block>()
             + self.open.bytes.capacity()
             + 2 * self.open.ends.capacity()
@@ -199,7 +203,10 @@ impl Track {
         while self.dropped < whole
             && (self.blocks.len() > 1 || (self.blocks.len() == 1 && !self.is_finished()))
         {
-            self.blocks.pop_front();
+            self.block_bytes -= self
+                .blocks
+                .pop_front()
+                .map_or(0, |block| block.bytes_held());
             self.dropped += 1;
         }
         if self.block_digests.len() >= self.blocks.len() + 2 * KEPT_DIGESTS {
@@ -232,10 +239,12 @@ impl Track {
         let (bytes, ends) = (&self.open.bytes, &self.open.ends);
         let packets = (0..ends.len()).filter_map(|i| packet(bytes, ends, i));
         self.block_digests.push(hash_of(packets));
-        self.blocks.push_back(Block {
+        let block = Block {
             bytes: self.open.bytes.as_slice().into(),
             ends: self.open.ends.as_slice().into(),
-        });
+        };
+        self.block_bytes += block.bytes_held();
+        self.blocks.push_back(block);
         self.open.bytes.clear();
         self.open.ends.clear();
     }

@@ -22,7 +22,7 @@ impl Library {
     pub fn has_room(&mut self, played_to: Option<(TrackId, u64)>) -> bool {
         if let Some((playing, frame)) = played_to {
             // While another node's track plays, what was encoded here is still to come.
-            let is_own = |track: &TrackId| self.own.contains_key(track);
+            let is_own = |track: &TrackId| self.own.contains(*track);
             let before = self.order.iter().take_while(|track| **track != playing);
             let played = before.filter(|track| is_own(&playing) || !is_own(track));
             let played: Vec<TrackId> = played.copied().collect();
@@ -43,6 +43,6 @@ impl Library {
         self.order
             .iter()
             .copied()
-            .rfind(|track| self.own.contains_key(track))
+            .rfind(|track| self.own.contains(*track))
     }
 }
