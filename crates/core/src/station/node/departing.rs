@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use super::roles::Role;
-use super::{Frames, Node};
+use super::{Frames, HEARTBEAT, Node};
 use crate::station::queue::{EntryId, SharedEntry};
+use lanradio_wire::FRAME;
 use lanradio_wire::ids::FRAME_MICROS;
 
 impl Node {
@@ -22,13 +23,16 @@ impl Node {
     pub fn is_dispensable(&self) -> bool {
         let roster = &self.session.roster;
         match &self.role {
-            Role::Following(_) => {
+            Role::Following(following) => {
+                // A leader that has missed a heartbeat may be dead, and may have been the only holder.
+                let doubtful =
+                    usize::from(self.latest.since(following.heard_at) > HEARTBEAT + FRAME);
                 self.session.plan.has_whole_queue()
                     && !self.supplier.has_unplayed()
                     && !self.has_to_encode()
                     && self
                         .own_encoded()
-                        .all(|entry| self.session.holdings.holders(entry) > 0)
+                        .all(|entry| self.session.holdings.holders(entry) > doubtful)
             }
             Role::Leading(_) => roster
                 .heirs()

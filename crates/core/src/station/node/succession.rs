@@ -117,6 +117,7 @@ impl Node {
         following.has_deposed = !was_silent && !was_named;
         if was_silent && !was_named {
             self.session.roster.fall_silent(old.term.leader.short());
+            self.session.holdings.handle_silent_leader();
         }
         self.session.sync.set_candidate(None);
         self.tell(Event::Leader {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::copier::ELIGIBLE_FRAMES;
 use super::peers::Peers;
 use crate::station::plan::Plan;
-use crate::station::queue::{Entry, EntryId, SharedEntry, Stamp};
+use crate::station::queue::{Entry, EntryId, Loss, SharedEntry, Stamp};
 use crate::station::roster::Peer;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::frames::Frames;
@@ -36,6 +36,8 @@ pub struct SafeSong {
 pub struct Holdings {
     /// The order that the known watermarks refer to.
     order: Vec<TrackId>,
+    /// The encodings in it that had lost packets. A watermark passes those without holding them.
+    lost: BTreeSet<TrackId>,
     /// The state of the queue from which that order was taken, and its last command.
     seen: (Stamp, Option<u64>),
     /// By encoding, for this node's songs that are still to be played.
@@ -52,8 +54,8 @@ struct Safety {
 }
 
 impl Holdings {
-    /// If the queue has changed, returns whether that makes the known watermarks wrong: the encoded entries have another order, or a command
-    /// may have brought back songs that counted as played.
+    /// If the queue has changed, returns whether that makes the known watermarks wrong: the encoded entries have another order, a lost
+    /// song has returned, or a command may have brought back songs that counted as played.
     pub fn handle_queue(&mut self, plan: &Plan) -> Option<bool> {
         let queue = plan.queue();
         let seen = (
@@ -70,7 +72,12 @@ impl Holdings {
             .iter()
             .map(|entry| entry.encoding)
             .collect();
+        let has_returned =
+            (queue.encoded()).any(|entry| entry.is_whole() && self.lost.contains(&entry.encoding));
+        let lost = (queue.encoded()).filter(|entry| matches!(entry.loss, Some(Loss::From(_))));
+        self.lost = lost.map(|entry| entry.encoding).collect();
         let is_stale = was_commanded
+            || has_returned
             || !self
                 .order
                 .is_sorted_by_key(|id| places.get(id).copied().unwrap_or(usize::MAX));
@@ -193,6 +200,13 @@ impl Holdings {
             .get(&entry.encoding)
             .filter(|_| entry.packets.is_some());
         safety.map_or(0, |safety| safety.holders)
+    }
+
+    /// The leader has fallen silent. Until the next count, it is taken to have been a holder of every song.
+    pub fn handle_silent_leader(&mut self) {
+        for safety in self.safety.values_mut() {
+            safety.holders = safety.holders.saturating_sub(1);
+        }
     }
 
     /// Whether an entry is the last encoded one, so that a node with that watermark holds all that can be copied.
