@@ -30,7 +30,7 @@ fn codec(c: &mut Criterion) {
     let mut group = c.benchmark_group("frame");
     group.throughput(Throughput::Elements(1));
 
-    for complexity in [0, 5, 10] {
+    for complexity in [0, 6, 10] {
         let config = EncoderConfig {
             complexity,
             ..EncoderConfig::default()

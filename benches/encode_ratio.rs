@@ -115,7 +115,7 @@ fn encode_bare(samples: &[f32]) -> u64 {
         .expect("encoder");
     encoder
         .set_bitrate(opus::Bitrate::Bits(128_000))
-        .and_then(|()| encoder.set_complexity(10))
+        .and_then(|()| encoder.set_complexity(6))
         .and_then(|()| encoder.set_prediction_disabled(true))
         .expect("settings");
     let mut packet = [0; MAX_PACKET_BYTES];

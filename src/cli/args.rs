@@ -18,6 +18,7 @@ use crate::control::queue::{SeekTo, Wish};
 use crate::output::writer::OutputConfig;
 pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
+use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
 pub use remotes::RemoteArgs;
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
@@ -214,8 +215,8 @@ pub struct EncoderArgs {
     /// Opus bitrate in kbit/s, 6 to 510; higher sounds better.
     #[arg(long, env = "LANRADIO_BITRATE", value_name = "KBPS", default_value = "128", value_parser = values::bitrate)]
     pub bitrate: u32,
-    /// Encoder effort, 0 to 10; use a lower value on a slow computer.
-    #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = 10, value_parser = clap::value_parser!(u8).range(0..=10))]
+    /// Encoder effort, 0 to 10; more than the default is rarely audible.
+    #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = EncoderConfig::default().complexity, value_parser = clap::value_parser!(u8).range(0..=10))]
     pub complexity: u8,
     /// Whether all is made equally loud.
     #[command(flatten)]

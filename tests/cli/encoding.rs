@@ -39,7 +39,7 @@ pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<V
 fn packets_are_those_of_the_codec_at_the_settings_asked_for() {
     let piece = piece();
     for (flags, variables, kbps, complexity) in [
-        ("", vec![], 128, 10),
+        ("", vec![], 128, 6),
         ("--bitrate 64 --complexity 3", vec![], 64, 3),
         (
             "",

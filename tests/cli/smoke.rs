@@ -205,7 +205,7 @@ fn room(studio: &Studio, name: &'static str, flags: &str) -> Room {
 fn assert_heard_the_song(studio: &Studio, rooms: [Room; 2]) -> [Vec<Value>; 2] {
     let mut decoder = Decoder::new(48_000, Channels::Stereo).unwrap();
     let mut expected = Vec::new();
-    for packet in bare_packets(&melody(), 128, 10) {
+    for packet in bare_packets(&melody(), 128, 6) {
         let mut block = [0.0; FRAME];
         decoder.decode_float(&packet, &mut block, false).unwrap();
         expected.extend(block.map(|sample| (sample * 32_768.0).round_ties_even() as i16));

@@ -27,6 +27,9 @@ pub const BITRATE_KBPS: std::ops::RangeInclusive<u32> = 6..=510;
 /// The largest `EncoderConfig::complexity` (libopus's own).
 pub const MAX_COMPLEXITY: u8 = 10;
 
+/// Higher values add a tonality analysis and a second stereo search, which cost much and gain nothing audible (`docs/performance.md`).
+const DEFAULT_COMPLEXITY: u8 = 6;
+
 /// What can go wrong in libopus or on the way to it.
 #[derive(Debug, thiserror::Error)]
 pub enum OpusError {
@@ -80,7 +83,7 @@ impl Default for EncoderConfig {
     fn default() -> Self {
         EncoderConfig {
             bitrate_kbps: 128,
-            complexity: 10,
+            complexity: DEFAULT_COMPLEXITY,
         }
     }
 }

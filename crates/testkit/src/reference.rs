@@ -40,7 +40,7 @@ pub fn encode(music: &Music) -> Vec<Vec<u8>> {
 fn encode_samples(stereo: &[i16]) -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(48_000, Channels::Stereo, Application::Audio).unwrap();
     encoder.set_bitrate(Bitrate::Bits(128_000)).unwrap();
-    encoder.set_complexity(10).unwrap();
+    encoder.set_complexity(6).unwrap();
     encoder.set_prediction_disabled(true).unwrap();
     let mut samples: Vec<f32> = stereo.iter().map(|s| f32::from(*s) / 32_768.0).collect();
     samples.resize(frames_of(stereo.len() / 2) * 1920, 0.0);
