@@ -179,6 +179,14 @@ impl<'a> Driver<'a> {
     /// Handles all input, then the deadlines, then all output. A node that has stalled thus reads what happened before it speaks.
     pub(crate) fn turn(&mut self) {
         self.receive();
+        if !self.session.has_news && self.short_turn() {
+            return;
+        }
+        if std::mem::take(&mut self.session.has_listings) {
+            self.retune();
+        }
+        self.take_contacts();
+        self.refresh();
         // Before the sources: Ctrl-C also ends a recording program, which is no failure then.
         if self.is_asked_to_stop() {
             self.participant.handle_stop(self.now());
@@ -244,11 +252,17 @@ impl<'a> Driver<'a> {
             Ok(datagram) => participant.handle_datagram(&datagram, clock.now()),
             Err(reason) => participant.member.engine.refuse(reason),
         });
-        if std::mem::take(&mut self.session.has_listings) {
-            self.retune();
+    }
+
+    /// Returns false if the turn has more to do than the work of a steady stream.
+    fn short_turn(&mut self) -> bool {
+        let now = self.now();
+        let is_enough =
+            !self.session.sockets.has_stalled(now) && self.participant.handle_short_turn(now);
+        if is_enough {
+            self.carry_out_all();
         }
-        self.take_contacts();
-        self.refresh();
+        is_enough
     }
 
     fn take_from_threads(&mut self) {
@@ -282,10 +296,14 @@ impl<'a> Driver<'a> {
             || (self.speaker.as_ref()).is_some_and(|speaker| speaker.output.is_closed())
     }
 
-    fn flush(&mut self) {
+    fn carry_out_all(&mut self) {
         while let Some(output) = self.participant.poll_output() {
             self.carry_out(output);
         }
+    }
+
+    fn flush(&mut self) {
+        self.carry_out_all();
         self.advertise();
         self.announce();
         if let Some(speaker) = &mut self.speaker {

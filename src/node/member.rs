@@ -172,6 +172,10 @@ impl Member {
         (self.engine).handle_timeout(now, &Desk(&self.library, &self.mixer));
     }
 
+    pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
+        (self.engine).handle_short_turn(now, &Desk(&self.library, &self.mixer))
+    }
+
     /// Carries out an output of the engine's node. Returns the events whose meaning depends on the command.
     pub(crate) fn handle_node_output(&mut self, output: node::Output) -> Option<Event> {
         match output {

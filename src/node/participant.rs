@@ -6,6 +6,8 @@
 //! 2. [`Participant::handle_timeout`];
 //! 3. [`Participant::poll_output`] until it returns `None`;
 //! 4. unless [`Participant::is_done`], sleep until [`Participant::poll_timeout`] or new input.
+//!
+//! If there was no input but datagrams, the driver tries [`Participant::handle_short_turn`] before it does the rest of 1 and 2.
 
 mod adding;
 mod bridging;
@@ -23,8 +25,8 @@ use crate::sources::station_bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
-use lanradio_wire::StationId;
 use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, StationId};
 
 use adding::Audience;
 pub use adding::Place;
@@ -168,6 +170,22 @@ impl Participant {
             self.report_when_tuned_in();
         }
         self.member.handle_timeout(now);
+    }
+
+    /// Does only the work of a steady stream. Returns false if a full turn has to follow.
+    pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
+        self.now = now;
+        // The sources' threads do not wake the driver, so busy sources are polled with every frame.
+        let are_sources_idle = self
+            .sources
+            .poll_timeout(now)
+            .is_none_or(|at| at > now + FRAME);
+        matches!(
+            (&self.role, &self.phase),
+            (Role::Listen { .. } | Role::Send, Phase::Running)
+        ) && now < self.next_tick
+            && are_sources_idle
+            && self.member.handle_short_turn(now)
     }
 
     /// Handles a request to stop, such as Ctrl-C. It ends this command, not the music. Call it in every turn from then on.

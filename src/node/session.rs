@@ -113,6 +113,9 @@ pub struct Session {
     pub is_queried: bool,
     /// What was sent to the control port has come back, so this computer's firewall lets it in.
     pub hears_itself: bool,
+    /// Since the last wait began, something has happened that the engine does not see: a wake-up by another thread or a signal, a
+    /// change of the interfaces, or a message of the directory.
+    pub(crate) has_news: bool,
     pongs: Bucket,
     greetings: Bucket,
 }
@@ -257,6 +260,7 @@ impl Session {
             has_listings: false,
             is_queried: false,
             hears_itself: false,
+            has_news: false,
             pongs: Bucket::default(),
             greetings: Bucket::default(),
         };
@@ -314,15 +318,17 @@ impl Session {
 
     /// Waits for a datagram, news of the interface, a waker or `until`; for media only if it is urgent.
     pub fn wait(&mut self, until: Instant, is_media_urgent: bool) {
-        self.sockets.set_wakes_for_media(is_media_urgent);
         let until = self.watch.poll_timeout().map_or(until, |at| until.min(at));
-        let own = self.sockets.poll_fds().count();
-        let fds = self.sockets.poll_fds().chain(self.watch.poll_fd());
-        let ready = self.waiter.wait(fds, Some(until), &self.clock);
-        self.sockets.mark_ready(ready);
-        if ready.is_readable(own) {
+        let interfaces = self.watch.poll_fd();
+        let woken = (self.sockets).wait_for(&self.waiter, Some(until), is_media_urgent, interfaces);
+        if woken.by_other {
             self.watch.handle_ready(self.clock.now());
         }
+        let is_link_due = self
+            .watch
+            .poll_timeout()
+            .is_some_and(|at| at <= self.clock.now());
+        self.has_news = woken.by_waker || is_link_due;
     }
 
     /// How the interface is, if it is time to look. If another one is right now, or it was made anew or has another address, that is

@@ -14,6 +14,7 @@ mod port;
 pub mod ports;
 mod search;
 pub mod setup;
+mod waiting;
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
@@ -24,15 +25,14 @@ use socket2::SockAddr;
 use super::clock::Clock;
 use super::datagram::Read;
 use super::interface::{Choice, Interface};
-use super::system::sockets as system;
-use super::system::wait::{Source, poll};
-use super::wait::{Ready, Waiter};
+use super::system::{Bundle, sockets as system};
 use lanradio_wire::directory::directory_of;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, at_port};
 use port::Port;
 pub use setup::RECEIVE_BUFFER_BYTES;
 use setup::scoped;
+pub use waiting::Woken;
 
 /// Longest datagram that is looked at, in bytes; more than any of ours, which fit an Ethernet frame.
 pub const MAX_DATAGRAM: usize = 1_600;
@@ -40,10 +40,6 @@ pub const MAX_DATAGRAM: usize = 1_600;
 const MAX_UNSTAMPED: u32 = 65_536;
 /// The longest drain where there are no stamps at all.
 const MAX_DRAIN: Duration = Duration::from_millis(2);
-/// Whoever took longer than this since the last wait looks whether more has come.
-const MOMENT: Duration = Duration::from_millis(1);
-/// So many turns in a row what is due waits for what has come; a flood does not keep it longer.
-const MAX_BEHIND: u32 = 8;
 
 const MEDIA: usize = 0;
 const RTCP: usize = 1;
@@ -222,8 +218,8 @@ pub struct StationSockets {
     subnet: Option<(IpAddr, IpAddr)>,
     /// Media, RTCP and control, ready to send to.
     targets: [SockAddr; 3],
-    /// A packet on the media port ends a wait.
-    wakes_for_media: bool,
+    /// All working sockets but that for media, where the system can wait for them as one.
+    bundle: Option<Bundle>,
     /// The port to look at first.
     turn: usize,
     woke_at: Instant,
@@ -249,7 +245,7 @@ impl StationSockets {
             targets: targets(config),
             config: config.clone(),
             clock,
-            wakes_for_media: true,
+            bundle: None,
             turn: MEDIA,
             woke_at: clock.now(),
             behind: 0,
@@ -321,57 +317,6 @@ impl StationSockets {
         socket
             .send_to(bytes, &scoped(to, &self.config.interface).into())
             .map(drop)
-    }
-
-    /// Whether a packet on the media port is to end the next waits.
-    pub fn set_wakes_for_media(&mut self, wakes: bool) {
-        let has_stamps = live(&self.ports).all(|port| port.reader.has_stamps());
-        self.wakes_for_media = wakes || !has_stamps;
-    }
-
-    /// The descriptors to wait for, for [`StationSockets::mark_ready`]. Sockets that failed are not among them: they
-    /// would end every wait at once.
-    pub fn poll_fds(&self) -> impl Iterator<Item = Source<'_>> {
-        let first = if self.wakes_for_media { MEDIA } else { RTCP };
-        live(&self.ports[first..]).map(Port::source)
-    }
-
-    /// Tells what a wait over exactly [`StationSockets::poll_fds`] found; [`StationSockets::receive`] reads only those.
-    pub fn mark_ready(&mut self, ready: Ready) {
-        let mut waited_for = 0..;
-        for (index, port) in self.ports.iter_mut().enumerate() {
-            if let Some(port) = port.as_mut().filter(|port| !port.has_failed()) {
-                let unknown = index == MEDIA && !self.wakes_for_media;
-                port.ready = unknown || waited_for.next().is_some_and(|at| ready.is_readable(at));
-                if !port.ready {
-                    // Not the current time: the thread may have stalled since the wait.
-                    port.read_until = self.woke_at;
-                }
-            }
-        }
-        self.woke_at = self.clock.now();
-        self.unstamped = 0;
-    }
-
-    /// Waits for a datagram, a waker or `until`, and marks what is ready. Returns true if a waker called.
-    pub fn wait(&mut self, waiter: &Waiter, until: Option<Instant>) -> bool {
-        let ready = waiter.wait(self.poll_fds(), until, &self.clock);
-        self.mark_ready(ready);
-        ready.woken
-    }
-
-    /// Whether something has come by `now` that is not read yet, because this thread was busy since the last wait, or was not run. What is
-    /// due then has to wait for the next turn: nobody may be missed who was there. But not for ever, however much comes.
-    pub fn is_behind(&mut self, now: Instant) -> bool {
-        let was_away = now.since(self.woke_at) >= MOMENT;
-        let is_behind = was_away && self.behind < MAX_BEHIND && self.has_unread();
-        self.behind = if is_behind { self.behind + 1 } else { 0 };
-        is_behind
-    }
-
-    fn has_unread(&self) -> bool {
-        let sources: Vec<_> = live(&self.ports).map(Port::source).collect();
-        poll(&sources, Some(Duration::ZERO)) != 0
     }
 
     /// The next datagram of those that were waiting, taken from the sockets in turn; `None` when all are drained. Give it
@@ -478,10 +423,6 @@ impl StationSockets {
             }
         }
     }
-}
-
-fn live(ports: &[Option<Port>]) -> impl Iterator<Item = &Port> {
-    ports.iter().flatten().filter(|port| !port.has_failed())
 }
 
 fn is_passing(error: &io::Error) -> bool {

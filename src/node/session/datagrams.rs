@@ -38,6 +38,7 @@ impl Session {
                 arrived,
                 bytes,
             };
+            self.has_news |= channel == Channel::Directory;
             if from == self.sockets.local_addr() {
                 self.hears_itself |= channel == Channel::Control;
             } else if received.truncated {

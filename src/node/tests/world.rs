@@ -85,6 +85,8 @@ pub(super) struct Host {
     /// The frames that it has played; `None` is silence, concealment or a mix.
     pub(super) heard: Vec<Option<Frame>>,
     pub(super) is_stopping: bool,
+    /// The test has acted on the participant, as another thread would.
+    is_woken: bool,
     inbox: VecDeque<Input>,
     wakes_at: Instant,
 }
@@ -177,6 +179,7 @@ impl World {
             status: Default::default(),
             heard: Vec::new(),
             is_stopping: false,
+            is_woken: false,
             inbox: VecDeque::new(),
             wakes_at: self.now,
         });
@@ -190,7 +193,7 @@ impl World {
 
     /// Gives a participant a turn, as a waker does.
     pub(super) fn wake(&mut self, id: Id) {
-        self[id].wakes_at = self.now;
+        (self[id].wakes_at, self[id].is_woken) = (self.now, true);
     }
 
     pub(super) fn run(&mut self, seconds: f64) {
@@ -264,6 +267,9 @@ impl World {
             return;
         };
         let now = self.now;
+        let is_woken = self[id].is_stopping
+            || std::mem::take(&mut self[id].is_woken)
+            || inbox.iter().any(|input| matches!(input, Input::Fetched(_)));
         for input in inbox {
             match input {
                 Input::Datagram(channel, from, bytes) => {
@@ -281,8 +287,10 @@ impl World {
         if self[id].is_stopping {
             participant.handle_stop(now);
         }
-        participant.handle_sources(now);
-        participant.handle_timeout(now);
+        if is_woken || !participant.handle_short_turn(now) {
+            participant.handle_sources(now);
+            participant.handle_timeout(now);
+        }
         self.flush(id, &mut participant);
         // No client watches the queue.
         participant.member.engine.node.set_watched(false);

@@ -5,7 +5,7 @@
 //! simulator drive the same object, and each of the three hears of what the others do. Run loop:
 //!
 //! 1. [`Engine::handle_datagram`] for all that was read;
-//! 2. [`Engine::handle_timeout`];
+//! 2. [`Engine::handle_timeout`], unless there was no other input and [`Engine::handle_short_turn`] is enough;
 //! 3. every [`Engine::poll_output`];
 //! 4. sleep until [`Engine::poll_timeout`], or a datagram: but for those of the stream, unless [`Engine::is_media_urgent`].
 //!
@@ -39,7 +39,7 @@ use askers::Askers;
 use lanradio_wire::control::{ControlError, Message};
 use lanradio_wire::presence::Ping;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{StationId, Term};
+use lanradio_wire::{FrameIndex, StationId, Term};
 use playing::Held;
 pub use receive::Datagram;
 use unicast::Unicast;
@@ -122,6 +122,10 @@ pub struct Engine {
     other_release_told: bool,
     /// When frames were last missing that others may have.
     missed_at: Option<Instant>,
+    /// The frame after the one that the leader has sent last.
+    next_frame: FrameIndex,
+    /// Since the last full turn, a datagram has arrived that was not the next frame.
+    has_news: bool,
     outputs: VecDeque<Output>,
     /// The latest time that was heard of: time that goes back is ignored.
     now: Instant,
@@ -146,6 +150,8 @@ impl Engine {
             ended: None,
             other_release_told: false,
             missed_at: None,
+            next_frame: FrameIndex::default(),
+            has_news: false,
             outputs: VecDeque::new(),
             now,
         }
@@ -160,6 +166,7 @@ impl Engine {
     /// speaks, and nobody may be missed who was there.
     pub fn handle_timeout(&mut self, now: Instant, frames: &dyn Frames) {
         self.now = self.now.max(now);
+        self.has_news = false;
         self.follow();
         if self.plays {
             let missing = self.selector.missing(self.now);
@@ -182,6 +189,24 @@ impl Engine {
         // What this node sends itself is heard before it is missed.
         self.take_outputs_of_node();
         self.selector.handle_timeout(self.now);
+    }
+
+    /// Does only the work of a steady stream: a leader sends its next frame, and an heir checks that the leader has done so.
+    ///
+    /// Most wake-ups have no other purpose, and a full turn costs several times as much, because it finds the processor's caches cold.
+    /// Heartbeats still cause ten full turns a second. Returns false if [`Engine::handle_timeout`] has to follow now.
+    pub fn handle_short_turn(&mut self, now: Instant, frames: &dyn Frames) -> bool {
+        self.now = self.now.max(now);
+        let deadlines = [
+            self.multicast.poll_timeout(),
+            self.unicast.poll_timeout(),
+            self.unicast.forwards_at(),
+            self.relays.poll_timeout(),
+            self.selector.poll_timeout(),
+        ];
+        let is_due = deadlines.into_iter().flatten().any(|at| at <= self.now);
+        !(self.has_news || is_due || self.is_media_urgent())
+            && self.node.handle_short_turn(self.now, frames)
     }
 
     /// This listener is on another group now: it lets go of what it heard, and asks who is on air.

@@ -12,7 +12,7 @@ use crate::playout::store::Via;
 use crate::station::node::{self, StreamPacket};
 use lanradio_wire::command::Hush;
 use lanradio_wire::control::{Heartbeat, Message};
-use lanradio_wire::ids::{Numbering, PlanDigest, ShortTerm};
+use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, StationId};
@@ -47,7 +47,7 @@ impl Engine {
 
     /// A packet of the stream.
     pub(super) fn play(&mut self, packet: &MediaPacket<'_>, arrived: Instant) {
-        self.change_leader(index(packet), packet.element.plan);
+        self.change_leader(self.node.index_of(packet), packet.element.plan);
         let now = self.now;
         let selector = self.selector_for(packet.station);
         let taken = selector.map(|selector| selector.handle_media(packet, arrived, now));
@@ -140,7 +140,7 @@ impl Engine {
             .map(|(arrived, frame)| (*arrived, frame.packet()));
         let first = packets
             .clone()
-            .map(|(_, packet)| index(&packet))
+            .map(|(_, packet)| self.node.index_of(&packet))
             .fold(first, FrameIndex::min);
         let reason = match self.node.has_deposed() {
             true => "higher_term",
@@ -159,8 +159,4 @@ impl Engine {
         let is_heard = self.plays && (!node.sends || node.station == station);
         is_heard.then_some(&mut self.selector)
     }
-}
-
-pub(super) fn index(packet: &MediaPacket<'_>) -> FrameIndex {
-    Numbering::of(packet.station).index(packet.element.index_high, packet.seq)
 }

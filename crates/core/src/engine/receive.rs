@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use super::playing::index;
 use super::{Engine, Output};
 use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
@@ -37,6 +36,7 @@ impl Engine {
         now: Instant,
     ) {
         self.now = self.now.max(now);
+        let expected = self.next_frame;
         match datagram.channel {
             Channel::Media => self.hear_media(datagram, replica),
             Channel::Rtcp => self.hear_rtcp(datagram),
@@ -54,6 +54,7 @@ impl Engine {
             },
             Channel::Directory => {}
         }
+        self.has_news |= self.next_frame != expected.plus(1);
     }
 
     pub(super) fn hear_message(
@@ -98,8 +99,9 @@ impl Engine {
         (channel, arrived): (Channel, Instant),
         replica: &mut dyn Replica,
     ) {
+        let index = self.node.index_of(packet);
         let heard = match channel {
-            Channel::Media => Heard::Frame(index(packet)),
+            Channel::Media => Heard::Frame(index),
             _ => Heard::UnicastFrame,
         };
         if self.unicast.is_second_copy(packet, channel) {
@@ -112,8 +114,11 @@ impl Engine {
         let verdict = self.node.handle_media(packet, arrived, self.now);
         if verdict == Verdict::Followed {
             self.multicast.handle_heard(heard, arrived);
-            if channel == Channel::Media && !packet.element.flags.stands_in() {
-                self.handle_multicast_frame();
+            if !packet.element.flags.stands_in() {
+                self.next_frame = index.plus(1);
+                if channel == Channel::Media {
+                    self.handle_multicast_frame();
+                }
             }
         }
         self.keep(packet, replica);

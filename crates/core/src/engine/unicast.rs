@@ -68,6 +68,11 @@ impl Unicast {
             .min()
     }
 
+    /// When the next batch is forwarded. That is not worth a wake-up of its own.
+    pub(super) fn forwards_at(&self) -> Option<Instant> {
+        self.forwarder.due_at()
+    }
+
     /// Whether this packet has already arrived the other way.
     pub(super) fn is_second_copy(&self, packet: &MediaPacket<'_>, channel: Channel) -> bool {
         !self.subscriptions.is_empty() && self.copies.is_second(packet, channel)

@@ -153,3 +153,17 @@ fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_mos
         assert!(residual <= most, "{residual} % concealed of {listeners}");
     }
 }
+
+/// A heartbeat causes one full turn, and so does each message that answers it. Frames and an heir's watch for them cause none.
+#[test]
+fn steady_stream_needs_only_short_turns_between_heartbeats() {
+    let mut world = World::new(5);
+    world.add_sender(&Feed::of(&[(SETTLED_S + MINUTE_S + 10) * 50]));
+    let standby = world.add_listener(true);
+    world.run_for(SETTLED_S * SECOND);
+    world.hosts.iter_mut().for_each(|host| host.full_turns = 0);
+    world.run_for(MINUTE_S * SECOND);
+    let turns = [0, standby].map(|host| world.hosts[host].full_turns as f64 / MINUTE_S as f64);
+    assert!(turns[0] <= 30.0 && turns[1] <= 19.0, "{turns:?} a second");
+    assert_eq!(world.concealed(standby), 0);
+}

@@ -23,6 +23,8 @@ pub(super) struct Port {
     /// Every datagram that arrived before this time has been read.
     pub(super) read_until: Instant,
     pub(super) failures: u32,
+    /// It was working when the sockets were last bundled.
+    pub(super) is_bundled: bool,
 }
 
 impl Port {
@@ -37,6 +39,7 @@ impl Port {
             ready: false,
             read_until: Clock::new().now(),
             failures: 0,
+            is_bundled: false,
         })
     }
 

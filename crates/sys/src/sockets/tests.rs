@@ -6,7 +6,9 @@ use std::time::Duration;
 use socket2::Socket;
 
 use super::port::MAX_FAILURES;
+use super::waiting::MAX_BEHIND;
 use super::*;
+use crate::wait::Waiter;
 use crate::{interface, random};
 
 /// Nothing on loopback takes that long; a test that waits so long has failed.
@@ -283,7 +285,7 @@ fn rejoin_reopens_what_had_failed() {
     for port in node.ports.iter_mut().flatten() {
         port.failures = MAX_FAILURES;
     }
-    assert!(node.needs_rejoin() && node.poll_fds().count() == 0);
+    assert!(node.needs_rejoin() && node.live().count() == 0);
     node.rejoin(&here(&node)).unwrap();
     node.send_control(b"x").unwrap();
     assert_eq!(
@@ -291,6 +293,21 @@ fn rejoin_reopens_what_had_failed() {
         Channel::Control
     );
     assert!(!node.needs_rejoin());
+}
+
+#[test]
+fn failed_socket_ends_no_wait_and_its_replacement_does() {
+    let (mut node, clock, waiter) = (open(&config()), Clock::new(), Waiter::new().unwrap());
+    node.send_control(b"first").unwrap();
+    assert_eq!(next(&mut node, &mut [0; MAX_DATAGRAM]).len, 5);
+    node.send_control(b"unread").unwrap();
+    node.ports[CONTROL].as_mut().unwrap().failures = MAX_FAILURES;
+    let until = clock.now() + Duration::from_millis(30);
+    node.wait(&waiter, Some(until));
+    assert!(clock.now() >= until);
+    node.rejoin(&here(&node)).unwrap();
+    node.send_control(b"new").unwrap();
+    assert_eq!(next(&mut node, &mut [0; MAX_DATAGRAM]).len, 3);
 }
 
 #[test]

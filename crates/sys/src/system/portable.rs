@@ -53,6 +53,24 @@ fn compare(mut before: Option<Vec<Interface>>, tell: &Weak<Event>) {
     }
 }
 
+/// Several sources cannot be waited for as one here, so there are no values of this type.
+#[derive(Debug)]
+pub(crate) enum Bundle {}
+
+impl Bundle {
+    pub(crate) fn of<'a>(_: impl Iterator<Item = (usize, Source<'a>)>) -> Option<Bundle> {
+        None
+    }
+
+    pub(crate) fn source(&self) -> Source<'_> {
+        match *self {}
+    }
+
+    pub(crate) fn ready(&self) -> u16 {
+        match *self {}
+    }
+}
+
 /// Sends the socket's multicast on the interface that has this address.
 pub(crate) fn send_from(socket: &Socket, source: Ipv4Addr) -> io::Result<()> {
     socket.set_multicast_if_v4(&source)

@@ -21,7 +21,7 @@ use macos as kernel;
 
 use std::time::Duration;
 
-pub(crate) use kernel::memory_bytes;
+pub(crate) use kernel::{Bundle, memory_bytes};
 pub use kernel::{is_sound_muted, with_sound_messages};
 
 /// A sound device refuses a buffer outside of the range that it names.

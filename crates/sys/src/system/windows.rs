@@ -19,6 +19,7 @@ use windows_sys::Win32::System::Power::{
 };
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
+pub(crate) use super::portable::Bundle;
 pub use super::portable::is_sound_muted;
 pub(crate) use super::portable::memory_bytes;
 

@@ -2,10 +2,10 @@
 
 use super::*;
 
-/// So much sound is decided at a time, where that is possible.
+/// How much sound is decided at a time, where possible: enough to last from one heartbeat to the next.
 const BATCH: Duration = Duration::from_millis(100);
-/// So much of the buffer belongs to what is missing: it is noticed when something is due, and has to be asked for.
-const ASKS_FOR: Duration = Duration::from_millis(150);
+/// The part of the buffer that is reserved for repairs. A loss may go unnoticed until the next batch.
+const REPAIR_TIME: Duration = Duration::from_millis(150);
 
 impl Player {
     /// Time has come: decides every frame whose play time it is. Call it after all sockets were read.
@@ -138,7 +138,7 @@ impl Player {
     /// How long before its play time a frame is decided, if it is here.
     pub(super) fn batch(&self) -> Duration {
         match self.config.batches {
-            true => BATCH.min(self.wait().saturating_sub(ASKS_FOR) / 3),
+            true => BATCH.min(self.wait().saturating_sub(REPAIR_TIME)),
             false => Duration::ZERO,
         }
     }

@@ -112,6 +112,11 @@ impl Clock {
         })
     }
 
+    /// True if the next probe may be a little late.
+    pub(in crate::station) fn is_steady(&self, now: Instant) -> bool {
+        self.sync.is_steady(now)
+    }
+
     /// Handles a follower's probe while this node leads `term` with `clock`.
     pub(in crate::station) fn handle_probe(
         &mut self,

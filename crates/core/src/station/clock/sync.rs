@@ -142,6 +142,11 @@ impl Sync {
         self.probe_at
     }
 
+    /// True once the clock is known and no answer contradicts it. The timing of a single probe then matters little.
+    pub(super) fn is_steady(&self, now: Instant) -> bool {
+        self.contradictions == 0 && !self.is_acquiring(now)
+    }
+
     /// From probe to probe in a station of so many `nodes`, at least.
     pub fn share(nodes: usize) -> Duration {
         EVERY_FOR_EACH.saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX))
@@ -150,7 +155,7 @@ impl Sync {
     /// Time has come. Whether a probe of this `number` (one that nobody can guess) is to be sent, in a station of so many `nodes`.
     pub fn handle_timeout(&mut self, number: u64, nodes: usize, now: Instant) -> bool {
         self.turn(now);
-        let is_steady = self.contradictions == 0 && !self.is_acquiring(now);
+        let is_steady = self.is_steady(now);
         let early = if is_steady { EARLY } else { Duration::ZERO };
         if self.probe_at.is_none_or(|at| at > now + early) {
             return false;

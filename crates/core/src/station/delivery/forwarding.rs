@@ -72,8 +72,13 @@ impl Forwarder {
         self.pending.push((from, bytes.to_vec()));
     }
 
+    /// When the next batch is complete, if one has been begun.
+    pub(crate) fn due_at(&self) -> Option<Instant> {
+        (!self.pending.is_empty()).then_some(self.due_at)
+    }
+
     pub(crate) fn poll_batch(&mut self, now: Instant) -> Option<Batch> {
-        if self.pending.is_empty() || now < self.due_at {
+        if now < self.due_at()? {
             return None;
         }
         let for_subscribers = std::mem::take(&mut self.pending);

@@ -1,10 +1,11 @@
 //! The node's side of `station::clock`: it routes probes and their answers according to its role.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
-use super::Node;
 use super::follower::Follower;
 use super::roles::Role;
+use super::{HEARTBEAT, Node};
 use crate::station::clock::{Estimate, ProbeOutcome, StationClock};
 use lanradio_wire::control::Message;
 use lanradio_wire::probe::{Probe, Time};
@@ -42,7 +43,13 @@ impl Node {
         if let Some(probe) = clock.handle_timeout(leader, peers, &mut self.random, self.latest) {
             self.send_control(addr, Message::Probe(probe));
         }
-        self.session.clock.poll_timeout()
+        // A heartbeat wakes this node within that time, and finds the leader awake too.
+        let slack = if self.session.clock.is_steady(self.latest) {
+            HEARTBEAT
+        } else {
+            Duration::ZERO
+        };
+        Some(self.session.clock.poll_timeout()? + slack)
     }
 
     pub(super) fn handle_probe(&mut self, from: SocketAddr, probe: &Probe, arrived: Instant) {

@@ -77,10 +77,11 @@ pub use crate::station::flaws::Flaw;
 pub use interface::{Config, Event, Fetch, Output, Playing, ProposalFormat, StreamPacket, Verdict};
 use lanradio_wire::control::{EndReason, MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
+use lanradio_wire::ids::Numbering;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{StationId, clip};
+use lanradio_wire::{FrameIndex, StationId, clip};
 use rate_limits::RateLimits;
 pub use rate_limits::{
     MAX_ANSWERS_PER_SECOND, MAX_ANSWERS_TO_KNOWN_PER_SECOND, MAX_CONFIRMS_PER_SECOND,
@@ -320,13 +321,39 @@ impl Node {
         let commands = self.tick_commands();
         let asks = self.ask_for_lead();
         let repairs = self.tick_repair(frames);
+        self.timers.leader_missed_at = follower;
         self.timers.wake_at = [
-            follower, relieved, member, reports, probes, copying, proposals, commands, asks,
-            repairs,
+            relieved, member, reports, probes, copying, proposals, commands, asks, repairs,
         ]
         .into_iter()
         .flatten()
         .min();
+    }
+
+    /// The node's part of [`Engine::handle_short_turn`](crate::engine::Engine::handle_short_turn).
+    pub(crate) fn handle_short_turn(&mut self, now: Instant, frames: &dyn Frames) -> bool {
+        self.latest = self.latest.max(now);
+        self.notice_absence();
+        let now = self.latest;
+        if self.is_listening() || self.timers.next_chore(now).is_some_and(|at| at <= now) {
+            return false;
+        }
+        match &self.role {
+            Role::Following(_) => self.timers.leader_missed_at = self.tick_follower(frames),
+            Role::Leading(_) if self.has_only_frames_to_send() => self.send_planned(frames),
+            _ => return false,
+        }
+        let is_stream = |output: &Output| matches!(output, Output::Media(_) | Output::Rtcp(_));
+        self.outputs.iter().all(is_stream) && self.poll_timeout().is_none_or(|at| at > now)
+    }
+
+    /// The index of a packet. For this node's own station, that takes no hash.
+    pub(crate) fn index_of(&self, packet: &MediaPacket<'_>) -> FrameIndex {
+        let numbering = match self.session.numbering {
+            own if own.station() == packet.station => own,
+            _ => Numbering::of(packet.station),
+        };
+        numbering.index(packet.element.index_high, packet.seq)
     }
 
     /// The user wants to leave: an heir goes on, or the programme ends after the frame last sent if there is none. Who has added

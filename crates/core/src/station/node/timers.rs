@@ -13,7 +13,9 @@ use lanradio_wire::time::Instant;
 pub(super) struct Timers {
     /// An input needs a turn at once.
     pub(super) is_due: bool,
-    /// The earliest deadline that the steps of the last turn returned: cover, claim, hello, report, probe, copy, command, repair.
+    /// When a follower covers or claims, unless it hears more of its leader.
+    pub(super) leader_missed_at: Option<Instant>,
+    /// The earliest deadline that the other steps of the last turn returned: hello, report, probe, copy, command, repair.
     pub(super) wake_at: Option<Instant>,
     /// When the node last had a turn, or heard something. A turn long after this and after its deadline means that it stood still.
     pub(super) active_at: Instant,
@@ -31,6 +33,7 @@ impl Timers {
     pub(super) fn new(now: Instant, is_due: bool) -> Timers {
         Timers {
             is_due,
+            leader_missed_at: None,
             wake_at: None,
             active_at: now,
             listen_until: now,
@@ -43,9 +46,8 @@ impl Timers {
     /// When a node of this role needs its next turn; none if it only waits for input.
     pub(super) fn next(&self, role: &Role, now: Instant) -> Option<Instant> {
         let deadlines = [
-            self.is_due.then_some(now),
-            self.delayed.front().map(|(at, _)| *at),
-            self.wake_at,
+            self.next_chore(now),
+            self.leader_missed_at,
             role.poll_timeout(),
         ];
         let next = deadlines.into_iter().flatten().min()?;
@@ -53,6 +55,21 @@ impl Timers {
             true => next.max(self.listen_until),
             false => next,
         })
+    }
+
+    /// The earliest deadline that has nothing to do with the next frame.
+    pub(super) fn next_chore(&self, now: Instant) -> Option<Instant> {
+        let deadlines = [
+            self.is_due.then_some(now),
+            self.delayed.front().map(|(at, _)| *at),
+            self.wake_at,
+        ];
+        deadlines.into_iter().flatten().min()
+    }
+
+    /// Forgets the deadlines of the last turn.
+    pub(super) fn clear(&mut self) {
+        (self.leader_missed_at, self.wake_at) = (None, None);
     }
 
     /// Holds a message back until `at`.

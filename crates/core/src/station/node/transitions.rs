@@ -226,6 +226,7 @@ impl Node {
             self.session
                 .roster
                 .fall_silent(following.term.leader.short());
+            self.session.holdings.handle_silent_leader();
         }
         self.session.roster.begin_term();
         self.session.roster.forget_reports();
@@ -289,7 +290,7 @@ impl Node {
         self.role = Role::waiting(station, self.latest);
         // If the station has a leader, its next heartbeat comes before this hello.
         self.timers.hello_at = self.latest + HEARTBEAT + FRAME;
-        self.timers.wake_at = None;
+        self.timers.clear();
         let is_playing_out = station == Some(self.config.station);
         self.session.end(&self.config, is_playing_out)
     }
@@ -345,7 +346,8 @@ impl Node {
         let role = std::mem::replace(&mut self.role, Role::Gone);
         self.say_what_is_due();
         debug_assert!(!matches!(role, Role::Leading(_) | Role::Gone));
-        (self.timers.wake_at, self.timers.is_due, self.relieved) = (None, false, None);
+        self.timers.clear();
+        (self.timers.is_due, self.relieved) = (false, None);
         if let Role::Over { reason, .. } = role {
             self.say_over(reason);
         }

@@ -51,6 +51,23 @@ impl Node {
         self.publish();
     }
 
+    /// True between two heartbeats of a leader that plays songs. Live sound and a lease need attention with every frame.
+    pub(super) fn has_only_frames_to_send(&self) -> bool {
+        let is_between_beats = self.role.leader().is_some_and(|leader| {
+            !leader.is_idle()
+                && leader.number > 0
+                && leader.clock.slot(self.latest) < leader.beat_due
+        });
+        let is_live = self.live.is_some() || self.session.plan.timeline.is_live();
+        is_between_beats && !is_live && self.session.quorum <= 1
+    }
+
+    /// Sends the frames that are due, and leaves all other work to the next heartbeat.
+    pub(super) fn send_planned(&mut self, frames: &dyn Frames) {
+        self.send_due(frames);
+        self.publish();
+    }
+
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
         self.extend(next, frames);
         // Live sound and announcements play during a pause.

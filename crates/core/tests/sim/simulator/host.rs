@@ -204,6 +204,8 @@ pub(crate) struct Host {
     pub(crate) lives: u32,
     /// How often it woke up since then.
     pub(crate) wakes: u64,
+    /// The wake-ups for which a short turn was not enough.
+    pub(crate) full_turns: u64,
     /// What is noted for the invariants.
     pub(crate) watch: Watch,
     /// What it tells of itself.
@@ -252,6 +254,7 @@ impl Host {
             off_air: None,
             lives,
             wakes: 0,
+            full_turns: 0,
             watch: Watch::default(),
             teller: Teller::default(),
         }
@@ -279,8 +282,14 @@ impl Host {
         (self.engine).handle_datagram(&datagram, &mut self.shelf, now);
     }
 
+    /// Returns whether a short turn was enough.
+    pub(crate) fn short_turn(&mut self, now_us: u64) -> bool {
+        (self.engine).handle_short_turn(self.clock.local(now_us), &self.shelf)
+    }
+
     /// Does what is due, after everything was read.
     pub(crate) fn turn(&mut self, now_us: u64) {
+        self.full_turns += 1;
         let now = self.clock.local(now_us);
         if let Some(report) = self.teller.tell(&self.engine, now) {
             self.engine.node.set_report(report);

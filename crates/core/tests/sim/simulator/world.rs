@@ -311,7 +311,7 @@ impl World {
                     let wakes = packet.channel != Channel::Media || engine.is_media_urgent();
                     self.hosts[to].inbox.push(packet);
                     if wakes && self.hosts[to].is_awake(self.now_us) {
-                        self.wake(to);
+                        self.turn(to, true);
                     }
                 }
             }
@@ -327,7 +327,7 @@ impl World {
                         .poll_timeout()
                         .is_some_and(|at| at <= local)
                     {
-                        self.wake(host);
+                        self.turn(host, true);
                     } else if self.now_us == paused_until {
                         self.schedule(host); // its clock stood still, too
                     }
@@ -368,8 +368,13 @@ impl World {
         }
     }
 
-    /// One turn of a host's run loop: all packets, then all deadlines.
+    /// A full turn, as after input from another thread.
     pub(crate) fn wake(&mut self, number: usize) {
+        self.turn(number, false);
+    }
+
+    /// One turn of a host's run loop: all packets, then all deadlines.
+    fn turn(&mut self, number: usize, may_be_short: bool) {
         self.hosts[number].wakes += 1;
         let inbox = std::mem::take(&mut self.hosts[number].inbox);
         for packet in inbox {
@@ -379,7 +384,9 @@ impl World {
             self.delivered(number, &packet);
             self.hosts[number].hear(&packet, self.now_us);
         }
-        self.hosts[number].turn(self.now_us);
+        if !(may_be_short && self.hosts[number].short_turn(self.now_us)) {
+            self.hosts[number].turn(self.now_us);
+        }
         self.act(number);
         self.woken(number);
         self.schedule(number);

@@ -1,5 +1,6 @@
 //! Linux features beyond POSIX.
 
+mod bundle;
 mod igmp;
 mod netlink;
 
@@ -18,6 +19,7 @@ use nix::time::ClockId;
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::adapter::Interface;
+pub(crate) use bundle::Bundle;
 pub(crate) use igmp::announces_leaving;
 pub use igmp::has_old_querier;
 pub(crate) use netlink::Changes;

@@ -58,11 +58,12 @@ fn follow(bench: &mut Bench, until: Instant) -> Vec<(Instant, Probe)> {
         bench
             .node
             .handle_control(addr(1), &beat(number, now), now, now);
+        let mut seen = bench.log.len();
         bench.wake(now);
         for _ in 0..100 {
-            let seen = bench.log.len();
             bench.run_until(bench.now + MS);
             let sent: Vec<_> = bench.log[seen..].to_vec();
+            seen = bench.log.len();
             for (at, output) in sent {
                 let Output::Control {
                     to: Some(to),
