@@ -1,6 +1,6 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast unicast hour skip device queue edits
+//!     cargo bench --bench figures -- snapcast idle unicast hour skip device queue edits
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
@@ -15,7 +15,9 @@
 
 mod device;
 mod edits;
+mod floor;
 mod hour;
+mod idle;
 mod music;
 mod page;
 mod queue;
@@ -29,8 +31,9 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 7] = [
+const SCENES: [(&str, Scene); 8] = [
     ("snapcast", snapcast::scene),
+    ("idle", idle::scene),
     ("unicast", unicast::scene),
     ("hour", hour::scene),
     ("skip", skip::scene),
@@ -42,11 +45,13 @@ const SCENES: [(&str, Scene); 7] = [
 fn main() -> ExitCode {
     let arguments = std::env::args().skip(1);
     let names: Vec<String> = arguments.filter(|word| word != "--bench").collect();
-    if let [command, run] = &names[..]
-        && command == "page"
-    {
-        print!("{}", page::render(run));
-        return ExitCode::SUCCESS;
+    match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        ["page", run] => {
+            print!("{}", page::render(run));
+            return ExitCode::SUCCESS;
+        }
+        ["floor", ref role @ ..] => floor::run(role),
+        _ => {}
     }
     let find = |name: &String| SCENES.into_iter().find(|(known, _)| known == name);
     let Some(scenes) = names.iter().map(find).collect::<Option<Vec<_>>>() else {

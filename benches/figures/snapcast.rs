@@ -1,11 +1,11 @@
-//! CPU and memory beside Snapcast, with both programs running at once and doing the same work.
+//! CPU, wake-ups and memory beside Snapcast and the `floor`, with all three running at once and doing the same work.
 //!
-//! Each encodes the same song as Opus at 128 kbit/s and serves two listeners, one on a sound device and one without.
+//! Each encodes the same song as Opus at 128 kbit/s and has two listeners, one on a sound device and one without.
 
 use std::thread::sleep;
 use std::time::Duration;
 
-use testkit::figure::{Figure, Topic};
+use testkit::figure::{Figure, Goal, Topic};
 use testkit::sound_server::{RATE, Server};
 use testkit::{Lan, Process, on, require};
 
@@ -17,72 +17,125 @@ const SONG: Duration = Duration::from_secs(40);
 const SETTLING: Duration = Duration::from_secs(10);
 /// The listeners are measured for this long, which ends before the song does.
 const SPAN: Duration = Duration::from_secs(25);
+/// A cost within this multiple of the floor meets its goal, whatever Snapcast's is.
+const NEAR_FLOOR: f64 = 1.3;
 
-/// One run's results, each as lanradio's and Snapcast's.
+/// What a process has used in some time.
+#[derive(Clone, Copy)]
+pub(crate) struct Usage {
+    /// In per cent of one core.
+    pub(crate) cpu: f64,
+    /// A second.
+    pub(crate) wake_ups: f64,
+    /// The peak since its start.
+    mib: f64,
+}
+
+impl Usage {
+    /// Sleeps for `span`, and measures the processes meanwhile.
+    pub(crate) fn over<const N: usize>(span: Duration, processes: [&Process; N]) -> [Usage; N] {
+        let before = processes.map(|process| (process, process.cpu_time(), process.wake_ups()));
+        sleep(span);
+        before.map(|(process, cpu_time, wake_ups)| Usage {
+            cpu: percent(process.cpu_time() - cpu_time, span),
+            wake_ups: process.wake_ups().saturating_sub(wake_ups) as f64 / span.as_secs_f64(),
+            mib: process.peak_memory_kib() as f64 / 1024.0,
+        })
+    }
+}
+
+/// One run's results, each as lanradio's, Snapcast's and the floor's.
 struct Costs {
-    sender_cpu: [f64; 2],
-    device_cpu: [f64; 2],
-    null_cpu: [f64; 2],
-    device_mib: [f64; 2],
+    sender_cpu: [f64; 3],
+    device: [Usage; 3],
+    null: [Usage; 3],
 }
 
 pub(crate) fn scene() -> Vec<Figure> {
     ["snapserver", "snapclient"].into_iter().for_each(require);
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
-    let compare = |what: &str, unit, pick: fn(&Costs) -> [f64; 2], method: &str| {
-        let median = |mut values: Vec<f64>| {
-            values.sort_by(f64::total_cmp);
-            values[values.len() / 2]
-        };
-        let theirs = median(runs.iter().map(|run| pick(run)[1]).collect());
-        let ratio = median(
-            runs.iter()
-                .map(pick)
-                .map(|[ours, theirs]| ours / theirs)
-                .collect(),
-        );
-        Figure {
-            topic: Topic::Cost,
-            what: what.into(),
-            unit,
-            values: runs.iter().map(|run| pick(run)[0]).collect(),
-            goal: None,
-            method: format!(
-                "{method} Snapcast, at the same time: **{theirs:.2} {unit}** (median ratio {ratio:.2})."
-            ),
-        }
-    };
+    let pick = |values: fn(&Costs) -> [f64; 3]| runs.iter().map(values).collect::<Vec<_>>();
     vec![
-        compare(
-            "CPU of the sender, including encoding",
-            "%",
-            |run| run.sender_cpu,
+        cpu_ratio(
+            "sender, including encoding",
+            &pick(|run| run.sender_cpu),
+            0.5,
             "The whole cost of sending 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners.",
         ),
-        compare(
-            "CPU of a listener on a sound device",
-            "%",
-            |run| run.device_cpu,
+        cpu_ratio(
+            "listener on a sound device",
+            &pick(|run| run.device.map(|usage| usage.cpu)),
+            0.5,
             "A standby that plays through ALSA's PulseAudio plugin, over 25 s from 10 s into the song.",
         ),
-        compare(
-            "CPU of a listener without a sound device",
-            "%",
-            |run| run.null_cpu,
+        cpu_ratio(
+            "listener without a sound device",
+            &pick(|run| run.null.map(|usage| usage.cpu)),
+            0.6,
             "A standby with `--output null`, over the same 25 s.",
         ),
-        compare(
+        amount(
+            "Wake-ups of a listener on a sound device",
+            &pick(|run| run.device.map(|usage| usage.wake_ups)),
+            (80.0, "a second"),
+            "Voluntary context switches of all its threads, including those of ALSA and PulseAudio's library.",
+        ),
+        amount(
             "Memory of a listener on a sound device",
-            "MiB",
-            |run| run.device_mib,
+            &pick(|run| run.device.map(|usage| usage.mib)),
+            (14.0, "MiB"),
             "The same listener, with its copy of the song.",
         ),
     ]
 }
 
+/// lanradio's CPU time as a multiple of Snapcast's. The bound is `goal`, or [`NEAR_FLOOR`] times the floor if that is higher.
+fn cpu_ratio(who: &str, runs: &[[f64; 3]], goal: f64, method: &str) -> Figure {
+    let [ours, theirs, floor] = medians(runs);
+    let floor_ratio = median(runs.iter().map(|[_, theirs, floor]| floor / theirs));
+    let above_floor = median(runs.iter().map(|[ours, _, floor]| ours / floor));
+    Figure {
+        topic: Topic::Cost,
+        what: format!("CPU of the {who}, relative to Snapcast"),
+        unit: "times",
+        values: runs.iter().map(|[ours, theirs, _]| ours / theirs).collect(),
+        goal: Some(Goal::AtMost(goal.max(NEAR_FLOOR * floor_ratio))),
+        method: format!(
+            "{method} lanradio takes **{ours:.2} %**, Snapcast {theirs:.2} % and the floor {floor:.2} %, so lanradio is at \
+             **{above_floor:.2} times** the floor. The bound is {goal} times Snapcast or {NEAR_FLOOR} times the floor, whichever is more."
+        ),
+    }
+}
+
+fn amount(
+    what: &str,
+    runs: &[[f64; 3]],
+    (goal, unit): (f64, &'static str),
+    method: &str,
+) -> Figure {
+    let [_, theirs, floor] = medians(runs);
+    Figure {
+        topic: Topic::Cost,
+        what: what.into(),
+        unit,
+        values: runs.iter().map(|[ours, ..]| *ours).collect(),
+        goal: Some(Goal::AtMost(goal)),
+        method: format!("{method} Snapcast: {theirs:.1} {unit}. The floor: {floor:.1} {unit}."),
+    }
+}
+
+fn medians(runs: &[[f64; 3]]) -> [f64; 3] {
+    std::array::from_fn(|at| median(runs.iter().map(|run| run[at])))
+}
+
+fn median(values: impl Iterator<Item = f64>) -> f64 {
+    testkit::measure::percentile(&values.collect::<Vec<_>>(), 50.0)
+}
+
 fn measure() -> Costs {
-    let lan = Lan::new(6);
-    let server = Server::start_with(&["ours", "theirs"]);
+    let lan = Lan::new(9);
+    let sinks = ["ours", "theirs", "floor"];
+    let server = Server::start_with(&sinks);
     let (wav, raw) = (lan.path("song.wav"), lan.path("song.raw"));
     music::write(wav.as_ref(), SONG, "-ar 48000 -ac 2");
     music::write(raw.as_ref(), SONG, "-ar 48000 -ac 2 -f s16le");
@@ -96,49 +149,64 @@ fn measure() -> Costs {
     our_null.wait_joined();
     let snapserver = start_snapserver(&lan, 3, &raw);
     let sender = lan.start(0, "sender", &["send", &wav]);
-    let snapclient = |host: usize, name: &str, player: &str| {
-        let mut command = on(&lan.hosts[host], "snapclient");
-        command.args([
+    let start = |host: usize, sink: &str, program: &str, arguments: &[&str]| {
+        let mut command = on(&lan.hosts[host], program);
+        server.environment(command.args(arguments));
+        command.env("PULSE_SINK", sink);
+        Process::spawn_logged(command, &lan.dir, &format!("{sink}-{host}"), |_| {})
+    };
+    let address = |host: usize| lan.hosts[host].ip.to_string();
+    let snapclient = |host: usize, player: &str| {
+        let arguments = [
             "-h",
-            &lan.hosts[3].ip.to_string(),
+            &address(3),
             "--hostID",
-            name,
+            &address(host),
             "--player",
             player,
-        ]);
-        server.environment(&mut command);
-        command.env("PULSE_SINK", "theirs");
-        Process::spawn_logged(command, &lan.dir, name, |_| {})
+        ];
+        start(host, "theirs", "snapclient", &arguments)
     };
-    let their_device = snapclient(4, "snap-device", "alsa");
-    let their_null = snapclient(5, "snap-null", "file:filename=/dev/null");
+    let their_device = snapclient(4, "alsa");
+    let their_null = snapclient(5, "file:filename=/dev/null");
+    let this_program = std::env::current_exe().unwrap();
+    let floor = |host: usize, role: &str, file: &[&str]| {
+        let own = address(host);
+        let arguments = [&["floor", role, &own], file].concat();
+        start(host, "floor", this_program.to_str().unwrap(), &arguments)
+    };
+    let (floor_device, floor_null) = (floor(6, "device", &[]), floor(7, "null", &[]));
+    let floor_sender = floor(8, "send", &[&raw]);
 
     sleep(SETTLING);
-    let listeners = [&our_device, &their_device, &our_null, &their_null];
-    let before = listeners.map(Process::cpu_time);
-    sleep(SPAN);
-    let [a, b, c, d] =
-        std::array::from_fn(|at| percent(listeners[at].cpu_time() - before[at], SPAN));
-    let device_mib =
-        [&our_device, &their_device].map(|process| process.peak_memory_kib() as f64 / 1024.0);
+    let listeners = [
+        &our_device,
+        &their_device,
+        &floor_device,
+        &our_null,
+        &their_null,
+        &floor_null,
+    ];
+    let [a, b, c, d, e, f] = Usage::over(SPAN, listeners);
     // A listener that plays nothing costs nothing, and proves nothing.
-    assert_plays(&server, "ours");
-    assert_plays(&server, "theirs");
+    sinks
+        .into_iter()
+        .for_each(|sink| assert_plays(&server, sink));
     assert!(our_null.last_stat("received") > SPAN.as_secs() * 50);
     assert!(
-        d > 0.05,
+        e.cpu > 0.05,
         "Snapcast's client plays nothing: {}",
         their_null.stderr()
     );
+    assert_eq!(floor_null.stdout(), b"playing\n");
 
-    // lanradio encodes ahead and Snapcast as it plays, so both are charged for the whole song.
+    // lanradio encodes ahead and Snapcast as it plays, so all are charged for the whole song.
     sleep(SONG.saturating_sub(sender.age()));
     Costs {
-        sender_cpu: [&sender, &snapserver]
+        sender_cpu: [&sender, &snapserver, &floor_sender]
             .map(|process| percent(process.cpu_time(), process.age())),
-        device_cpu: [a, b],
-        null_cpu: [c, d],
-        device_mib,
+        device: [a, b, c],
+        null: [d, e, f],
     }
 }
 

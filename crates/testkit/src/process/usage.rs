@@ -42,6 +42,23 @@ impl Process {
         self.cpu_time()
     }
 
+    /// How often its current threads have gone to sleep so far.
+    pub fn wake_ups(&self) -> u64 {
+        let threads = std::fs::read_dir(format!("/proc/{}/task", self.pid));
+        let count = |thread: std::fs::DirEntry| {
+            let status = std::fs::read_to_string(thread.path().join("status")).ok()?;
+            let mut lines = status.lines();
+            let count = lines.find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?;
+            count.trim().parse::<u64>().ok()
+        };
+        threads
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter_map(count)
+            .sum()
+    }
+
     /// Raises the priority of its main thread, so that a crowd of clients on the same machine cannot starve it. Needs root.
     pub fn prioritise(&self) {
         run(Command::new("renice").args(["-n", "-10", "-p", &self.pid.to_string()]));

@@ -1,0 +1,47 @@
+//! The cost of a lone listener while nothing is on air, which is how most rooms spend most of their time.
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use testkit::Lan;
+use testkit::figure::{Figure, Goal, Topic};
+use testkit::sound_server::Server;
+
+use crate::snapcast::Usage;
+
+/// By then the node has stopped its first search for stations.
+const SETTLING: Duration = Duration::from_secs(15);
+const SPAN: Duration = Duration::from_secs(30);
+
+pub(crate) fn scene() -> Vec<Figure> {
+    let (lan, server) = (Lan::new(2), Server::start());
+    let listener = lan.start_with(0, "listener", &["listen"], |command| {
+        server.environment(command)
+    });
+    sleep(SETTLING);
+    let [usage] = Usage::over(SPAN, [&listener]);
+    let figure = |what: &str, unit, value, goal, method: &str| Figure {
+        topic: Topic::Cost,
+        what: what.into(),
+        unit,
+        values: vec![value],
+        goal: Some(Goal::AtMost(goal)),
+        method: method.into(),
+    };
+    vec![
+        figure(
+            "CPU of a lone listener with nothing on air",
+            "%",
+            usage.cpu,
+            0.05,
+            "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.",
+        ),
+        figure(
+            "Wake-ups of a lone listener with nothing on air",
+            "a second",
+            usage.wake_ups,
+            5.0,
+            "Voluntary context switches of all its threads, over the same 30 s.",
+        ),
+    ]
+}
