@@ -258,7 +258,7 @@ impl<'a> Driver<'a> {
     fn short_turn(&mut self) -> bool {
         let now = self.now();
         let is_enough =
-            !self.session.sockets.has_stalled(now) && self.participant.handle_short_turn(now);
+            self.session.sockets.is_on_time(now) && self.participant.handle_short_turn(now);
         if is_enough {
             self.carry_out_all();
         }

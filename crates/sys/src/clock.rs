@@ -12,6 +12,9 @@ use lanradio_wire::time::Instant;
 /// How much earlier than possible a stamp may be. Beyond that, the wall clock was set while the datagram waited.
 const STAMP_TOLERANCE: Duration = Duration::from_secs(1);
 
+/// Two readings of a clock that are further apart than this were interrupted.
+const SAME_MOMENT: Duration = Duration::from_micros(50);
+
 /// No right clock is older than this program.
 const YEAR_2026_S: u64 = 1_767_225_600;
 
@@ -70,9 +73,15 @@ impl Clock {
 
     /// Puts a kernel receive stamp (wall time since 1970) on this clock. The datagram cannot have arrived before `earliest`.
     pub(crate) fn arrival(&self, stamp: Option<Duration>, earliest: Instant) -> Arrival {
-        // In this order, a stall between the two readings makes the stamp implausible, and `now` is still right.
-        let now = self.now();
-        let wall = stamp.and_then(|_| since_1970());
+        let read = || {
+            let before = self.now();
+            let wall = stamp.and_then(|_| since_1970());
+            (before, wall, self.now())
+        };
+        // A stall between the readings of the two clocks would shift the result by its length.
+        let (_, wall, now) = Some(read())
+            .filter(|(before, _, after)| after.since(*before) <= SAME_MOMENT)
+            .unwrap_or_else(read);
         arrival(earliest..now, wall, stamp)
     }
 }

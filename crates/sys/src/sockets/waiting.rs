@@ -78,8 +78,13 @@ impl StationSockets {
         is_behind
     }
 
+    /// Whether this thread has kept up: it has not stalled, and no deadlines were put off by [`StationSockets::is_behind`].
+    pub fn is_on_time(&self, now: Instant) -> bool {
+        self.behind == 0 && !self.has_stalled(now)
+    }
+
     /// Whether the last wait ended so long ago that more datagrams may have arrived.
-    pub fn has_stalled(&self, now: Instant) -> bool {
+    fn has_stalled(&self, now: Instant) -> bool {
         now.since(self.woke_at) >= MOMENT
     }
 
