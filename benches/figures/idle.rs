@@ -18,8 +18,10 @@ pub(crate) fn scene() -> Vec<Figure> {
     let listener = lan.start_with(0, "listener", &["listen"], |command| {
         server.environment(command)
     });
+    listener.wait_joined();
     sleep(SETTLING);
     let [usage] = Usage::over(SPAN, [&listener]);
+    assert!(usage.wake_ups > 0.0, "the listener has ended");
     let figure = |what: &str, unit, value, goal, method: &str| Figure {
         topic: Topic::Cost,
         what: what.into(),

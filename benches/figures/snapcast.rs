@@ -5,6 +5,7 @@
 use std::thread::sleep;
 use std::time::Duration;
 
+use lanradio::media::opus::EncoderConfig;
 use testkit::figure::{Figure, Goal, Topic};
 use testkit::sound_server::{RATE, Server};
 use testkit::{Lan, Process, on, require};
@@ -60,7 +61,8 @@ pub(crate) fn scene() -> Vec<Figure> {
             "sender, including encoding",
             &pick(|run| run.sender_cpu),
             0.5,
-            "The whole cost of sending 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners.",
+            "The whole cost of sending 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners. Snapcast is set to lanradio's \
+             encoder complexity; its own default of 10 costs more.",
         ),
         cpu_ratio(
             "listener on a sound device",
@@ -201,19 +203,22 @@ fn measure() -> Costs {
     assert_eq!(floor_null.stdout(), b"playing\n");
 
     // lanradio encodes ahead and Snapcast as it plays, so all are charged for the whole song.
-    sleep(SONG.saturating_sub(sender.age()));
+    let sender_cpu = [&sender, &snapserver, &floor_sender].map(|process| {
+        sleep(SONG.saturating_sub(process.age()));
+        percent(process.cpu_time(), process.age())
+    });
     Costs {
-        sender_cpu: [&sender, &snapserver, &floor_sender]
-            .map(|process| percent(process.cpu_time(), process.age())),
+        sender_cpu,
         device: [a, b, c],
         null: [d, e, f],
     }
 }
 
-/// Starts snapserver on `host`. It sends the samples in the file `raw` as Opus at 128 kbit/s.
+/// Starts snapserver on `host`. It sends the samples in the file `raw` as Opus at 128 kbit/s, with lanradio's complexity.
 pub(crate) fn start_snapserver(lan: &Lan, host: usize, raw: &str) -> Process {
-    let source =
-        format!("file://{raw}?name=radio&sampleformat=48000:16:2&codec=opus:BITRATE:128000");
+    let complexity = EncoderConfig::default().complexity;
+    let codec = format!("opus:BITRATE:128000,COMPLEXITY:{complexity}");
+    let source = format!("file://{raw}?name=radio&sampleformat=48000:16:2&codec={codec}");
     let data = format!("--server.datadir={}", lan.dir.display());
     let arguments = ["-c", "/dev/null", &data, "--stream.source", &source];
     lan.start_tool(host, "snapserver", "snapserver", &arguments)
