@@ -16,7 +16,7 @@ endif
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 
-.PHONY: help demo install test lint check-systems test-lan figures soak fuzz release-check proof packages bench music clean
+.PHONY: help demo install test lint check-systems test-lan figures soak fuzz release-check proof packages bench instructions music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -33,6 +33,7 @@ help:
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz and Windows .zip in dist/; SYSTEMS='arm64 windows' builds only those"
 	@echo "make bench          run the criterion benchmarks"
+	@echo "make instructions   count the instructions per frame on amd64, arm64 and armhf, under qemu"
 	@echo "make music          compose the demo's music again"
 	@echo "make clean          remove everything that was built"
 
@@ -92,6 +93,10 @@ packages:
 bench:
 	@scripts/setup.sh build
 	cargo bench --locked
+
+instructions:
+	@scripts/setup.sh release-check
+	@scripts/instructions.sh
 
 music:
 	@scripts/setup.sh test
