@@ -48,7 +48,8 @@ fn play_without_multicast(room_is_old: bool) {
     let program = |is_old| if is_old { old.as_str() } else { binary() };
     let (lan, song) = (Lan::new(2), Song::of(SECONDS as usize));
     lan.hosts[1].drop_group("5004-5006");
-    let send = ["send", BUFFER, &song.save(&lan, "song")];
+    // The reference is encoded at today's default complexity, which differs from that of the releases.
+    let send = ["send", BUFFER, "--complexity=6", &song.save(&lan, "song")];
     let sender = lan.start_program(program(!room_is_old), 0, "sender", &send, |_| {});
     sender.wait_event("track");
     let output = format!("file:{}", lan.wav("room").display());
