@@ -321,14 +321,13 @@ impl<'a> Driver<'a> {
         match (output, &mut self.speaker) {
             (Output::Media(packet), _) => sent = session.send_media(packet),
             (Output::Rtcp(packet), _) => sent = session.send_rtcp(packet),
-            (Output::Control { to: None, message }, _) => sent = session.send_control(&message),
-            (
-                Output::Control {
-                    to: Some(to),
-                    message,
-                },
-                _,
-            ) => session.send_to(to, &message),
+            (Output::Control { to, mut message }, _) => {
+                engine.node.handle_sending(&mut message, now);
+                match to {
+                    Some(to) => session.send_to(to, &message),
+                    None => sent = session.send_control(&message),
+                }
+            }
             (Output::Unicast { to, message }, _) => session.send_to_all(&to, &message),
             (Output::Pong(to, ping), _) => {
                 session.answer_ping(to, ping, engine.node.config().http_port, engine.plays());

@@ -112,6 +112,11 @@ impl Clock {
         })
     }
 
+    /// Records when a probe really leaves.
+    pub(in crate::station) fn handle_sending(&mut self, probe: &Probe, now: Instant) {
+        self.sync.handle_sending(probe.number, now);
+    }
+
     /// True if the next probe may be a little late.
     pub(in crate::station) fn is_steady(&self, now: Instant) -> bool {
         self.sync.is_steady(now)

@@ -179,6 +179,13 @@ impl Sync {
         true
     }
 
+    /// Records that probe `number` leaves at `now`, which is later than when it was made.
+    pub(super) fn handle_sending(&mut self, number: u64, now: Instant) {
+        if let Some((_, sent)) = self.asked.iter_mut().find(|(asked, _)| *asked == number) {
+            *sent = now;
+        }
+    }
+
     /// The answer to probe `number` has come. Whether it was asked for.
     pub fn handle_answer(&mut self, number: u64, answer: &Answer, heard: Instant) -> bool {
         let Some(at) = self.asked.iter().position(|(asked, _)| *asked == number) else {

@@ -26,6 +26,20 @@ impl Node {
         follows.then(|| self.session.clock.estimate(self.latest))?
     }
 
+    /// Updates the timestamps of a probe or its answer. Call it just before `message` is sent.
+    ///
+    /// The rest of a turn passes between making a message and sending it. Half of that time would otherwise be an error of the clock.
+    pub fn handle_sending(&mut self, message: &mut Message, now: Instant) {
+        match (message, &self.role) {
+            (Message::Probe(probe), _) => self.session.clock.handle_sending(probe, now),
+            (Message::Time(time), Role::Leading(leader)) if leader.term == time.term => {
+                let waited_us = (leader.clock.station_us(now)).saturating_sub(time.received_us);
+                time.waited_us = u32::try_from(waited_us).unwrap_or(u32::MAX);
+            }
+            _ => {}
+        }
+    }
+
     /// Probes the leader if that is due. Returns the next deadline.
     pub(super) fn tick_clock(&mut self) -> Option<Instant> {
         let (addr, leader) = match &self.role {

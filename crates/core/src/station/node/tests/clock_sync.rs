@@ -385,3 +385,54 @@ fn one_node_in_many_names_is_one_witness() {
     assert!(bench.node.term().is_some(), "it leads on");
     assert_eq!(bench.node.session.clock.witnesses(), 1);
 }
+
+#[test]
+fn delay_before_a_probe_is_sent_does_not_shift_the_clock() {
+    let mut bench = listener();
+    bench
+        .node
+        .handle_control(addr(1), &beat(1, START), START, START);
+    bench.wake(START);
+    let mut controls = bench.controls().into_iter();
+    let Some((_, _, Message::Probe(probe))) =
+        controls.find(|(.., message)| matches!(message, Message::Probe(_)))
+    else {
+        panic!("no probe");
+    };
+    let sent = START + 4 * MS;
+    bench.node.handle_sending(&mut Message::Probe(probe), sent);
+    let time = Message::Time(Time {
+        station: STATION,
+        term: LEADER,
+        number: probe.number,
+        received_us: station_us(sent + MS / 2),
+        waited_us: 0,
+        rate_sigma_ppb: 0,
+        doubted: false,
+    });
+    let heard = sent + MS;
+    bench.node.handle_control(addr(1), &time, heard, heard);
+    let clock = bench.node.station_clock().expect("known");
+    let off_us = clock.station_us(heard).abs_diff(station_us(heard));
+    assert!(off_us <= 10, "{off_us} us");
+}
+
+#[test]
+fn answer_counts_the_time_until_it_is_sent() {
+    let mut bench = Bench::with_tracks(config(), &[500]);
+    bench.run_until(at_ms(1_000));
+    let clock = bench.node.station_clock().expect("leads");
+    let time = Time {
+        station: STATION,
+        term: bench.term(),
+        number: 1,
+        received_us: clock.station_us(bench.now),
+        waited_us: 100,
+        rate_sigma_ppb: 0,
+        doubted: false,
+    };
+    let mut message = Message::Time(time);
+    bench.node.handle_sending(&mut message, bench.now + 3 * MS);
+    let waited_us = 3_000;
+    assert_eq!(message, Message::Time(Time { waited_us, ..time }));
+}
