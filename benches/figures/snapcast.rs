@@ -1,4 +1,4 @@
-//! CPU, wake-ups and memory beside Snapcast and the `floor`, with all three running at once and doing the same work.
+//! CPU, wake-ups and memory beside Snapcast and the `floor`, with all running at once and doing the same work.
 //!
 //! Each encodes the same song as Opus at 128 kbit/s and has two listeners, one on a sound device and one without.
 
@@ -45,17 +45,17 @@ impl Usage {
     }
 }
 
-/// One run's results, each as lanradio's, Snapcast's and the floor's.
+/// One run's results, each as lanradio's, Snapcast's, the floor's, and that of the floor with takeover's datagrams.
 struct Costs {
-    sender_cpu: [f64; 3],
-    device: [Usage; 3],
-    null: [Usage; 3],
+    sender_cpu: [f64; 4],
+    device: [Usage; 4],
+    null: [Usage; 4],
 }
 
 pub(crate) fn scene() -> Vec<Figure> {
     ["snapserver", "snapclient"].into_iter().for_each(require);
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
-    let pick = |values: fn(&Costs) -> [f64; 3]| runs.iter().map(values).collect::<Vec<_>>();
+    let pick = |values: fn(&Costs) -> [f64; 4]| runs.iter().map(values).collect::<Vec<_>>();
     vec![
         cpu_ratio(
             "sender, including encoding",
@@ -92,41 +92,47 @@ pub(crate) fn scene() -> Vec<Figure> {
 }
 
 /// lanradio's CPU time as a multiple of Snapcast's. The bound is `goal`, or [`NEAR_FLOOR`] times the floor if that is higher.
-fn cpu_ratio(who: &str, runs: &[[f64; 3]], goal: f64, method: &str) -> Figure {
-    let [ours, theirs, floor] = medians(runs);
-    let floor_ratio = median(runs.iter().map(|[_, theirs, floor]| floor / theirs));
-    let above_floor = median(runs.iter().map(|[ours, _, floor]| ours / floor));
+fn cpu_ratio(who: &str, runs: &[[f64; 4]], goal: f64, method: &str) -> Figure {
+    let [ours, theirs, floor, takeover] = medians(runs);
+    let floor_ratio = median(runs.iter().map(|[_, theirs, floor, _]| floor / theirs));
+    let above_floor = median(runs.iter().map(|[ours, _, floor, _]| ours / floor));
     Figure {
         topic: Topic::Cost,
         what: format!("CPU of the {who}, relative to Snapcast"),
         unit: "times",
-        values: runs.iter().map(|[ours, theirs, _]| ours / theirs).collect(),
+        values: runs
+            .iter()
+            .map(|[ours, theirs, ..]| ours / theirs)
+            .collect(),
         goal: Some(Goal::AtMost(goal.max(NEAR_FLOOR * floor_ratio))),
         method: format!(
             "{method} lanradio takes **{ours:.2} %**, Snapcast {theirs:.2} % and the floor {floor:.2} %, so lanradio is at \
-             **{above_floor:.2} times** the floor. The bound is {goal} times Snapcast or {NEAR_FLOOR} times the floor, whichever is more."
+             **{above_floor:.2} times** the floor. With the datagrams and wake-ups of takeover, the floor takes {takeover:.2} %. \
+             The bound is {goal} times Snapcast or {NEAR_FLOOR} times the floor, whichever is more."
         ),
     }
 }
 
 fn amount(
     what: &str,
-    runs: &[[f64; 3]],
+    runs: &[[f64; 4]],
     (goal, unit): (f64, &'static str),
     method: &str,
 ) -> Figure {
-    let [_, theirs, floor] = medians(runs);
+    let [_, theirs, floor, takeover] = medians(runs);
     Figure {
         topic: Topic::Cost,
         what: what.into(),
         unit,
         values: runs.iter().map(|[ours, ..]| *ours).collect(),
         goal: Some(Goal::AtMost(goal)),
-        method: format!("{method} Snapcast: {theirs:.1} {unit}. The floor: {floor:.1} {unit}."),
+        method: format!(
+            "{method} Snapcast: {theirs:.1} {unit}. The floor: {floor:.1} {unit}, or {takeover:.1} with takeover."
+        ),
     }
 }
 
-fn medians(runs: &[[f64; 3]]) -> [f64; 3] {
+fn medians(runs: &[[f64; 4]]) -> [f64; 4] {
     std::array::from_fn(|at| median(runs.iter().map(|run| run[at])))
 }
 
@@ -135,8 +141,8 @@ fn median(values: impl Iterator<Item = f64>) -> f64 {
 }
 
 fn measure() -> Costs {
-    let lan = Lan::new(9);
-    let sinks = ["ours", "theirs", "floor"];
+    let lan = Lan::new(12);
+    let sinks = ["ours", "theirs", "bare", "takeover"];
     let server = Server::start_with(&sinks);
     let (wav, raw) = (lan.path("song.wav"), lan.path("song.raw"));
     music::write(wav.as_ref(), SONG, "-ar 48000 -ac 2");
@@ -172,45 +178,57 @@ fn measure() -> Costs {
     let their_device = snapclient(4, "alsa");
     let their_null = snapclient(5, "file:filename=/dev/null");
     let this_program = std::env::current_exe().unwrap();
-    let floor = |host: usize, role: &str, file: &[&str]| {
-        let own = address(host);
-        let arguments = [&["floor", role, &own], file].concat();
-        start(host, "floor", this_program.to_str().unwrap(), &arguments)
+    let floor = |first_host: usize, kind: &str| {
+        let roles: [(&str, &[&str]); 3] = [("device", &[]), ("null", &[]), ("send", &[&raw])];
+        std::array::from_fn(|at| {
+            let ((role, file), own) = (roles[at], address(first_host + at));
+            let arguments = [&["floor", kind, role, &own], file].concat();
+            start(
+                first_host + at,
+                kind,
+                this_program.to_str().unwrap(),
+                &arguments,
+            )
+        })
     };
-    let (floor_device, floor_null) = (floor(6, "device", &[]), floor(7, "null", &[]));
-    let floor_sender = floor(8, "send", &[&raw]);
+    let [bare_device, bare_null, bare_sender] = floor(6, "bare");
+    let [heir_device, heir_null, leader] = floor(9, "takeover");
 
     sleep(SETTLING);
     let listeners = [
         &our_device,
         &their_device,
-        &floor_device,
+        &bare_device,
+        &heir_device,
         &our_null,
         &their_null,
-        &floor_null,
+        &bare_null,
+        &heir_null,
     ];
-    let [a, b, c, d, e, f] = Usage::over(SPAN, listeners);
+    let usage = Usage::over(SPAN, listeners);
+    let [device, null] = [0, 4].map(|first| std::array::from_fn(|at| usage[first + at]));
     // A listener that plays nothing costs nothing, and proves nothing.
     sinks
         .into_iter()
         .for_each(|sink| assert_plays(&server, sink));
     assert!(our_null.last_stat("received") > SPAN.as_secs() * 50);
     assert!(
-        e.cpu > 0.05,
+        null[1].cpu > 0.05,
         "Snapcast's client plays nothing: {}",
         their_null.stderr()
     );
-    assert_eq!(floor_null.stdout(), b"playing\n");
+    assert_eq!(bare_null.stdout(), b"playing\n");
+    assert_eq!(heir_null.stdout(), b"playing\n");
 
     // lanradio encodes ahead and Snapcast as it plays, so all are charged for the whole song.
-    let sender_cpu = [&sender, &snapserver, &floor_sender].map(|process| {
+    let sender_cpu = [&sender, &snapserver, &bare_sender, &leader].map(|process| {
         sleep(SONG.saturating_sub(process.age()));
         percent(process.cpu_time(), process.age())
     });
     Costs {
         sender_cpu,
-        device: [a, b, c],
-        null: [d, e, f],
+        device,
+        null,
     }
 }
 
