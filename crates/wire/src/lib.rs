@@ -52,6 +52,8 @@ pub mod seal;
 #[doc(hidden)]
 pub mod search;
 pub mod signature;
+#[doc(hidden)]
+pub mod site;
 pub mod subscription;
 pub mod time;
 

@@ -1,0 +1,227 @@
+//! The datagrams of a site: all nodes of one building, whichever station they are on.
+//!
+//! They travel on the directory's group, and by unicast. `docs/site-protocol.md` has the rules.
+
+pub mod clip;
+mod field;
+mod presence;
+pub mod resume;
+
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+
+use super::NodeId;
+use super::control::ControlError;
+use super::keys::address_bytes;
+pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
+pub use presence::{
+    Channel, Fixed, MAX_DELAY_US, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, is_name,
+};
+
+/// The first bytes of every datagram. Released nodes ignore it as a malformed notice.
+const MAGIC: &[u8] = b"Slr";
+/// A query is padded to this length, so that its answer amplifies little.
+const QUERY_BYTES: usize = 160;
+/// The document is compared in this many parts.
+pub const BUCKETS: usize = 64;
+/// The most released rooms in one datagram.
+pub const MAX_RELEASED_ROOMS: usize = 12;
+
+/// Tells apart the sites that share a directory. Nodes with the same `--group` form one site.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteId([u8; 6]);
+
+impl SiteId {
+    /// The site whose unnamed station is on the group `home`.
+    pub fn of(home: SocketAddr) -> SiteId {
+        let hash = blake3::derive_key("lanradio 2026 site of a group", &address_bytes(home));
+        SiteId(std::array::from_fn(|at| hash[at]))
+    }
+}
+
+/// One datagram.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Packet {
+    /// The sender's site.
+    pub site: SiteId,
+    /// The sending process. Unlike its id in a station, this stays the same when it moves to another one.
+    pub from: NodeId,
+    /// The message.
+    pub body: Body,
+}
+
+/// What one node of a site says to others. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Body {
+    /// A command asks every node for a beacon.
+    Query,
+    /// The sender is running.
+    Beacon(Beacon),
+    /// The sender exits.
+    Goodbye,
+    /// The checksums of the sender's document. The receiver responds with its fields in the buckets that differ.
+    Summary {
+        /// One for each of the [`BUCKETS`].
+        sums: Vec<u64>,
+        /// The receiver is to send its own summary too.
+        wants_reply: bool,
+    },
+    /// Fields to merge.
+    Fields(Vec<(Key, Field)>),
+    /// Listeners of an earlier release in the sender's station, which cannot speak for themselves.
+    Released(Vec<ReleasedRoom>),
+    /// Agreement on what to resume after a power cut.
+    Resume(resume::Message),
+    /// An announcement to chosen rooms.
+    Clip(clip::Message),
+}
+
+/// A node's periodic sign of life.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Beacon {
+    /// How it was sent, and why.
+    pub route: Route,
+    /// The receiver is to respond with its own beacon.
+    pub wants_reply: bool,
+    /// The next periodic beacon follows within this many seconds.
+    pub interval_s: u16,
+    /// How long the process has been running.
+    pub age_ms: u64,
+    /// The checksum of its document.
+    pub digest: u64,
+    /// Whether that document is on its disk.
+    pub storage: Storage,
+    /// What it is and does.
+    pub presence: Presence,
+}
+
+/// The way that a beacon takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Route {
+    /// To all nodes, by multicast and broadcast.
+    Group,
+    /// To one node.
+    Direct,
+    /// To one node that the sender does not hear on the group. It asks for all further beacons by unicast.
+    DirectOnly,
+}
+
+/// The state of a node's stored copy of the document.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Storage {
+    /// The node is not resident, or its disk fails.
+    None,
+    /// The latest changes are being written.
+    Pending,
+    /// All of it is on the disk.
+    Stored,
+}
+
+impl Packet {
+    /// Whether a datagram claims to be one of these.
+    pub fn is_one(datagram: &[u8]) -> bool {
+        datagram.starts_with(MAGIC)
+    }
+
+    /// The datagram.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = postcard::to_extend(self, MAGIC.to_vec()).unwrap_or_default();
+        if self.body == Body::Query {
+            bytes.resize(QUERY_BYTES, 0);
+        }
+        bytes
+    }
+
+    /// Reads a datagram. Bytes after the known fields are skipped, so later releases may add fields.
+    ///
+    /// # Errors
+    /// If it is not one of these, or has a value out of range.
+    pub fn parse(datagram: &[u8]) -> Result<Packet, ControlError> {
+        let packet: Packet = (datagram.strip_prefix(MAGIC))
+            .and_then(|body| postcard::from_bytes(body).ok())
+            .ok_or(ControlError::Malformed(datagram.len()))?;
+        let is_valid = match &packet.body {
+            Body::Query => datagram.len() >= QUERY_BYTES,
+            Body::Beacon(beacon) => beacon.presence.is_valid(),
+            Body::Goodbye => true,
+            Body::Summary { sums, .. } => sums.len() == BUCKETS,
+            Body::Fields(fields) => fields.iter().all(|(key, field)| field.fits(key)),
+            Body::Released(rooms) => {
+                rooms.len() <= MAX_RELEASED_ROOMS && rooms.iter().all(ReleasedRoom::is_valid)
+            }
+            Body::Resume(message) => message.is_valid(),
+            Body::Clip(message) => message.is_valid(),
+        };
+        is_valid
+            .then_some(packet)
+            .ok_or(ControlError::Range("site"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn packet(body: Body) -> Packet {
+        Packet {
+            site: SiteId::of(([239, 255, 77, 77], 5_004).into()),
+            from: NodeId(7),
+            body,
+        }
+    }
+
+    fn field(row: &str, text: &str) -> Body {
+        let field = Field {
+            stamp: Stamp {
+                counter: 1,
+                author: NodeId(7),
+            },
+            value: Some(Value::Text(text.into())),
+        };
+        Body::Fields(vec![(Key::new("t", row, "f"), field)])
+    }
+
+    #[test]
+    fn packets_survive_the_wire_and_appended_fields() {
+        for body in [Body::Query, Body::Goodbye, field("r", "ü")] {
+            let bytes = [packet(body.clone()).to_bytes(), b"later".to_vec()].concat();
+            assert_eq!(Packet::parse(&bytes), Ok(packet(body)));
+        }
+    }
+
+    #[test]
+    fn values_out_of_range_are_rejected() {
+        let short_summary = Body::Summary {
+            sums: vec![0; BUCKETS - 1],
+            wants_reply: true,
+        };
+        let long_key = field(&"r".repeat(MAX_KEY_BYTES), "");
+        let long_text = field("r", &"x".repeat(MAX_VALUE_BYTES + 1));
+        let mut datagrams = [short_summary, long_key, long_text]
+            .map(|body| packet(body).to_bytes())
+            .to_vec();
+        datagrams.push(packet(Body::Query).to_bytes()[..QUERY_BYTES - 1].to_vec());
+        for datagram in datagrams {
+            assert_eq!(Packet::parse(&datagram), Err(ControlError::Range("site")));
+        }
+    }
+
+    #[test]
+    fn each_group_and_port_has_its_own_site() {
+        let site = |group: &str| SiteId::of(group.parse().unwrap());
+        assert_ne!(site("239.1.1.1:5004"), site("239.1.1.2:5004"));
+        assert_ne!(site("239.1.1.1:5004"), site("239.1.1.1:6004"));
+    }
+
+    proptest! {
+        #[test]
+        fn whatever_parses_is_written_back_the_same(kind in 0..9_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
+            if let Ok(packet) = Packet::parse(&[MAGIC, &[0; 7], &[kind], &rest].concat()) {
+                prop_assert_eq!(Packet::parse(&packet.to_bytes()), Ok(packet));
+            }
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! What a running node says about itself and its loudspeaker.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use crate::NodeId;
+use crate::control::MAX_NAME_BYTES;
+use crate::room::{MAX_VOLUME, Volume};
+
+/// The largest delay of a speaker, in either direction.
+pub const MAX_DELAY_US: i64 = 5_000_000;
+
+/// A node, as the other nodes of its site see it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Presence {
+    /// Its name, which is also that of its room.
+    pub name: String,
+    /// The TCP port of its API; 0 if other computers cannot reach it.
+    pub http_port: u16,
+    /// It runs with `--resident`.
+    pub is_resident: bool,
+    /// The station that it is tuned to: empty for the unnamed one, and `None` if it is off.
+    pub station: Option<String>,
+    /// What that station is doing.
+    pub playback: Playback,
+    /// `None` if it plays no sound.
+    pub speaker: Option<Speaker>,
+}
+
+/// What a node's station is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Playback {
+    /// It is not on air.
+    #[default]
+    Waiting,
+    /// It is on air, and not known to be paused.
+    Playing,
+    /// It is paused.
+    Paused,
+}
+
+/// A node's loudspeaker and its settings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Speaker {
+    /// Stays the same across restarts.
+    pub id: SpeakerId,
+    /// Somebody chose its name; otherwise it has that of its host.
+    pub is_named: bool,
+    /// Its volume.
+    pub volume: Volume,
+    /// The limit for that, in per cent.
+    pub max_volume: u16,
+    /// It plays this much later than the others.
+    pub delay_us: i64,
+    /// The part of the stereo signal that it plays.
+    pub channel: Channel,
+    /// The settings that its own flags determine.
+    pub fixed: Fixed,
+}
+
+/// The settings of a speaker that the site cannot change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fixed {
+    /// By `--name`.
+    pub name: bool,
+    /// By `--station` or `--group`, or because the node is a sender.
+    pub station: bool,
+    /// By `--delay`.
+    pub delay: bool,
+    /// By `--channel`.
+    pub channel: bool,
+}
+
+/// Names a loudspeaker for as long as it exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SpeakerId(pub u64);
+
+/// The part of the stereo signal that a speaker plays.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Channel {
+    /// Both channels, each on its own side.
+    #[default]
+    Stereo,
+    /// The mean of both, on both sides.
+    Mono,
+    /// The left channel, on both sides.
+    Left,
+    /// The right channel, on both sides.
+    Right,
+}
+
+/// A listener of an earlier release.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReleasedRoom {
+    /// Its id in its station.
+    pub node: NodeId,
+    /// Its name.
+    pub name: String,
+    /// `None` for the first release, which does not report it.
+    pub volume: Option<Volume>,
+}
+
+/// Whether `text` is short enough to name a node or a station.
+pub fn is_name(text: &str) -> bool {
+    text.len() <= MAX_NAME_BYTES
+}
+
+impl Presence {
+    pub(super) fn is_valid(&self) -> bool {
+        let is_in_range = |speaker: Speaker| {
+            speaker.volume.percent.max(speaker.max_volume) <= MAX_VOLUME
+                && (-MAX_DELAY_US..=MAX_DELAY_US).contains(&speaker.delay_us)
+        };
+        is_name(&self.name)
+            && self.station.as_deref().is_none_or(is_name)
+            && self.speaker.is_none_or(is_in_range)
+    }
+}
+
+impl ReleasedRoom {
+    pub(super) fn is_valid(&self) -> bool {
+        is_name(&self.name) && (self.volume).is_none_or(|volume| volume.percent <= MAX_VOLUME)
+    }
+}
+
+impl fmt::Display for SpeakerId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:016x}", self.0)
+    }
+}
+
+impl FromStr for SpeakerId {
+    type Err = std::num::ParseIntError;
+
+    fn from_str(text: &str) -> Result<SpeakerId, Self::Err> {
+        u64::from_str_radix(text, 16).map(SpeakerId)
+    }
+}
+
+impl Channel {
+    /// Its name on the command line and in JSON.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Channel::Stereo => "stereo",
+            Channel::Mono => "mono",
+            Channel::Left => "left",
+            Channel::Right => "right",
+        }
+    }
+}
+
+impl FromStr for Channel {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Channel, Self::Err> {
+        [
+            Channel::Stereo,
+            Channel::Mono,
+            Channel::Left,
+            Channel::Right,
+        ]
+        .into_iter()
+        .find(|channel| channel.as_str().eq_ignore_ascii_case(text))
+        .ok_or("use stereo, mono, left or right")
+    }
+}
