@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use nix::errno::Errno;
-use nix::fcntl::OFlag;
+use nix::fcntl::{Flock, FlockArg, OFlag};
 use nix::poll::{PollFd, PollFlags, PollTimeout};
 use walkdir::DirEntry;
 
@@ -135,4 +135,31 @@ pub fn free_bytes(folder: &Path) -> io::Result<u128> {
     let disk = nix::sys::statvfs::statvfs(folder)?;
     // The types differ from machine to machine.
     Ok(u128::from(disk.blocks_available()) * u128::from(disk.fragment_size()))
+}
+
+/// An exclusive lock, which ends when it is dropped or the process dies.
+#[derive(Debug)]
+pub struct Lock {
+    _file: Flock<File>,
+}
+
+/// Locks the file at `path`, creating it if need be; `None` if it is locked already.
+pub fn lock(path: &Path) -> io::Result<Option<Lock>> {
+    let file = File::open(path).or_else(|_| File::create(path))?;
+    match Flock::lock(file, FlockArg::LockExclusiveNonblock) {
+        Ok(_file) => Ok(Some(Lock { _file })),
+        Err((_, Errno::EWOULDBLOCK)) => Ok(None),
+        Err((_, errno)) => Err(errno.into()),
+    }
+}
+
+/// Makes the renaming of a file in `folder` durable.
+pub fn sync_folder(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
+}
+
+/// The state directories of the packaged services.
+pub fn service_state_folders() -> Vec<PathBuf> {
+    let names = ["lanradio", "lanradio-send"];
+    names.map(|name| Path::new("/var/lib").join(name)).into()
 }

@@ -64,3 +64,11 @@ fn described(name: String, flags: InterfaceFlags) -> Interface {
 fn ip(address: SockaddrStorage) -> Option<IpAddr> {
     socket_address(&address).map(|address| address.ip())
 }
+
+/// The name and hardware address of each interface that has one.
+pub fn hardware_addresses() -> Vec<(String, [u8; 6])> {
+    let entries = getifaddrs().into_iter().flatten();
+    let all =
+        entries.filter_map(|one| Some((one.interface_name, one.address?.as_link_addr()?.addr()?)));
+    all.filter(|(_, address)| *address != [0; 6]).collect()
+}

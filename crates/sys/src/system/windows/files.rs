@@ -11,6 +11,7 @@ use std::ptr::null_mut;
 use std::time::Duration;
 
 use walkdir::DirEntry;
+use windows_sys::Win32::Foundation::ERROR_SHARING_VIOLATION;
 use windows_sys::Win32::Storage::FileSystem::{
     FILE_ATTRIBUTE_HIDDEN, FILE_FLAG_DELETE_ON_CLOSE, GetDiskFreeSpaceExW,
 };
@@ -105,4 +106,30 @@ pub fn free_bytes(folder: &Path) -> io::Result<u128> {
     // SAFETY: the name ends with a zero, and the last two may be null.
     succeeded(unsafe { GetDiskFreeSpaceExW(name.as_ptr(), &mut free, null_mut(), null_mut()) })?;
     Ok(free.into())
+}
+
+/// An exclusive lock, which ends when it is dropped or the process dies.
+#[derive(Debug)]
+pub struct Lock {
+    _file: File,
+}
+
+/// Locks the file at `path`, creating it if need be; `None` if it is locked already.
+pub fn lock(path: &Path) -> io::Result<Option<Lock>> {
+    let mut options = File::options();
+    match options.append(true).create(true).share_mode(0).open(path) {
+        Ok(_file) => Ok(Some(Lock { _file })),
+        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION as i32) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// Makes the renaming of a file in `folder` durable. Windows has no call for that, and NTFS journals it.
+pub fn sync_folder(_folder: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+/// The state directories of the packaged services, of which Windows has none.
+pub fn service_state_folders() -> Vec<PathBuf> {
+    Vec::new()
 }

@@ -52,6 +52,13 @@ pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
     })
 }
 
+/// The name and hardware address of each adapter that has one.
+pub fn hardware_addresses() -> Vec<(String, [u8; 6])> {
+    let adapters = netdev::get_interfaces().into_iter();
+    let all = adapters.filter_map(|one| Some((described(&one).name, one.mac_addr?.octets())));
+    all.filter(|(_, address)| *address != [0; 6]).collect()
+}
+
 /// The address whose route says where `group` belongs. Every adapter has a route to all groups here, the loopback adapter too; so this is
 /// one that nobody has (RFC 5737, RFC 3849), to which the default route leads.
 pub(crate) fn routed_like(group: IpAddr) -> IpAddr {
