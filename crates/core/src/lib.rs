@@ -3,9 +3,11 @@
 //! * [`station`]: a node, with its election, queue, timeline, repair and clock
 //! * [`playout`]: a listener's jitter buffer
 //! * [`engine`]: one computer, which joins the two
+//! * [`site`]: the rooms and stations of a building
 //!
 //! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
 
 pub mod engine;
 pub mod playout;
+pub mod site;
 pub mod station;

@@ -1,0 +1,459 @@
+//! The site: what all nodes of a building know together, whichever station they are on.
+//!
+//! It has two parts. The [`Document`] lasts: it holds rooms, stations and settings, and every node can edit it without a leader. Presence
+//! is soft state: each running node says in its beacons what it is doing. [`View`] joins the two. `docs/site-protocol.md` has the rules.
+//!
+//! * `document`, `schema`, `edits`: the replicated data, its meaning, and the changes that people make
+//! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
+//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`: the copy on disk
+
+mod beacons;
+mod document;
+mod edits;
+mod exchange;
+mod gossip;
+mod journal;
+mod neighbours;
+mod pending;
+mod refusal;
+mod schema;
+mod speaker;
+mod view;
+
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::station::budget::Budget;
+use crate::station::random::Random;
+use beacons::Beacons;
+pub use document::{Changes, Document, FULL_AT, MAX_FIELDS};
+pub use edits::{Edit, backup};
+use exchange::Exchange;
+use journal::Journal;
+pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
+use lanradio_wire::NodeId;
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::{Body, Field, Key, Playback, Presence, ReleasedRoom, SpeakerId, Storage};
+use lanradio_wire::time::Instant;
+pub use neighbours::Neighbour;
+use neighbours::Neighbours;
+pub use pending::Confirmation;
+use pending::{Own, Pending};
+pub use refusal::Refusal;
+pub use schema::{Flags, OFF, Settings, Tuning};
+use speaker::OwnSpeaker;
+pub use speaker::SpeakerConfig;
+pub use view::{Kind, Member, Room, Running, Station, View, has_id};
+
+/// By then a newcomer has heard the other nodes, and merged their documents.
+const SETTLES_AFTER: Duration = Duration::from_secs(1);
+/// Beacons that a node sends to single askers in a second. Beyond that, one to the group answers them all.
+const MAX_ANSWERS_PER_SECOND: usize = 64;
+/// A resident corrects its row at most this often, in case another node keeps changing it back.
+const RECORD_EVERY: Duration = Duration::from_millis(250);
+
+/// What a node's part of the site starts with.
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// This process; drawn at random.
+    pub process: NodeId,
+    /// It stores the document.
+    pub is_resident: bool,
+    /// Its own flags.
+    pub flags: Flags,
+    /// `None` if it plays no sound.
+    pub speaker: Option<SpeakerConfig>,
+    /// For random waits.
+    pub seed: u64,
+}
+
+/// What the node is doing in its station.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Activity {
+    /// The TCP port of its API; 0 if other computers cannot reach it.
+    pub http_port: u16,
+    /// The station that it has picked by itself; empty for the unnamed one.
+    pub picked: String,
+    /// What that station is doing.
+    pub playback: Playback,
+    /// The released listeners there, if this node reports them.
+    pub released: Vec<ReleasedRoom>,
+}
+
+/// Where a datagram goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// To every node of the site.
+    All,
+    /// To one node.
+    Node(SocketAddr),
+}
+
+/// What the owner of a [`Site`] has to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// Send this by multicast and broadcast. If it `searches`, also send it to the computers that are known only by their address.
+    ToGroup {
+        /// The message.
+        body: Body,
+        /// It looks for nodes that the group does not reach.
+        searches: bool,
+    },
+    /// Send this to one node.
+    ToNode(SocketAddr, Body),
+    /// Write this to the site's file.
+    Write(Write),
+    /// The speaker is to have these settings.
+    Settings(Settings),
+    /// The edit with this ticket is confirmed, or has waited long enough.
+    Done(u64, Confirmation),
+}
+
+/// One node's part of the site, as a state machine.
+#[derive(Debug)]
+pub struct Site {
+    process: NodeId,
+    flags: Flags,
+    started: Instant,
+    document: Document,
+    /// `None` unless the node is resident.
+    journal: Option<Journal>,
+    speaker: Option<OwnSpeaker>,
+    /// The settings that were last put out.
+    settings: Option<Settings>,
+    activity: Activity,
+    presence: Presence,
+    neighbours: Neighbours,
+    beacons: Beacons,
+    exchange: Exchange,
+    pending: Pending,
+    answers: Budget,
+    /// When a resident next checks its own rows; `None` while they are known to be right.
+    record_at: Option<Instant>,
+    /// Counts the changes of anything in the [`View`].
+    revision: u64,
+    random: Random,
+    outputs: VecDeque<Output>,
+    /// The latest time that was passed in.
+    now: Instant,
+}
+
+impl Site {
+    /// A node that starts with an empty document.
+    pub fn new(config: Config, now: Instant) -> Site {
+        let Config {
+            process,
+            is_resident,
+            flags,
+            ..
+        } = config;
+        let mut site = Site {
+            process,
+            started: now,
+            document: Document::default(),
+            journal: is_resident.then(Journal::default),
+            speaker: (config.speaker).map(|speaker| OwnSpeaker::new(speaker, process, is_resident)),
+            settings: None,
+            activity: Activity::default(),
+            presence: Presence {
+                name: flags.name.clone().unwrap_or(flags.host.clone()),
+                http_port: 0,
+                is_resident,
+                station: flags.station.clone(),
+                playback: Playback::Waiting,
+                speaker: None,
+            },
+            flags,
+            neighbours: Neighbours::default(),
+            beacons: Beacons::new(now),
+            exchange: Exchange::new(),
+            pending: Pending::default(),
+            answers: Budget::of(MAX_ANSWERS_PER_SECOND),
+            record_at: None,
+            revision: 0,
+            random: Random::new(config.seed),
+            outputs: VecDeque::new(),
+            now,
+        };
+        site.handle_change();
+        site
+    }
+
+    /// Makes an edit. [`Output::Done`] later reports on it under `ticket`.
+    ///
+    /// # Errors
+    /// If the edit is refused; nothing has changed then.
+    pub fn handle_edit(&mut self, ticket: u64, edit: Edit, now: Instant) -> Result<(), Refusal> {
+        self.now = self.now.max(now);
+        if self.pending.is_full() {
+            return Err(Refusal::Busy);
+        }
+        let mut effect = edits::effect(edit, &self.document, &self.view())?;
+        self.write(effect.changes)?;
+        effect.targets.remove(&self.process);
+        self.pending.push(ticket, effect.targets, self.now);
+        Ok(())
+    }
+
+    /// Changes fields directly, and broadcasts them.
+    ///
+    /// # Errors
+    /// If the document is full.
+    pub fn write(&mut self, changes: Changes) -> Result<(), Refusal> {
+        let fields = self
+            .document
+            .stamp(changes, self.process)
+            .ok_or(Refusal::Full)?;
+        self.merge(fields.iter().map(|(key, field)| (key, field)));
+        for body in exchange::broadcast(&fields) {
+            self.send(Destination::All, body);
+        }
+        Ok(())
+    }
+
+    /// A resident's file has been read. If there is none or it cannot be read, `contents` is empty.
+    pub fn handle_read(&mut self, contents: &Contents) {
+        if self.merge(contents.document.fields()) {
+            self.beacons.handle_news();
+        }
+        if let Some(journal) = &mut self.journal {
+            journal.handle_read(contents, &self.document);
+        }
+    }
+
+    /// The last [`Output::Write`] has ended.
+    pub fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
+        if let Some(journal) = &mut self.journal {
+            journal.handle_written(has_succeeded, now);
+        }
+    }
+
+    /// Reading or writing the file takes far too long.
+    pub fn handle_disk_hang(&mut self) {
+        self.journal.iter_mut().for_each(Journal::handle_hang);
+    }
+
+    /// The speaker's volume was changed by other means than the site.
+    pub fn handle_volume(&mut self, volume: Volume) {
+        if let (Some(speaker), Some(settings)) = (&mut self.speaker, &mut self.settings) {
+            speaker.handle_volume(volume);
+            settings.speaker.volume = volume;
+            self.handle_change();
+        }
+    }
+
+    /// The speaker has this id from now on.
+    pub fn set_speaker_id(&mut self, id: SpeakerId) {
+        if let Some(speaker) = self.speaker.as_mut().filter(|speaker| speaker.id() != id) {
+            speaker.set_id(id);
+            self.handle_change();
+        }
+    }
+
+    /// Updates what the node says about its station.
+    pub fn set_activity(&mut self, activity: Activity) {
+        if activity != self.activity {
+            self.activity = activity;
+            self.beacons.handle_news();
+            self.handle_change();
+        }
+    }
+
+    /// The node has come to another network, or back to its own, and asks who is there.
+    pub fn handle_network(&mut self, now: Instant) {
+        self.beacons = Beacons::new(now);
+    }
+
+    /// Does what is due.
+    pub fn handle_timeout(&mut self, now: Instant) {
+        self.now = self.now.max(now);
+        if self.record_at.take_if(|at| *at <= now).is_some() {
+            self.record();
+        }
+        self.store();
+        let done = self
+            .pending
+            .poll_done(self.own(), &self.neighbours, self.now);
+        self.outputs.extend(
+            done.into_iter()
+                .map(|(ticket, confirmation)| Output::Done(ticket, confirmation)),
+        );
+        self.gossip();
+    }
+
+    /// When to call [`Site::handle_timeout`] next. It is also due after every other input.
+    pub fn poll_timeout(&self) -> Instant {
+        let deadlines = [
+            self.record_at,
+            self.exchange.poll_timeout(),
+            self.pending.poll_timeout(),
+        ];
+        deadlines
+            .into_iter()
+            .flatten()
+            .fold(self.beacons.poll_timeout(), Instant::min)
+    }
+
+    /// The next thing to do, in order.
+    pub fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// Sends a message to one node or to all.
+    pub fn send(&mut self, to: Destination, body: Body) {
+        match to {
+            Destination::Node(addr) => self.outputs.push_back(Output::ToNode(addr, body)),
+            Destination::All => {
+                let direct = self.neighbours.direct(self.now);
+                self.outputs
+                    .extend(direct.map(|(addr, _)| Output::ToNode(addr, body.clone())));
+                self.outputs.push_back(Output::ToGroup {
+                    body,
+                    searches: false,
+                });
+            }
+        }
+    }
+
+    /// This process.
+    pub fn process(&self) -> NodeId {
+        self.process
+    }
+
+    /// What this node says about itself.
+    pub fn presence(&self) -> &Presence {
+        &self.presence
+    }
+
+    /// The other running nodes.
+    pub fn neighbours(&self) -> impl Iterator<Item = &Neighbour> {
+        self.neighbours.iter()
+    }
+
+    /// This node's copy of the document.
+    pub fn document(&self) -> &Document {
+        &self.document
+    }
+
+    /// Whether the nodes that are running have had time to answer this one.
+    pub fn is_settled(&self, now: Instant) -> bool {
+        now >= self.started + SETTLES_AFTER
+    }
+
+    /// A number that changes whenever [`Site::view`] may have.
+    pub fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    /// The rooms and stations.
+    pub fn view(&self) -> View {
+        let running = |process, addr, presence: &Presence| Running {
+            process,
+            addr,
+            http_port: presence.http_port,
+        };
+        let mut others: Vec<_> = self.neighbours.iter().collect();
+        others.sort_by_key(|node| node.heard_at());
+        let others = others.into_iter().map(|node| {
+            (
+                running(node.process, Some(node.addr), &node.presence),
+                &node.presence,
+            )
+        });
+        let here = (running(self.process, None, &self.presence), &self.presence);
+        let station = self.presence.station.as_deref().unwrap_or_default();
+        let released = self.activity.released.iter().map(|room| (room, station));
+        View::new(
+            &self.document,
+            &others.chain([here]).collect::<Vec<_>>(),
+            self.neighbours.released().chain(released),
+        )
+    }
+
+    /// Returns whether any field is news.
+    fn merge<'a>(&mut self, fields: impl Iterator<Item = (&'a Key, &'a Field)>) -> bool {
+        let mut has_news = false;
+        for (key, field) in fields {
+            if self.document.merge(key, field) {
+                has_news = true;
+                self.journal
+                    .iter_mut()
+                    .for_each(|journal| journal.handle_change(key));
+            }
+        }
+        if has_news {
+            self.handle_change();
+        }
+        has_news
+    }
+
+    /// Derives the speaker's settings and the presence anew.
+    fn handle_change(&mut self) {
+        self.revision += 1;
+        let is_settled = self.is_settled(self.now);
+        let mut presence = Presence {
+            http_port: self.activity.http_port,
+            playback: self.activity.playback,
+            station: Some(
+                self.flags
+                    .station
+                    .as_ref()
+                    .unwrap_or(&self.activity.picked)
+                    .clone(),
+            ),
+            ..self.presence.clone()
+        };
+        if let Some(speaker) = &mut self.speaker {
+            let settings = speaker.follow(&self.document, &self.flags, is_settled);
+            (presence.name, presence.speaker) = (settings.name.clone(), Some(settings.speaker));
+            match &settings.tuning {
+                Tuning::Automatic => {}
+                Tuning::Station(name) => presence.station = Some(name.clone()),
+                Tuning::Off => presence.station = None,
+            }
+            if self.settings.as_ref() != Some(&settings) {
+                self.settings = Some(settings.clone());
+                self.outputs.push_back(Output::Settings(settings));
+            }
+        }
+        if presence.station != self.presence.station {
+            // The node is still in its previous station.
+            (presence.playback, self.activity.playback) = Default::default();
+        }
+        if presence != self.presence {
+            self.presence = presence;
+            self.beacons.handle_news();
+        }
+        if self.journal.is_some() && self.record_at.is_none() {
+            self.record_at = Some((self.now + RECORD_EVERY).max(self.started + SETTLES_AFTER));
+        }
+    }
+
+    /// A resident lists its speaker and its station, so that they stay while it is offline.
+    fn record(&mut self) {
+        let station = self.flags.station.as_deref().unwrap_or_default();
+        let mut changes = schema::record_station(&self.document, station);
+        if let Some(speaker) = &mut self.speaker {
+            changes.extend(speaker.record(&self.document, &self.flags));
+        }
+        // In a full document, the speaker is listed only while it runs.
+        let _full = self.write(changes);
+    }
+
+    fn store(&mut self) {
+        let write = (self.journal.as_mut())
+            .and_then(|journal| journal.poll_write(&self.document, self.now));
+        self.outputs.extend(write.map(Output::Write));
+    }
+
+    fn own(&self) -> Own {
+        Own {
+            digest: self.document.digest(),
+            storage: self
+                .journal
+                .as_ref()
+                .map_or(Storage::None, Journal::storage),
+        }
+    }
+}

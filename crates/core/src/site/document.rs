@@ -1,0 +1,268 @@
+//! The site's document: a map of last-writer-wins registers, which is a state-based CRDT (Shapiro et al. 2011).
+//!
+//! Merging keeps the greater version of each field, so it is commutative, associative and idempotent, and edits of different fields all
+//! survive a partition. A deleted field stays as a tombstone, because a box may return with its old copy after any length of time.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
+
+/// The most fields, including tombstones. Beyond it, the last keys are dropped, which keeps the merge associative.
+pub const MAX_FIELDS: usize = 20_000;
+/// Edits add no fields beyond this. The rest is room for edits that were made at the same time elsewhere.
+pub const FULL_AT: usize = 16_000;
+/// No honest counter gets this high. A forged one above it affects only its own field.
+const MAX_CLOCK: u64 = 1 << 48;
+
+/// New values for some fields; `None` deletes one.
+pub type Changes = Vec<(Key, Option<Value>)>;
+
+/// One node's copy of the document.
+#[derive(Clone, Debug)]
+pub struct Document {
+    /// Each with its bucket.
+    fields: BTreeMap<Key, (Field, u8)>,
+    /// For each bucket, the exclusive or of its fields' hashes.
+    sums: [u64; BUCKETS],
+    /// The highest counter seen.
+    clock: u64,
+}
+
+impl Default for Document {
+    fn default() -> Document {
+        Document {
+            fields: BTreeMap::new(),
+            sums: [0; BUCKETS],
+            clock: 0,
+        }
+    }
+}
+
+impl Document {
+    /// Merges one version of a field. Returns whether it is news.
+    pub fn merge(&mut self, key: &Key, field: &Field) -> bool {
+        if self.field(key).is_some_and(|known| known >= field) {
+            return false;
+        }
+        if field.stamp.counter < MAX_CLOCK {
+            self.clock = self.clock.max(field.stamp.counter);
+        }
+        let bucket = (hash(key) % BUCKETS as u64) as u8;
+        self.toggle(key, field, bucket);
+        if let Some((old, _)) = self.fields.insert(key.clone(), (field.clone(), bucket)) {
+            self.toggle(key, &old, bucket);
+        }
+        if self.fields.len() > MAX_FIELDS
+            && let Some((last, (field, bucket))) = self.fields.pop_last()
+        {
+            self.toggle(&last, &field, bucket);
+            return last != *key;
+        }
+        true
+    }
+
+    /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit.
+    ///
+    /// They share one stamp, so two conflicting edits of the same fields are never mixed.
+    pub fn stamp(&self, changes: Changes, author: NodeId) -> Option<Vec<(Key, Field)>> {
+        let known = changes.iter().filter_map(|(key, _)| self.field(key));
+        let counters = known.map(|field| field.stamp.counter);
+        let counter = counters.fold(self.clock, u64::max).saturating_add(1);
+        let stamp = Stamp { counter, author };
+        let fields: Vec<_> = (changes.into_iter())
+            .map(|(key, value)| (key, Field { stamp, value }))
+            .collect();
+        let new = fields.iter().filter(|(key, _)| self.field(key).is_none());
+        let has_room = match new.count() {
+            0 => true,
+            new => self.fields.len() + new <= FULL_AT,
+        };
+        (has_room && fields.iter().all(|(key, field)| field.fits(key))).then_some(fields)
+    }
+
+    /// The current version of a field, which may be a tombstone.
+    pub fn field(&self, key: &Key) -> Option<&Field> {
+        self.fields.get(key).map(|(field, _)| field)
+    }
+
+    /// The value of a field.
+    pub fn get(&self, table: &str, row: &str, column: &str) -> Option<&Value> {
+        self.field(&Key::new(table, row, column))?.value.as_ref()
+    }
+
+    /// All fields, including tombstones.
+    pub fn fields(&self) -> impl Iterator<Item = (&Key, &Field)> {
+        self.fields.iter().map(|(key, (field, _))| (key, field))
+    }
+
+    /// The values of one row.
+    pub fn row<'a>(
+        &'a self,
+        table: &'a str,
+        row: &'a str,
+    ) -> impl Iterator<Item = (&'a Key, &'a Value)> {
+        (self.values_from(Key::new(table, row, "")))
+            .take_while(move |(key, _)| key.table == table && key.row == row)
+    }
+
+    /// The rows of a table that have a value.
+    pub fn rows(&self, table: &str) -> Vec<&str> {
+        let values = self.values_from(Key::new(table, "", ""));
+        let keys = values.take_while(|(key, _)| key.table == table);
+        let mut rows: Vec<&str> = keys.map(|(key, _)| key.row.as_str()).collect();
+        rows.dedup();
+        rows
+    }
+
+    /// A checksum of everything.
+    pub fn digest(&self) -> u64 {
+        self.sums.iter().fold(0, |digest, sum| digest ^ sum)
+    }
+
+    /// The checksum of each bucket.
+    pub(super) fn sums(&self) -> &[u64] {
+        &self.sums
+    }
+
+    /// The fields in the buckets whose checksums differ from `sums`, bucket by bucket.
+    pub(super) fn differing(&self, sums: &[u64]) -> Vec<(&Key, &Field)> {
+        let differs = |bucket: usize| sums.get(bucket) != self.sums.get(bucket);
+        let mut fields: Vec<_> = (self.fields.iter())
+            .filter(|(_, (_, bucket))| differs(usize::from(*bucket)))
+            .collect();
+        fields.sort_by_key(|(_, (_, bucket))| *bucket);
+        (fields.into_iter())
+            .map(|(key, (field, _))| (key, field))
+            .collect()
+    }
+
+    fn values_from(&self, first: Key) -> impl Iterator<Item = (&Key, &Value)> {
+        (self.fields.range(first..))
+            .filter_map(|(key, (field, _))| Some((key, field.value.as_ref()?)))
+    }
+
+    /// Adds a field to its bucket's checksum, or takes it out again.
+    fn toggle(&mut self, key: &Key, field: &Field, bucket: u8) {
+        self.sums[usize::from(bucket)] ^= hash(&(key, field));
+    }
+}
+
+fn hash(value: &impl Serialize) -> u64 {
+    let hash = blake3::hash(&postcard::to_stdvec(value).unwrap_or_default());
+    u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn key(row: usize) -> Key {
+        Key::new("t", &format!("{row:05}"), "c")
+    }
+
+    fn field(counter: u64, author: u64, value: Option<i64>) -> Field {
+        let author = NodeId(author);
+        Field {
+            stamp: Stamp { counter, author },
+            value: value.map(Value::Number),
+        }
+    }
+
+    fn of(fields: impl IntoIterator<Item = (Key, Field)>) -> Document {
+        let mut document = Document::default();
+        for (key, field) in fields {
+            document.merge(&key, &field);
+        }
+        document
+    }
+
+    fn join(one: &Document, other: &Document) -> Document {
+        let mut joined = one.clone();
+        for (key, field) in other.fields() {
+            joined.merge(key, field);
+        }
+        joined
+    }
+
+    #[track_caller]
+    fn assert_same(one: &Document, other: &Document) {
+        assert!(one.fields == other.fields && one.sums == other.sums);
+    }
+
+    fn edit(document: &mut Document, author: u64, changes: &[(usize, Option<i64>)]) -> bool {
+        let changes = changes
+            .iter()
+            .map(|(row, n)| (key(*row), n.map(Value::Number)));
+        let fields = document.stamp(changes.collect(), NodeId(author));
+        fields.is_some_and(|fields| fields.iter().all(|(key, field)| document.merge(key, field)))
+    }
+
+    /// Few keys, counters and authors, so that versions collide in every way.
+    fn any_document() -> impl Strategy<Value = Document> {
+        let version = (0..6_usize, 0..3_u64, 0..2_u64, prop::option::of(0..3_i64));
+        prop::collection::vec(version, 0..12).prop_map(|versions| {
+            of(versions
+                .into_iter()
+                .map(|(row, counter, author, n)| (key(row), field(counter, author, n))))
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn merge_is_commutative_associative_and_idempotent(a in any_document(), b in any_document(), c in any_document()) {
+            assert_same(&join(&a, &b), &join(&b, &a));
+            assert_same(&join(&join(&a, &b), &c), &join(&a, &join(&b, &c)));
+            assert_same(&join(&a, &a), &a);
+            prop_assert_eq!(a.digest() == b.digest(), a.fields == b.fields);
+        }
+    }
+
+    #[test]
+    fn merge_keeps_its_laws_and_its_limit_when_it_overflows() {
+        let [a, b, c] = [0, 1, 2].map(|third| {
+            let rows = (0..FULL_AT * 3 / 2).filter(|row| row % 3 != third);
+            of(rows.map(|row| (key(row), field(third as u64, 0, Some(1)))))
+        });
+        let all = join(&join(&a, &b), &c);
+        assert_eq!(all.fields.len(), MAX_FIELDS);
+        assert_same(&all, &join(&c, &join(&b, &a)));
+    }
+
+    #[test]
+    fn edits_on_both_sides_of_a_partition_survive() {
+        let mut left = Document::default();
+        edit(&mut left, 1, &[(0, Some(1)), (1, Some(1)), (2, Some(1))]);
+        let mut right = left.clone();
+        edit(&mut left, 1, &[(0, Some(2))]);
+        edit(&mut right, 2, &[(1, None), (3, Some(2))]);
+        let healed = join(&left, &right);
+        let values = [0, 1, 2, 3].map(|row| healed.get("t", &key(row).row, "c").cloned());
+        assert_eq!(
+            values,
+            [Some(2), None, Some(1), Some(2)].map(|n| n.map(Value::Number))
+        );
+        assert_eq!(healed.rows("t"), ["00000", "00002", "00003"]);
+    }
+
+    #[test]
+    fn full_document_refuses_new_fields_but_not_changes() {
+        let mut document = of((0..FULL_AT).map(|row| (key(row), field(1, 0, Some(1)))));
+        assert!(!edit(&mut document, 1, &[(FULL_AT, Some(1))]));
+        assert!(edit(&mut document, 1, &[(0, Some(2))]));
+    }
+
+    #[test]
+    fn forged_counter_blocks_no_other_field() {
+        let mut document = of([(key(0), field(u64::MAX, 9, None))]);
+        assert!(
+            (0..3)
+                .rev()
+                .all(|n| edit(&mut document, 1, &[(1, Some(n))]))
+        );
+    }
+}

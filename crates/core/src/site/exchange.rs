@@ -1,0 +1,135 @@
+//! Anti-entropy: two nodes whose digests differ compare their buckets, and send each other the fields in those that differ.
+//!
+//! This repairs whatever the broadcast of an edit has missed. Nothing is acknowledged or repeated, because the next beacon shows any
+//! remaining difference.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::document::Document;
+use crate::station::budget::Budget;
+use crate::station::random::Random;
+use lanradio_wire::site::{Body, Field, Key};
+use lanradio_wire::time::Instant;
+
+/// The fields in one datagram take at most this much, so that it fits an IPv6 packet with its seal.
+const DATAGRAM_BYTES: usize = 1_100;
+/// The most datagrams in response to one summary. A larger difference takes several rounds.
+const ROUND_DATAGRAMS: usize = 32;
+/// The shortest interval between two rounds that this node starts.
+const ROUND_EVERY: Duration = Duration::from_millis(100);
+/// Summaries that a node responds to in a second.
+const MAX_SUMMARIES_PER_SECOND: usize = 16;
+/// Fields that come from the other node within this time belong to the round.
+const ROUND_LASTS: Duration = Duration::from_secs(1);
+
+/// One node's side of all comparisons.
+#[derive(Debug)]
+pub(super) struct Exchange {
+    planned: Option<Round>,
+    /// The other node of the latest round, and when that began.
+    partner: Option<(SocketAddr, Instant)>,
+    responses: Budget,
+}
+
+#[derive(Debug)]
+struct Round {
+    at: Instant,
+    with: SocketAddr,
+    /// That node's digest, if known. The round is needless once this node has the same.
+    digest: Option<u64>,
+}
+
+impl Exchange {
+    pub(super) fn new() -> Exchange {
+        Exchange {
+            planned: None,
+            partner: None,
+            responses: Budget::of(MAX_SUMMARIES_PER_SECOND),
+        }
+    }
+
+    /// Plans a round with the node at `with`, not before `at`. It replaces a planned round, but does not delay it.
+    pub(super) fn plan(&mut self, with: SocketAddr, digest: Option<u64>, at: Instant) {
+        let at = self.planned.as_ref().map_or(at, |round| round.at.min(at));
+        let at = self
+            .partner
+            .map_or(at, |(_, began)| at.max(began + ROUND_EVERY));
+        self.planned = Some(Round { at, with, digest });
+    }
+
+    /// New fields have come. If they belong to a round, there may be more, so another round is planned and the result is true.
+    pub(super) fn handle_news(&mut self, from: SocketAddr, now: Instant) -> bool {
+        let is_of_round = (self.partner)
+            .is_some_and(|(with, began)| with == from && now.since(began) < ROUND_LASTS);
+        if is_of_round {
+            self.plan(from, None, now);
+        }
+        is_of_round
+    }
+
+    /// The response to a summary; `None` if there are too many.
+    pub(super) fn handle_summary(
+        &mut self,
+        from: SocketAddr,
+        (sums, wants_reply): (&[u64], bool),
+        (document, random): (&Document, &mut Random),
+        now: Instant,
+    ) -> Option<Vec<Body>> {
+        if !self.responses.spend(now) {
+            return None;
+        }
+        let mut fields = document.differing(sums);
+        // A random start lets successive rounds cover everything.
+        let start = random.within(0..=fields.len().saturating_sub(1) as u64);
+        fields.rotate_left(start as usize);
+        let mut bodies: Vec<Body> = datagrams(fields).take(ROUND_DATAGRAMS).collect();
+        if wants_reply && sums != document.sums() {
+            self.partner = Some((from, now));
+            bodies.push(summary(document, false));
+        }
+        Some(bodies)
+    }
+
+    /// The summary that starts the planned round, if that is due.
+    pub(super) fn poll_summary(
+        &mut self,
+        document: &Document,
+        now: Instant,
+    ) -> Option<(SocketAddr, Body)> {
+        let round = self.planned.take_if(|round| round.at <= now)?;
+        if round.digest == Some(document.digest()) {
+            return None;
+        }
+        self.partner = Some((round.with, now));
+        Some((round.with, summary(document, true)))
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.planned.as_ref().map(|round| round.at)
+    }
+}
+
+/// The datagrams that broadcast an edit. The rest of a very large one is left to anti-entropy.
+pub(super) fn broadcast(fields: &[(Key, Field)]) -> impl Iterator<Item = Body> {
+    datagrams(fields.iter().map(|(key, field)| (key, field)).collect()).take(ROUND_DATAGRAMS)
+}
+
+fn summary(document: &Document, wants_reply: bool) -> Body {
+    let sums = document.sums().to_vec();
+    Body::Summary { sums, wants_reply }
+}
+
+fn datagrams<'a>(fields: Vec<(&'a Key, &'a Field)>) -> impl Iterator<Item = Body> + 'a {
+    let mut fields = fields.into_iter().peekable();
+    std::iter::from_fn(move || {
+        let (mut taken, mut bytes) = (Vec::new(), 0);
+        while let Some((key, field)) = fields.next_if(|next| {
+            bytes += postcard::to_stdvec(next).map_or(0, |next| next.len());
+            bytes <= DATAGRAM_BYTES
+        }) {
+            taken.push((key.clone(), field.clone()));
+        }
+        (!taken.is_empty()).then_some(Body::Fields(taken))
+    })
+}

@@ -1,0 +1,189 @@
+//! The datagrams of a [`Site`]: what it does with those that arrive, and when it sends its beacons.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::{Destination, Output, Site};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Beacon, Body, MAX_RELEASED_ROOMS, Route, SpeakerId};
+use lanradio_wire::time::Instant;
+
+/// All nodes hear a beacon to the group at once. Each waits up to this long per node before it compares documents with the sender.
+const SPREAD_FOR_EACH_MS: u64 = 20;
+/// Of two speakers with one id, the younger takes another. Ages this close are a tie, which the process ids decide. The two margins
+/// differ so that a beacon's travel time can make both yield, but never neither.
+const TIE_MS: (u64, u64) = (400, 600);
+/// How often a node shows itself to a computer whose passphrase differs.
+const STRANGERS_EVERY: Duration = Duration::from_secs(1);
+
+impl Site {
+    /// Handles a message of the process at `from`. The error is the reason for rejecting it.
+    ///
+    /// # Errors
+    /// If the message exceeds a limit.
+    pub fn handle_message(
+        &mut self,
+        from: SocketAddr,
+        process: NodeId,
+        body: Body,
+        now: Instant,
+    ) -> Result<(), &'static str> {
+        self.now = self.now.max(now);
+        match body {
+            _ if process == self.process => {}
+            Body::Query => self.answer(from),
+            Body::Beacon(beacon) => self.handle_beacon(from, process, &beacon),
+            Body::Goodbye => {
+                self.neighbours.remove(process);
+                self.revision += 1;
+            }
+            Body::Summary { sums, wants_reply } => {
+                let response = (self.exchange).handle_summary(
+                    from,
+                    (&sums, wants_reply),
+                    (&self.document, &mut self.random),
+                    self.now,
+                );
+                let response = response.ok_or("site_flood")?.into_iter();
+                self.outputs
+                    .extend(response.map(|body| Output::ToNode(from, body)));
+            }
+            Body::Fields(fields) => {
+                if self.merge(fields.iter().map(|(key, field)| (key, field))) {
+                    self.pass_on(from);
+                }
+            }
+            Body::Released(rooms) => {
+                self.neighbours.handle_released(process, rooms, self.now);
+                self.revision += 1;
+            }
+            Body::Resume(_) | Body::Clip(_) => {}
+        }
+        Ok(())
+    }
+
+    /// A command with another passphrase, or none, has asked who is there. A beacon to the group lets it notice the mismatch.
+    pub fn handle_stranger(&mut self, now: Instant) {
+        if now.since(self.beacons.sent_at()) >= STRANGERS_EVERY {
+            self.beacons.handle_news();
+        }
+    }
+
+    /// The node exits: it starts the write that is still owed, and tells the others.
+    pub fn handle_exit(&mut self, now: Instant) {
+        self.now = self.now.max(now);
+        if self.is_settled(now) && self.record_at.take().is_some() {
+            self.record();
+        }
+        self.store();
+        self.send(Destination::All, Body::Goodbye);
+    }
+
+    /// Sends what is due.
+    pub(super) fn gossip(&mut self) {
+        self.revision += u64::from(self.neighbours.expire(self.now));
+        if let Some(due) = self.beacons.poll(self.neighbours.interval(), self.now) {
+            let (body, searches) = (self.beacon(Route::Group, due.wants_reply), due.searches);
+            self.outputs.push_back(Output::ToGroup { body, searches });
+            self.send_direct_beacons();
+            self.report_released(Destination::All);
+        }
+        for addr in self.pending.poll_asks(&self.neighbours, self.now) {
+            self.send(Destination::Node(addr), self.beacon(Route::Direct, true));
+        }
+        if let Some((addr, summary)) = self.exchange.poll_summary(&self.document, self.now) {
+            self.send(Destination::Node(addr), summary);
+        }
+    }
+
+    fn handle_beacon(&mut self, from: SocketAddr, process: NodeId, beacon: &Beacon) {
+        let is_same = (self.neighbours.get(process))
+            .is_some_and(|known| known.presence == beacon.presence && known.addr == from);
+        let Some(heard) = self
+            .neighbours
+            .handle_beacon(process, from, beacon, self.now)
+        else {
+            return;
+        };
+        self.revision += u64::from(!is_same);
+        self.separate_ids(process, beacon);
+        let is_to_group = beacon.route == Route::Group;
+        if beacon.wants_reply || heard.wants_direct || heard.is_new && is_to_group {
+            self.answer(from);
+        }
+        // A newcomer starts the comparison itself, with one of those that answer.
+        if beacon.digest != self.document.digest() && !(is_to_group && beacon.wants_reply) {
+            let others = if is_to_group {
+                self.neighbours.iter().count() as u64 - 1
+            } else {
+                0
+            };
+            let wait = self.random.wait_ms(0..=SPREAD_FOR_EACH_MS * others);
+            self.exchange
+                .plan(from, Some(beacon.digest), self.now + wait);
+        }
+    }
+
+    /// Takes another id if an older speaker has this one, as two identical commands on one computer do.
+    fn separate_ids(&mut self, process: NodeId, beacon: &Beacon) {
+        let [own, other] = [&self.presence, &beacon.presence]
+            .map(|presence| presence.speaker.map(|speaker| speaker.id));
+        let yields = match process < self.process {
+            true => beacon.age_ms.saturating_add(TIE_MS.1) > self.age_ms(),
+            false => beacon.age_ms > self.age_ms() + TIE_MS.0,
+        };
+        if own.is_some() && own == other && yields {
+            let id = SpeakerId(self.random.bits());
+            self.set_speaker_id(id);
+        }
+    }
+
+    /// New fields have come from `from`. The nodes that it may not reach learn of them from this node's digest.
+    fn pass_on(&mut self, from: SocketAddr) {
+        let has_direct = self
+            .neighbours
+            .direct(self.now)
+            .any(|(addr, _)| addr != from);
+        if self.exchange.handle_news(from, self.now) || has_direct {
+            self.beacons.handle_news();
+        }
+    }
+
+    fn answer(&mut self, to: SocketAddr) {
+        if !self.answers.spend(self.now) {
+            return self.beacons.handle_news();
+        }
+        self.send(Destination::Node(to), self.beacon(Route::Direct, false));
+        self.report_released(Destination::Node(to));
+    }
+
+    fn send_direct_beacons(&mut self) {
+        for (addr, route) in self.neighbours.direct(self.now).collect::<Vec<_>>() {
+            self.send(Destination::Node(addr), self.beacon(route, false));
+        }
+    }
+
+    fn report_released(&mut self, to: Destination) {
+        for rooms in self.activity.released.clone().chunks(MAX_RELEASED_ROOMS) {
+            self.send(to, Body::Released(rooms.to_vec()));
+        }
+    }
+
+    fn beacon(&self, route: Route, wants_reply: bool) -> Body {
+        let own = self.own();
+        Body::Beacon(Beacon {
+            route,
+            wants_reply,
+            interval_s: u16::try_from(self.neighbours.interval().as_millis().div_ceil(1_000))
+                .unwrap_or(u16::MAX),
+            age_ms: self.age_ms(),
+            digest: own.digest,
+            storage: own.storage,
+            presence: self.presence.clone(),
+        })
+    }
+
+    fn age_ms(&self) -> u64 {
+        self.now.since(self.started).as_millis() as u64
+    }
+}

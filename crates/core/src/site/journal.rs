@@ -1,0 +1,324 @@
+//! The document on a resident node's disk: a journal of fields.
+//!
+//! An edit appends one record, so it costs one block however large the document is. Reading merges all records, in which order does not
+//! matter. Each record has a checksum and is framed by zero bytes (COBS), so a torn or damaged one costs nothing but itself.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::document::Document;
+use lanradio_wire::site::{Field, Key, Storage};
+use lanradio_wire::time::Instant;
+
+/// The largest file that is read: twice a full document of the longest fields.
+pub const MAX_JOURNAL_BYTES: u64 = 32 << 20;
+/// Fields in each record of a rewritten file.
+const RECORD_FIELDS: usize = 16;
+const CHECKSUM_BYTES: usize = 8;
+/// The file is rewritten once its appended records are longer than this, and longer than the rest.
+const REWRITE_AFTER_BYTES: usize = 64 << 10;
+const BLOCK_BYTES: usize = 4_096;
+/// The sustained rate of writing, to spare an SD card: one block in this time is 4 MB a day.
+const PER_BLOCK: Duration = Duration::from_secs(90);
+/// Blocks that may be written ahead of that rate.
+const BURST_BLOCKS: u32 = 1_000;
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// A write that the journal needs. Report its end with `Site::handle_written`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Write {
+    /// Append this to the file.
+    Append(Vec<u8>),
+    /// Replace the file atomically.
+    Replace(Vec<u8>),
+}
+
+/// What a file held.
+#[derive(Debug, Default)]
+pub struct Contents {
+    /// The fields of all intact records.
+    pub document: Document,
+    /// A record other than the last is broken, which a power cut does not explain.
+    pub is_damaged: bool,
+    /// Records can be appended.
+    is_intact: bool,
+    bytes: usize,
+}
+
+impl Contents {
+    /// Reads a file.
+    pub fn parse(bytes: &[u8]) -> Contents {
+        let mut contents = Contents {
+            is_intact: bytes.last() == Some(&0),
+            bytes: bytes.len(),
+            ..Contents::default()
+        };
+        let mut has_gap = false;
+        for frame in bytes
+            .split(|byte| *byte == 0)
+            .filter(|frame| !frame.is_empty())
+        {
+            let Some(fields) = parse_record(frame) else {
+                (has_gap, contents.is_intact) = (true, false);
+                continue;
+            };
+            contents.is_damaged |= has_gap;
+            for (key, field) in fields.iter().filter(|(key, field)| field.fits(key)) {
+                contents.document.merge(key, field);
+            }
+        }
+        contents
+    }
+}
+
+/// Decides what to write, and when.
+#[derive(Debug, Default)]
+pub(super) struct Journal {
+    state: State,
+    unwritten: BTreeSet<Key>,
+    /// The length of the file; `None` if it has to be rewritten.
+    bytes: Option<usize>,
+    /// When the blocks written so far would be due at the sustained rate.
+    paid_until: Instant,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+enum State {
+    #[default]
+    Reading,
+    Idle,
+    Writing,
+    /// The disk has failed or hangs. Without a time, an operation is still running.
+    Failing(Option<Instant>),
+}
+
+impl Journal {
+    /// The file has been read. `document` already includes its fields.
+    pub(super) fn handle_read(&mut self, stored: &Contents, document: &Document) {
+        self.state = State::Idle;
+        self.bytes = stored.is_intact.then_some(stored.bytes);
+        let is_missing = |(key, field): &(&Key, &Field)| stored.document.field(key) != Some(field);
+        self.unwritten = (document.fields().filter(is_missing))
+            .map(|(key, _)| key.clone())
+            .collect();
+    }
+
+    pub(super) fn handle_change(&mut self, key: &Key) {
+        if self.unwritten.len() >= super::document::MAX_FIELDS {
+            self.bytes = None;
+        } else {
+            self.unwritten.insert(key.clone());
+        }
+    }
+
+    pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
+        self.state = State::Idle;
+        if !has_succeeded {
+            (self.state, self.bytes) = (State::Failing(Some(now + RETRY_AFTER)), None);
+        }
+    }
+
+    /// The running read or write takes far too long, so edits should not wait for it.
+    pub(super) fn handle_hang(&mut self) {
+        self.state = State::Failing(None);
+    }
+
+    /// The next write. It is not urgent after a failure or a flood of edits, so it has no deadline of its own.
+    pub(super) fn poll_write(&mut self, document: &Document, now: Instant) -> Option<Write> {
+        let is_due = match self.state {
+            State::Idle => !self.unwritten.is_empty(),
+            State::Failing(Some(retry_at)) => now >= retry_at,
+            _ => false,
+        };
+        if !is_due || self.paid_until > now + PER_BLOCK * BURST_BLOCKS {
+            return None;
+        }
+        let write = self.next_write(document);
+        let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
+        let blocks = u32::try_from(bytes.len().div_ceil(BLOCK_BYTES)).unwrap_or(u32::MAX);
+        self.paid_until = self.paid_until.max(now) + PER_BLOCK * blocks;
+        self.state = match self.state {
+            State::Idle => State::Writing,
+            _ => State::Failing(None),
+        };
+        Some(write)
+    }
+
+    pub(super) fn storage(&self) -> Storage {
+        match self.state {
+            State::Idle if self.unwritten.is_empty() => Storage::Stored,
+            State::Failing(_) => Storage::None,
+            _ => Storage::Pending,
+        }
+    }
+
+    fn next_write(&mut self, document: &Document) -> Write {
+        let keys = std::mem::take(&mut self.unwritten);
+        let changed = keys
+            .iter()
+            .filter_map(|key| Some((key, document.field(key)?)));
+        let appended = record(&changed.collect::<Vec<_>>());
+        let Some(before) = self.bytes else {
+            return self.rewrite(snapshot(document));
+        };
+        let after = before + appended.len();
+        // A snapshot takes time, so the sizes are compared only now and then.
+        if before / REWRITE_AFTER_BYTES != after / REWRITE_AFTER_BYTES {
+            let snapshot = snapshot(document);
+            if after > 2 * snapshot.len() {
+                return self.rewrite(snapshot);
+            }
+        }
+        self.bytes = Some(after);
+        Write::Append(appended)
+    }
+
+    fn rewrite(&mut self, snapshot: Vec<u8>) -> Write {
+        self.bytes = Some(snapshot.len());
+        Write::Replace(snapshot)
+    }
+}
+
+fn snapshot(document: &Document) -> Vec<u8> {
+    let fields: Vec<_> = document.fields().collect();
+    fields.chunks(RECORD_FIELDS).flat_map(record).collect()
+}
+
+fn record(fields: &[(&Key, &Field)]) -> Vec<u8> {
+    let body = postcard::to_stdvec(fields).unwrap_or_default();
+    postcard::to_stdvec_cobs(&(checksum(&body), body)).unwrap_or_default()
+}
+
+fn parse_record(frame: &[u8]) -> Option<Vec<(Key, Field)>> {
+    let (sum, body): ([u8; CHECKSUM_BYTES], Vec<u8>) =
+        postcard::from_bytes_cobs(&mut frame.to_vec()).ok()?;
+    (sum == checksum(&body)).then(|| postcard::from_bytes(&body).ok())?
+}
+
+fn checksum(body: &[u8]) -> [u8; CHECKSUM_BYTES] {
+    let hash = blake3::hash(body);
+    std::array::from_fn(|at| hash.as_bytes()[at])
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_wire::NodeId;
+    use lanradio_wire::site::Value;
+
+    use super::*;
+
+    /// A journal on a disk that works.
+    #[derive(Default)]
+    struct Bench {
+        document: Document,
+        journal: Journal,
+        file: Vec<u8>,
+        blocks: usize,
+    }
+
+    impl Bench {
+        fn new() -> Bench {
+            let mut bench = Bench::default();
+            bench
+                .journal
+                .handle_read(&Contents::default(), &bench.document);
+            bench
+        }
+
+        fn set(&mut self, row: usize, value: i64, now: Instant) {
+            let changes = vec![(
+                Key::new("t", &row.to_string(), "c"),
+                Some(Value::Number(value)),
+            )];
+            for (key, field) in self.document.stamp(changes, NodeId(1)).unwrap() {
+                self.document.merge(&key, &field);
+                self.journal.handle_change(&key);
+            }
+            let Some(write) = self.journal.poll_write(&self.document, now) else {
+                return;
+            };
+            let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
+            self.blocks += bytes.len().div_ceil(BLOCK_BYTES);
+            if matches!(write, Write::Replace(_)) {
+                self.file.clear();
+            }
+            self.file.extend(bytes);
+            self.journal.handle_written(true, now);
+        }
+    }
+
+    #[test]
+    fn stored_format_keeps_opening() {
+        let mut bench = Bench::new();
+        bench.set(7, 50, Instant::default());
+        let stored = b"GOLDEN";
+        assert_eq!(
+            bench.file.escape_ascii().to_string(),
+            stored.escape_ascii().to_string()
+        );
+        assert_eq!(
+            Contents::parse(stored).document.get("t", "7", "c"),
+            Some(&Value::Number(50))
+        );
+    }
+
+    #[test]
+    fn torn_record_loses_only_itself_and_is_no_damage() {
+        let mut bench = Bench::new();
+        bench.set(0, 1, Instant::default());
+        let (whole, digest) = (bench.file.len(), bench.document.digest());
+        bench.set(1, 2, Instant::default());
+        for end in whole + 1..bench.file.len() - 1 {
+            let contents = Contents::parse(&bench.file[..end]);
+            assert_eq!(contents.document.digest(), digest);
+            assert!(!contents.is_damaged && !contents.is_intact);
+        }
+    }
+
+    #[test]
+    fn flipped_bit_is_noticed_and_the_other_records_are_read() {
+        let mut bench = Bench::new();
+        bench.set(0, 1, Instant::default());
+        let first_bytes = bench.file.len() - 1;
+        bench.set(1, 2, Instant::default());
+        for at in 0..first_bytes {
+            let mut file = bench.file.clone();
+            file[at] ^= 0x10;
+            let contents = Contents::parse(&file);
+            assert!(contents.is_damaged, "{at}");
+            assert_eq!(contents.document.rows("t"), ["1"]);
+        }
+    }
+
+    #[test]
+    fn endless_edits_wear_the_disk_and_grow_the_file_only_so_far() {
+        let mut bench = Bench::new();
+        let day = (0..24 * 3_600).step_by(5);
+        for second in day {
+            let now = Instant::default() + Duration::from_secs(second);
+            bench.set(second as usize % 7, second as i64, now);
+        }
+        assert!(bench.blocks * BLOCK_BYTES < 8_100_000, "{}", bench.blocks);
+        assert!(
+            bench.file.len() <= REWRITE_AFTER_BYTES,
+            "{}",
+            bench.file.len()
+        );
+    }
+
+    #[test]
+    fn failed_write_is_repeated_as_a_whole_file() {
+        let (mut bench, now) = (Bench::new(), Instant::default());
+        bench.set(0, 1, now);
+        bench.journal.handle_written(false, now);
+        bench.set(1, 2, now);
+        assert_eq!(bench.journal.storage(), Storage::None);
+        bench.file = b"half of something".to_vec();
+        bench.set(2, 3, now + RETRY_AFTER);
+        assert_eq!(
+            Contents::parse(&bench.file).document.digest(),
+            bench.document.digest()
+        );
+        assert_eq!(bench.journal.storage(), Storage::Stored);
+    }
+}

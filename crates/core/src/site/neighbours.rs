@@ -1,0 +1,187 @@
+//! The other running nodes of a site, and which of them need beacons by unicast.
+//!
+//! This is soft state: a node is forgotten when three of its beacons are missing.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::station::roster::MAX_NODES;
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Beacon, Presence, ReleasedRoom, Route, Storage};
+use lanradio_wire::time::Instant;
+
+/// The interval between a node's beacons in a small site.
+const BEACON_EVERY: Duration = Duration::from_secs(3);
+/// In a larger one, all nodes together send one beacon in this time.
+const EVERY_FOR_EACH: Duration = Duration::from_millis(250);
+/// The interval of a node that knows no other. A newcomer asks it anyway.
+const ALONE_EVERY: Duration = Duration::from_secs(10);
+/// A periodic beacon may be this late, so that it needs no wake-up of its own.
+pub(super) const SLACK: Duration = Duration::from_secs(1);
+/// The longest interval that is believed: that of the largest site.
+const MAX_INTERVAL_S: u16 = 260;
+
+/// Another running node.
+#[derive(Clone, Debug)]
+pub struct Neighbour {
+    /// Its process.
+    pub process: NodeId,
+    /// Its UDP address.
+    pub addr: SocketAddr,
+    /// What it last said of itself.
+    pub presence: Presence,
+    pub(super) digest: u64,
+    pub(super) storage: Storage,
+    /// Its age when it sent that. Beacons may overtake each other.
+    age_ms: u64,
+    interval: Duration,
+    expires_at: Instant,
+    /// Its next beacon to the group should have come by then.
+    group_due_at: Instant,
+    /// Until then it wants beacons by unicast.
+    direct_until: Instant,
+}
+
+/// What a beacon has changed.
+#[derive(Debug, Default)]
+pub(super) struct Heard {
+    /// The sender was not known.
+    pub(super) is_new: bool,
+    /// It has just asked for beacons by unicast.
+    pub(super) wants_direct: bool,
+}
+
+/// The table of neighbours, and of the released listeners that they report.
+#[derive(Debug, Default)]
+pub(super) struct Neighbours {
+    nodes: BTreeMap<NodeId, Neighbour>,
+    /// Each with its station and its expiry.
+    released: BTreeMap<NodeId, (ReleasedRoom, String, Instant)>,
+}
+
+impl Neighbours {
+    /// Records a beacon; `None` if it is outdated or the table is full.
+    pub(super) fn handle_beacon(
+        &mut self,
+        process: NodeId,
+        addr: SocketAddr,
+        beacon: &Beacon,
+        now: Instant,
+    ) -> Option<Heard> {
+        let known = self.nodes.get(&process);
+        match known {
+            Some(known) if beacon.age_ms < known.age_ms => return None,
+            None if self.nodes.len() >= MAX_NODES => return None,
+            _ => {}
+        }
+        let interval = Duration::from_secs(beacon.interval_s.clamp(1, MAX_INTERVAL_S).into());
+        let expires_at = now + 3 * interval + SLACK;
+        let is_direct_only = beacon.route == Route::DirectOnly;
+        let direct_until = known.map_or(now, |known| known.direct_until);
+        let heard = Heard {
+            is_new: known.is_none(),
+            wants_direct: is_direct_only && direct_until <= now,
+        };
+        let neighbour = Neighbour {
+            process,
+            addr,
+            presence: beacon.presence.clone(),
+            digest: beacon.digest,
+            storage: beacon.storage,
+            age_ms: beacon.age_ms,
+            interval,
+            expires_at,
+            group_due_at: match known {
+                Some(known) if beacon.route != Route::Group => known.group_due_at,
+                _ => now + interval + SLACK,
+            },
+            direct_until: if is_direct_only {
+                expires_at
+            } else {
+                direct_until
+            },
+        };
+        if heard.is_new {
+            // A process that is replaced by a restart has no time to say goodbye.
+            self.nodes.retain(|_, other| other.addr != addr);
+        }
+        self.nodes.insert(process, neighbour);
+        Some(heard)
+    }
+
+    /// Records the released listeners in the station of `process`.
+    pub(super) fn handle_released(
+        &mut self,
+        process: NodeId,
+        rooms: Vec<ReleasedRoom>,
+        now: Instant,
+    ) {
+        let Some(reporter) = self.nodes.get(&process) else {
+            return;
+        };
+        let station = reporter.presence.station.clone().unwrap_or_default();
+        let expires_at = now + 2 * reporter.interval + SLACK;
+        for room in rooms {
+            if self.released.len() < MAX_NODES || self.released.contains_key(&room.node) {
+                (self.released).insert(room.node, (room, station.clone(), expires_at));
+            }
+        }
+    }
+
+    /// Forgets a node that has said goodbye.
+    pub(super) fn remove(&mut self, process: NodeId) {
+        self.nodes.remove(&process);
+    }
+
+    /// Forgets the nodes that have fallen silent. Returns whether there were any.
+    pub(super) fn expire(&mut self, now: Instant) -> bool {
+        let before = self.nodes.len() + self.released.len();
+        self.nodes.retain(|_, node| now < node.expires_at);
+        self.released
+            .retain(|_, (.., expires_at)| now < *expires_at);
+        before != self.nodes.len() + self.released.len()
+    }
+
+    /// The interval between this node's beacons.
+    pub(super) fn interval(&self) -> Duration {
+        match self.nodes.len() as u32 {
+            0 => ALONE_EVERY,
+            others => BEACON_EVERY.max(EVERY_FOR_EACH * (others + 1)),
+        }
+    }
+
+    /// The nodes that a datagram to the group may not reach, and the route of a beacon to each.
+    pub(super) fn direct(&self, now: Instant) -> impl Iterator<Item = (SocketAddr, Route)> {
+        self.iter().filter_map(move |node| match node {
+            _ if !node.is_heard_on_group(now) => Some((node.addr, Route::DirectOnly)),
+            _ if now < node.direct_until => Some((node.addr, Route::Direct)),
+            _ => None,
+        })
+    }
+
+    pub(super) fn get(&self, process: NodeId) -> Option<&Neighbour> {
+        self.nodes.get(&process)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Neighbour> {
+        self.nodes.values()
+    }
+
+    /// The released listeners, each with its station.
+    pub(super) fn released(&self) -> impl Iterator<Item = (&ReleasedRoom, &str)> {
+        (self.released.values()).map(|(room, station, _)| (room, station.as_str()))
+    }
+}
+
+impl Neighbour {
+    /// Whether its multicast or broadcast arrives here, as far as that is known.
+    pub fn is_heard_on_group(&self, now: Instant) -> bool {
+        now < self.group_due_at
+    }
+
+    /// When its last beacon came.
+    pub(super) fn heard_at(&self) -> Instant {
+        self.expires_at - 3 * self.interval - SLACK
+    }
+}

@@ -1,0 +1,59 @@
+//! The reasons why an edit of the site is refused.
+
+/// Rooms that an error lists.
+const MAX_LISTED: usize = 12;
+
+/// Why an edit is refused. The message includes the remedy.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the variants")]
+pub enum Refusal {
+    #[error("there is no room named {name}; {}", list_rooms(rooms))]
+    NoSuchRoom { name: String, rooms: Vec<String> },
+    #[error(
+        "{name} can mean several speakers; use one of their ids instead (see lanradio rooms): {}",
+        list(ids)
+    )]
+    Ambiguous { name: String, ids: Vec<String> },
+    #[error("no room is listening; run lanradio listen in a room first")]
+    NoRooms,
+    #[error(
+        "{room} has its own {flag}, which beats the site; remove that flag or setting on its computer, and restart lanradio there"
+    )]
+    Fixed { room: String, flag: &'static str },
+    #[error(
+        "{0} is tied to its station, by --station or because it sends; run lanradio listen there without that flag or setting"
+    )]
+    Tied(String),
+    #[error("{0} runs an older lanradio, which cannot be changed from here; update that computer")]
+    Released(String),
+    #[error("{0} is online; stop lanradio there first, or silence it with lanradio tune")]
+    Online(String),
+    #[error("there is no station named {0}; see lanradio rooms")]
+    NoSuchStation(String),
+    #[error("the station {0} is in use; tune its rooms to another station, and stop its senders")]
+    StationInUse(String),
+    #[error("{0}")]
+    Invalid(String),
+    #[error(
+        "the site is full; run lanradio site export, reset every resident computer, and import the file again"
+    )]
+    Full,
+    #[error("too many changes at once; try again")]
+    Busy,
+}
+
+fn list_rooms(rooms: &[String]) -> String {
+    match rooms {
+        [] => "run lanradio listen in a room first".into(),
+        rooms => format!("the rooms are: {}", list(rooms)),
+    }
+}
+
+fn list(words: &[String]) -> String {
+    let more = if words.len() > MAX_LISTED {
+        ", …"
+    } else {
+        ""
+    };
+    words[..words.len().min(MAX_LISTED)].join(", ") + more
+}

@@ -1,0 +1,364 @@
+//! The tables and columns of the document, and how a speaker's settings follow from them and from its own flags.
+//!
+//! Any node may have written a value, so one of the wrong type or out of range counts as not set.
+
+use super::document::{Changes, Document};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::room::{MAX_VOLUME, Volume};
+use lanradio_wire::site::{
+    Channel, Fixed, Key, MAX_DELAY_US, Speaker, SpeakerId, Stamp, Value, is_name,
+};
+
+/// One row for each speaker, by its id.
+pub(super) const SPEAKERS: &str = "speakers";
+/// One row for each named station, by its name in lower case.
+pub(super) const STATIONS: &str = "stations";
+/// It has the one row [`SITE`].
+pub(super) const SETTINGS: &str = "settings";
+pub(super) const SITE: &str = "site";
+
+pub(super) const NAME: &str = "name";
+pub(super) const STATION: &str = "station";
+pub(super) const VOLUME: &str = "volume";
+pub(super) const MUTED: &str = "muted";
+/// The weight in the balance between rooms. It counts while it has the same stamp as the volume.
+pub(super) const WEIGHT: &str = "weight";
+pub(super) const DELAY: &str = "delay_us";
+pub(super) const CHANNEL: &str = "channel";
+pub(super) const MAX: &str = "max_volume";
+/// The row of a speaker that is not resident holds only for this process, so that every plain `listen` starts afresh.
+pub(super) const PROCESS: &str = "process";
+
+// A resident speaker writes these itself, so that it can be shown while it is offline.
+const RESIDENT: &str = "resident";
+const HOST: &str = "host";
+const FIXED_NAME: &str = "fixed_name";
+const FIXED_STATION: &str = "fixed_station";
+const FIXED_DELAY: &str = "fixed_delay_us";
+const FIXED_CHANNEL: &str = "fixed_channel";
+const FIXED_MAX: &str = "fixed_max_volume";
+
+/// The value of [`STATION`] for a room that is off.
+pub const OFF: &str = "off";
+
+/// What a node's own flags and settings say. They beat the site.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Flags {
+    /// The host name, which is the speaker's name until somebody chooses one.
+    pub host: String,
+    /// `--name`.
+    pub name: Option<String>,
+    /// `--station`, or the station of a sender; empty for the unnamed one.
+    pub station: Option<String>,
+    /// `--delay`.
+    pub delay_us: Option<i64>,
+    /// `--channel`.
+    pub channel: Option<Channel>,
+    /// `--max-volume`.
+    pub max_volume: Option<u16>,
+}
+
+/// What a room is to play.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Tuning {
+    /// Nobody has chosen: the unnamed station, or the only one that is on air.
+    #[default]
+    Automatic,
+    /// This station; empty for the unnamed one.
+    Station(String),
+    /// Nothing.
+    Off,
+}
+
+/// The settings that are in force for one speaker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// Its name.
+    pub name: String,
+    /// What it plays.
+    pub tuning: Tuning,
+    /// The rest.
+    pub speaker: Speaker,
+}
+
+/// A speaker's row. Without `row`, nothing is set.
+pub(super) struct Row<'a> {
+    document: &'a Document,
+    id: SpeakerId,
+    row: Option<String>,
+}
+
+impl<'a> Row<'a> {
+    /// The row of a resident speaker.
+    pub(super) fn of_resident(document: &'a Document, id: SpeakerId) -> Row<'a> {
+        let row = Some(id.to_string());
+        Row { document, id, row }
+    }
+
+    /// The row of a speaker that is not resident, which runs as `process`.
+    pub(super) fn of_visitor(document: &'a Document, id: SpeakerId, process: &str) -> Row<'a> {
+        let mut row = Row::of_resident(document, id);
+        if row.text(PROCESS) != Some(process) {
+            row.row = None;
+        }
+        row
+    }
+
+    /// The rows of all resident speakers.
+    pub(super) fn residents(document: &'a Document) -> impl Iterator<Item = Row<'a>> {
+        let ids = document
+            .rows(SPEAKERS)
+            .into_iter()
+            .filter_map(|row| row.parse().ok());
+        (ids.map(|id| Row::of_resident(document, id)))
+            .filter(|row| row.flag(RESIDENT) == Some(true))
+    }
+
+    pub(super) fn id(&self) -> SpeakerId {
+        self.id
+    }
+
+    /// Whether the row holds for the process that it was opened for.
+    pub(super) fn is_current(&self) -> bool {
+        self.row.is_some()
+    }
+
+    /// The settings of a speaker with these flags and this volume.
+    pub(super) fn settings(&self, flags: &Flags, volume: Volume) -> Settings {
+        let name = flags.name.as_deref().or(self.chosen_name());
+        let max_volume =
+            (flags.max_volume.or(site_max_volume(self.document))).unwrap_or(MAX_VOLUME);
+        let tuning = match &flags.station {
+            Some(station) => Some(Tuning::Station(station.clone())),
+            None => self.tuning().or_else(|| self.tuning_of_room(name?)),
+        };
+        let speaker = Speaker {
+            id: self.id,
+            is_named: name.is_some(),
+            volume: Volume {
+                percent: volume.percent.min(max_volume),
+                ..volume
+            },
+            max_volume,
+            delay_us: (flags.delay_us.or(self.delay_us(DELAY))).unwrap_or(0),
+            channel: (flags.channel.or(self.channel(CHANNEL))).unwrap_or_default(),
+            fixed: Fixed {
+                name: flags.name.is_some(),
+                station: flags.station.is_some(),
+                delay: flags.delay_us.is_some(),
+                channel: flags.channel.is_some(),
+            },
+        };
+        Settings {
+            name: name.unwrap_or(&flags.host).into(),
+            tuning: tuning.unwrap_or_default(),
+            speaker,
+        }
+    }
+
+    /// The volume that the row asks for. What it leaves open stays as in `current`.
+    pub(super) fn volume(&self, current: Volume) -> Volume {
+        Volume {
+            percent: self.percent(VOLUME).unwrap_or(current.percent),
+            is_muted: self.flag(MUTED).unwrap_or(current.is_muted),
+        }
+    }
+
+    /// The speaker's weight, if its volume was last set together with that of other rooms.
+    pub(super) fn weight(&self) -> Option<u16> {
+        (self.percent(WEIGHT)).filter(|_| self.stamp(WEIGHT) == self.stamp(VOLUME))
+    }
+
+    pub(super) fn stamp(&self, column: &str) -> Option<Stamp> {
+        let key = Key::new(SPEAKERS, self.row.as_ref()?, column);
+        Some(self.document.field(&key)?.stamp)
+    }
+
+    /// The flags that a resident speaker has recorded.
+    pub(super) fn flags(&self) -> Flags {
+        Flags {
+            host: self.name(HOST).unwrap_or_default().into(),
+            name: self.name(FIXED_NAME).map(Into::into),
+            station: self.name(FIXED_STATION).map(Into::into),
+            delay_us: self.delay_us(FIXED_DELAY),
+            channel: self.channel(FIXED_CHANNEL),
+            max_volume: self.percent(FIXED_MAX),
+        }
+    }
+
+    /// The changes that record a resident speaker's flags.
+    pub(super) fn record_flags(&self, flags: &Flags) -> Changes {
+        self.differences([
+            (RESIDENT, Some(Value::Flag(true))),
+            (HOST, Some(text(&flags.host))),
+            (FIXED_NAME, flags.name.as_deref().map(text)),
+            (FIXED_STATION, flags.station.as_deref().map(text)),
+            (FIXED_DELAY, flags.delay_us.map(Value::Number)),
+            (
+                FIXED_CHANNEL,
+                flags.channel.map(|channel| text(channel.as_str())),
+            ),
+            (FIXED_MAX, flags.max_volume.map(number)),
+        ])
+    }
+
+    /// The changes that record a volume.
+    pub(super) fn record_volume(&self, volume: Volume) -> Changes {
+        self.differences(volume_columns(volume))
+    }
+
+    /// The changes that delete all of the row.
+    pub(super) fn clear(&self) -> Changes {
+        let row = self.id.to_string();
+        let values = self.document.row(SPEAKERS, &row);
+        values.map(|(key, _)| (key.clone(), None)).collect()
+    }
+
+    fn differences<const N: usize>(&self, wanted: [(&str, Option<Value>); N]) -> Changes {
+        (wanted.into_iter())
+            .filter(|(column, value)| self.value(column) != value.as_ref())
+            .map(|(column, value)| (speaker_key(self.id, column), value))
+            .collect()
+    }
+
+    fn tuning(&self) -> Option<Tuning> {
+        Some(match self.name(STATION)? {
+            OFF => Tuning::Off,
+            station => Tuning::Station(station.into()),
+        })
+    }
+
+    /// A speaker that joins a room plays what that room plays.
+    fn tuning_of_room(&self, room: &str) -> Option<Tuning> {
+        let is_in_room = |row: &Row<'_>| {
+            (row.name(FIXED_NAME).or(row.chosen_name()))
+                .is_some_and(|name| is_same_name(name, room))
+        };
+        (Row::residents(self.document).filter(is_in_room)).find_map(|row| row.tuning())
+    }
+
+    fn chosen_name(&self) -> Option<&'a str> {
+        self.name(NAME).filter(|name| !name.trim().is_empty())
+    }
+
+    fn name(&self, column: &str) -> Option<&'a str> {
+        self.text(column).filter(|text| is_name(text))
+    }
+
+    fn delay_us(&self, column: &str) -> Option<i64> {
+        as_number(self.value(column)).filter(|us| (-MAX_DELAY_US..=MAX_DELAY_US).contains(us))
+    }
+
+    fn channel(&self, column: &str) -> Option<Channel> {
+        self.text(column)?.parse().ok()
+    }
+
+    fn percent(&self, column: &str) -> Option<u16> {
+        as_percent(self.value(column))
+    }
+
+    fn flag(&self, column: &str) -> Option<bool> {
+        match self.value(column)? {
+            Value::Flag(flag) => Some(*flag),
+            _ => None,
+        }
+    }
+
+    fn text(&self, column: &str) -> Option<&'a str> {
+        as_text(self.value(column))
+    }
+
+    fn value(&self, column: &str) -> Option<&'a Value> {
+        self.document.get(SPEAKERS, self.row.as_ref()?, column)
+    }
+}
+
+/// Whether `value` is one that this release accepts for `key`. Unknown columns may hold anything.
+pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
+    let value = Some(value);
+    let is_valid = match key.column.as_str() {
+        NAME | STATION | HOST | FIXED_NAME | FIXED_STATION => as_text(value).is_some_and(is_name),
+        VOLUME | WEIGHT | MAX | FIXED_MAX => as_percent(value).is_some(),
+        DELAY | FIXED_DELAY => {
+            as_number(value).is_some_and(|us| (-MAX_DELAY_US..=MAX_DELAY_US).contains(&us))
+        }
+        CHANNEL | FIXED_CHANNEL => {
+            as_text(value).is_some_and(|text| text.parse::<Channel>().is_ok())
+        }
+        MUTED | RESIDENT => matches!(value, Some(Value::Flag(_))),
+        _ => true,
+    };
+    let is_speaker_id = |row: &str| {
+        row.parse::<SpeakerId>()
+            .is_ok_and(|id| id.to_string() == row)
+    };
+    is_valid && (key.table != SPEAKERS || is_speaker_id(&key.row))
+}
+
+pub(super) fn site_name(document: &Document) -> Option<&str> {
+    as_text(document.get(SETTINGS, SITE, NAME))
+}
+
+pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
+    as_percent(document.get(SETTINGS, SITE, MAX))
+}
+
+/// The names of the stations that the document lists.
+pub(super) fn stations(document: &Document) -> impl Iterator<Item = &str> {
+    let rows = document.rows(STATIONS).into_iter();
+    let names = rows.filter_map(|row| as_text(document.get(STATIONS, row, NAME)));
+    names.filter(|name| is_name(name))
+}
+
+pub(super) fn station_key(name: &str) -> Key {
+    Key::new(STATIONS, &name.to_lowercase(), NAME)
+}
+
+/// The change that lists a named station, unless it is listed.
+pub(super) fn record_station(document: &Document, name: &str) -> Changes {
+    let key = station_key(name);
+    let is_known = name.is_empty()
+        || document
+            .field(&key)
+            .is_some_and(|field| field.value.is_some());
+    Vec::from_iter((!is_known).then(|| (key, Some(text(name)))))
+}
+
+pub(super) fn speaker_key(id: SpeakerId, column: &str) -> Key {
+    Key::new(SPEAKERS, &id.to_string(), column)
+}
+
+pub(super) fn volume_columns(volume: Volume) -> [(&'static str, Option<Value>); 2] {
+    [
+        (VOLUME, Some(number(volume.percent))),
+        (MUTED, Some(Value::Flag(volume.is_muted))),
+    ]
+}
+
+pub(super) fn text(text: &str) -> Value {
+    Value::Text(text.into())
+}
+
+pub(super) fn number(percent: u16) -> Value {
+    Value::Number(percent.into())
+}
+
+fn as_text(value: Option<&Value>) -> Option<&str> {
+    match value? {
+        Value::Text(text) => Some(text),
+        _ => None,
+    }
+}
+
+fn as_number(value: Option<&Value>) -> Option<i64> {
+    match value? {
+        Value::Number(number) => Some(*number),
+        _ => None,
+    }
+}
+
+fn as_percent(value: Option<&Value>) -> Option<u16> {
+    u16::try_from(as_number(value)?)
+        .ok()
+        .filter(|percent| *percent <= MAX_VOLUME)
+}

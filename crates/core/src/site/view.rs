@@ -1,0 +1,326 @@
+//! The site as people see it: rooms and stations, from the document and from the nodes that are running.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use super::document::Document;
+use super::refusal::Refusal;
+use super::schema::{self, Row, Tuning};
+use lanradio_wire::NodeId;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::room::{MAX_VOLUME, Volume};
+use lanradio_wire::site::{Channel, Fixed, Playback, Presence, ReleasedRoom, Speaker, SpeakerId};
+
+/// The shortest beginning of an id that stands for it.
+const SHORT_ID: usize = 4;
+const FULL_VOLUME: Volume = Volume {
+    percent: 100,
+    is_muted: false,
+};
+
+/// A snapshot of the site.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct View {
+    /// The site's name, if it has one.
+    pub name: Option<String>,
+    /// The highest volume of rooms that have no limit of their own.
+    pub max_volume: Option<u16>,
+    /// By name.
+    pub rooms: Vec<Room>,
+    /// By name, so the unnamed one is first.
+    pub stations: Vec<Station>,
+    /// How many resident nodes are running.
+    pub residents: usize,
+}
+
+/// One speaker, or several that were given the same name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Room {
+    /// By id; never empty.
+    pub members: Vec<Member>,
+}
+
+/// A speaker of a room.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    /// Its name.
+    pub name: String,
+    /// Its id and settings.
+    pub speaker: Speaker,
+    /// Its station: empty for the unnamed one, and `None` if it is off.
+    pub station: Option<String>,
+    /// What kind of node it is.
+    pub kind: Kind,
+    /// `None` if it is offline or released.
+    pub node: Option<Running>,
+}
+
+/// The kinds of speaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// It stays listed while it is offline.
+    Resident,
+    /// It is listed while it runs.
+    Visitor,
+    /// It runs an earlier release, and knows nothing of the site. The first release does not report its volume.
+    Released {
+        /// Its volume is known.
+        has_volume: bool,
+    },
+}
+
+/// A running node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Running {
+    /// Its process.
+    pub process: NodeId,
+    /// Its UDP address; `None` for this node.
+    pub addr: Option<SocketAddr>,
+    /// The TCP port of its API; 0 if it has none for other computers.
+    pub http_port: u16,
+}
+
+/// A station that is listed in the document, or that some node is tuned to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Station {
+    /// Empty for the unnamed one.
+    pub name: String,
+    /// What it is doing.
+    pub playback: Playback,
+    /// A node that takes part in it and has an API; this one if possible.
+    pub node: Option<Running>,
+}
+
+impl View {
+    /// `nodes` are the running ones. Of two with the same speaker, the later one counts.
+    pub(super) fn new<'a>(
+        document: &Document,
+        nodes: &[(Running, &Presence)],
+        released: impl Iterator<Item = (&'a ReleasedRoom, &'a str)>,
+    ) -> View {
+        let offline = Row::residents(document).map(|row| Member::offline(&row));
+        let released = released.map(|(room, station)| Member::released(room, station));
+        let running = nodes
+            .iter()
+            .filter_map(|(node, presence)| Member::running(*node, presence));
+        let members: BTreeMap<SpeakerId, Member> = (offline.chain(released).chain(running))
+            .map(|member| (member.speaker.id, member))
+            .collect();
+        View {
+            name: schema::site_name(document).map(Into::into),
+            max_volume: schema::site_max_volume(document),
+            stations: stations(document, nodes, members.values()),
+            rooms: rooms(members.into_values()),
+            residents: nodes
+                .iter()
+                .filter(|(_, presence)| presence.is_resident)
+                .count(),
+        }
+    }
+
+    /// The speakers of the room with this name, or the one speaker with this id.
+    ///
+    /// # Errors
+    /// If there is no such room, or there are several.
+    pub fn find(&self, text: &str) -> Result<Vec<&Member>, Refusal> {
+        let room = self.find_room(text)?;
+        let is_meant = |member: &&Member| is_same_name(room.name(), text) || member.has_id(text);
+        Ok(room.members.iter().filter(is_meant).collect())
+    }
+
+    /// The room with this name, or with a speaker of this id.
+    ///
+    /// # Errors
+    /// If there is no such room, or there are several.
+    pub fn find_room(&self, text: &str) -> Result<&Room, Refusal> {
+        let rooms = self.find_rooms(text)?;
+        match rooms[..] {
+            [room] => Ok(room),
+            _ => Err(Refusal::Ambiguous {
+                name: text.into(),
+                ids: rooms.iter().map(|room| room.id().to_string()).collect(),
+            }),
+        }
+    }
+
+    /// The rooms that `text` can mean. A chosen name comes before equal host names, and those before ids.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub fn find_rooms(&self, text: &str) -> Result<Vec<&Room>, Refusal> {
+        let tests: [&dyn Fn(&Member) -> bool; 3] = [
+            &|member| member.speaker.is_named && is_same_name(&member.name, text),
+            &|member| is_same_name(&member.name, text),
+            &|member| member.has_id(text),
+        ];
+        let mut matches = tests.into_iter().map(|test| {
+            let rooms = self.rooms.iter();
+            rooms
+                .filter(|room| room.members.iter().any(test))
+                .collect::<Vec<_>>()
+        });
+        (matches.find(|rooms| !rooms.is_empty())).ok_or_else(|| Refusal::NoSuchRoom {
+            name: text.into(),
+            rooms: self.rooms.iter().map(|room| room.name().into()).collect(),
+        })
+    }
+
+    /// The station with this name.
+    pub fn station(&self, name: &str) -> Option<&Station> {
+        self.stations
+            .iter()
+            .find(|station| is_same_name(&station.name, name))
+    }
+}
+
+impl Room {
+    /// The id of its first speaker.
+    pub fn id(&self) -> SpeakerId {
+        self.members[0].speaker.id
+    }
+
+    /// Its name.
+    pub fn name(&self) -> &str {
+        &self.members[0].name
+    }
+
+    /// The speaker whose settings stand for the room: the first that is online.
+    pub fn main(&self) -> &Member {
+        let online = self.members.iter().find(|member| member.is_online());
+        online.unwrap_or(&self.members[0])
+    }
+}
+
+impl Member {
+    /// Whether it is running.
+    pub fn is_online(&self) -> bool {
+        self.node.is_some() || self.is_released()
+    }
+
+    /// Whether it runs an earlier release.
+    pub fn is_released(&self) -> bool {
+        matches!(self.kind, Kind::Released { .. })
+    }
+
+    /// Whether it is tuned to this station.
+    pub fn is_on(&self, station: &str) -> bool {
+        self.station
+            .as_deref()
+            .is_some_and(|own| is_same_name(own, station))
+    }
+
+    fn has_id(&self, text: &str) -> bool {
+        has_id(&self.speaker.id.to_string(), text)
+    }
+
+    fn running(node: Running, presence: &Presence) -> Option<Member> {
+        Some(Member {
+            name: presence.name.clone(),
+            speaker: presence.speaker?,
+            station: presence.station.clone(),
+            kind: if presence.is_resident {
+                Kind::Resident
+            } else {
+                Kind::Visitor
+            },
+            node: Some(node),
+        })
+    }
+
+    fn offline(row: &Row<'_>) -> Member {
+        let settings = row.settings(&row.flags(), row.volume(FULL_VOLUME));
+        Member {
+            name: settings.name,
+            speaker: settings.speaker,
+            station: match settings.tuning {
+                Tuning::Automatic => Some(String::new()),
+                Tuning::Station(name) => Some(name),
+                Tuning::Off => None,
+            },
+            kind: Kind::Resident,
+            node: None,
+        }
+    }
+
+    fn released(room: &ReleasedRoom, station: &str) -> Member {
+        let speaker = Speaker {
+            id: SpeakerId(room.node.0),
+            is_named: false,
+            volume: room.volume.unwrap_or(FULL_VOLUME),
+            max_volume: MAX_VOLUME,
+            delay_us: 0,
+            channel: Channel::Stereo,
+            fixed: Fixed {
+                name: true,
+                station: true,
+                delay: true,
+                channel: true,
+            },
+        };
+        Member {
+            name: room.name.clone(),
+            speaker,
+            station: Some(station.into()),
+            kind: Kind::Released {
+                has_volume: room.volume.is_some(),
+            },
+            node: None,
+        }
+    }
+}
+
+/// Whether `text` is the id `id`, or enough of its beginning.
+pub fn has_id(id: &str, text: &str) -> bool {
+    text.len() >= SHORT_ID && id.starts_with(&text.to_lowercase())
+}
+
+fn rooms(members: impl Iterator<Item = Member>) -> Vec<Room> {
+    let mut rooms: BTreeMap<_, Vec<Member>> = BTreeMap::new();
+    for member in members {
+        let apart = (!member.speaker.is_named).then_some(member.speaker.id);
+        rooms
+            .entry((member.name.to_lowercase(), apart))
+            .or_default()
+            .push(member);
+    }
+    rooms
+        .into_values()
+        .map(|members| Room { members })
+        .collect()
+}
+
+fn stations<'a>(
+    document: &'a Document,
+    nodes: &'a [(Running, &Presence)],
+    members: impl Iterator<Item = &'a Member>,
+) -> Vec<Station> {
+    let of_nodes = nodes
+        .iter()
+        .filter_map(|(_, presence)| presence.station.as_deref());
+    let of_rooms = members.filter_map(|member| member.station.as_deref());
+    let mut stations = BTreeMap::new();
+    for name in [""]
+        .into_iter()
+        .chain(schema::stations(document))
+        .chain(of_nodes)
+        .chain(of_rooms)
+    {
+        stations
+            .entry(name.to_lowercase())
+            .or_insert_with(|| Station {
+                name: name.into(),
+                playback: Playback::Waiting,
+                node: None,
+            });
+    }
+    for (node, presence) in nodes {
+        let name = presence.station.as_deref().map(str::to_lowercase);
+        if let Some(station) = name.and_then(|name| stations.get_mut(&name)) {
+            station.playback = station.playback.max(presence.playback);
+            if presence.playback != Playback::Waiting && node.http_port != 0 {
+                station.node = Some(*node);
+            }
+        }
+    }
+    stations.into_values().collect()
+}
