@@ -7,6 +7,7 @@
 //!
 //! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
 
+pub mod clips;
 pub mod engine;
 pub mod playout;
 pub mod site;

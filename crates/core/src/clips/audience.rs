@@ -1,0 +1,265 @@
+//! The rooms that a clip is for, and the verdict on whether they played it.
+
+use std::collections::BTreeSet;
+
+use super::output::{Peer, Receipt};
+use crate::site::{Member, Refusal, View};
+use lanradio_wire::site::clip::Outcome;
+
+/// The rooms that a clip is for, as the user names them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Address {
+    /// The rooms with these names, or the speakers with these ids.
+    Rooms(Vec<String>),
+    /// All rooms that are not off.
+    Everywhere,
+}
+
+/// The speakers that an [`Address`] stands for.
+#[derive(Clone, Debug)]
+pub struct Audience {
+    /// The addressed speakers of each room. No speaker appears twice, and no room is empty.
+    rooms: Vec<Vec<Member>>,
+    /// The user named the rooms, so each of them matters.
+    is_named: bool,
+}
+
+/// Which rooms played a clip. A room did if any of its speakers did.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    /// The names of the rooms that played it.
+    pub played: Vec<String>,
+    /// The names of the others.
+    pub missed: Vec<String>,
+    /// All named rooms played it; for [`Address::Everywhere`], at least one room did.
+    pub is_success: bool,
+}
+
+impl Audience {
+    /// Looks up the speakers.
+    ///
+    /// # Errors
+    /// If a name fits no room, or several.
+    pub fn of(address: &Address, view: &View) -> Result<Audience, Refusal> {
+        let rooms: Vec<Vec<&Member>> = match address {
+            Address::Rooms(names) => names
+                .iter()
+                .map(|name| view.find(name))
+                .collect::<Result<_, _>>()?,
+            Address::Everywhere => (view.rooms.iter())
+                .map(|room| {
+                    room.members
+                        .iter()
+                        .filter(|member| member.station.is_some())
+                        .collect()
+                })
+                .collect(),
+        };
+        let mut seen = BTreeSet::new();
+        let rooms = rooms.into_iter().map(|members| {
+            let unseen = members
+                .into_iter()
+                .filter(|member| seen.insert(member.speaker.id));
+            unseen.cloned().collect::<Vec<_>>()
+        });
+        Ok(Audience {
+            rooms: rooms.filter(|members| !members.is_empty()).collect(),
+            is_named: matches!(address, Address::Rooms(_)),
+        })
+    }
+
+    /// The running speakers that can mix a clip.
+    pub fn peers(&self) -> Vec<Peer> {
+        let nodes = self.rooms.iter().flatten().filter_map(|member| member.node);
+        let peers = nodes.map(|node| match node.addr {
+            Some(addr) => Peer {
+                process: node.process,
+                addr,
+            },
+            None => Peer::local(node.process),
+        });
+        peers.collect()
+    }
+
+    /// A sentence for each speaker that is offline, runs an earlier release, or has failed according to `receipts`.
+    pub fn warnings(&self, receipts: &[Receipt]) -> Vec<String> {
+        let speakers = self
+            .rooms
+            .iter()
+            .flat_map(|room| room.iter().map(|member| (member, room.len())));
+        let warnings = speakers.filter_map(|(member, count)| {
+            let trouble = trouble(member, receipts)?;
+            Some(match count {
+                1 => format!("{} {trouble}", member.name),
+                _ => format!("{} (speaker {}) {trouble}", member.name, member.speaker.id),
+            })
+        });
+        warnings.collect()
+    }
+
+    /// The names of the rooms with a speaker that can mix a clip and is not among the `failed`.
+    pub fn reached(&self, failed: &[Receipt]) -> Vec<String> {
+        let is_reached =
+            |member: &Member| member.node.is_some() && receipt(member, failed).is_none();
+        self.names(|room| room.iter().any(is_reached))
+    }
+
+    /// The result, from the receipts of all speakers.
+    pub fn verdict(&self, receipts: &[Receipt]) -> Verdict {
+        let has_played = |room: &[Member]| {
+            let mut outcomes = room
+                .iter()
+                .filter_map(|member| receipt(member, receipts)?.outcome);
+            outcomes.any(|outcome| outcome == Outcome::Played)
+        };
+        let (played, missed) = (self.names(has_played), self.names(|room| !has_played(room)));
+        Verdict {
+            is_success: !played.is_empty() && (missed.is_empty() || !self.is_named),
+            played,
+            missed,
+        }
+    }
+
+    fn names(&self, is_wanted: impl Fn(&[Member]) -> bool) -> Vec<String> {
+        let rooms = self.rooms.iter().filter(|room| is_wanted(room));
+        rooms.map(|room| room[0].name.clone()).collect()
+    }
+}
+
+fn receipt<'a>(member: &Member, receipts: &'a [Receipt]) -> Option<&'a Receipt> {
+    let process = member.node?.process;
+    receipts.iter().find(|receipt| receipt.process == process)
+}
+
+fn trouble(member: &Member, receipts: &[Receipt]) -> Option<&'static str> {
+    if member.is_released() {
+        return Some(
+            "runs an earlier release, which cannot play announcements to chosen rooms; update lanradio there",
+        );
+    }
+    if !member.is_online() {
+        return Some("is offline and misses the announcement");
+    }
+    match receipt(member, receipts)?.outcome {
+        None => Some("does not answer; check that it is running, or run lanradio doctor"),
+        Some(Outcome::Incomplete) => {
+            Some("did not receive the announcement in time; lanradio doctor checks the network")
+        }
+        Some(Outcome::Busy) => {
+            Some("is busy with other announcements; try again when they have played")
+        }
+        Some(Outcome::NoSound) => Some("has no sound; check its sound device"),
+        Some(Outcome::Played | Outcome::Cancelled) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::site::{Kind, Room, Running};
+    use lanradio_wire::NodeId;
+    use lanradio_wire::room::Volume;
+    use lanradio_wire::site::{Channel, Fixed, Speaker, SpeakerId};
+
+    fn member(name: &str, id: u64) -> Member {
+        Member {
+            name: name.into(),
+            speaker: Speaker {
+                id: SpeakerId(id),
+                is_named: name != "host",
+                volume: Volume {
+                    percent: 100,
+                    is_muted: false,
+                },
+                max_volume: 100,
+                delay_us: 0,
+                channel: Channel::Stereo,
+                fixed: Fixed::default(),
+            },
+            station: (name != "Off").then(String::new),
+            kind: match name {
+                "Old" => Kind::Released { has_volume: true },
+                _ => Kind::Resident,
+            },
+            node: (!["Old", "Down"].contains(&name)).then_some(Running {
+                process: NodeId(id),
+                addr: None,
+                http_port: 0,
+            }),
+        }
+    }
+
+    fn audience(names: &[&str]) -> Result<Audience, Refusal> {
+        let singles = ["Off", "Old", "Down", "host", "host"].into_iter().zip(3..);
+        let rooms = singles.map(|(name, id)| vec![member(name, id)]);
+        let rooms = [vec![member("Pair", 1), member("Pair", 2)]]
+            .into_iter()
+            .chain(rooms);
+        let view = View {
+            rooms: rooms.map(|members| Room { members }).collect(),
+            ..View::default()
+        };
+        let address = match names {
+            [] => Address::Everywhere,
+            _ => Address::Rooms(names.iter().map(|name| (*name).into()).collect()),
+        };
+        Audience::of(&address, &view)
+    }
+
+    fn played(id: u64) -> Receipt {
+        Receipt {
+            process: NodeId(id),
+            outcome: Some(Outcome::Played),
+        }
+    }
+
+    #[test]
+    fn a_room_that_is_off_is_addressed_only_by_name_and_each_speaker_once() {
+        let ids = |names| -> Vec<u64> {
+            let peers = audience(names).unwrap().peers();
+            peers.iter().map(|peer| peer.process.0).collect()
+        };
+        assert_eq!(ids(&[]), [1, 2, 6, 7]);
+        assert_eq!(ids(&["off", "Pair", "pair", "Down"]), [3, 1, 2]);
+    }
+
+    #[test]
+    fn unknown_and_ambiguous_names_are_refused() {
+        assert!(matches!(
+            audience(&["Pair", "Attic"]),
+            Err(Refusal::NoSuchRoom { .. })
+        ));
+        assert!(matches!(
+            audience(&["host"]),
+            Err(Refusal::Ambiguous { .. })
+        ));
+    }
+
+    #[test]
+    fn every_named_room_must_play_but_one_suffices_for_everywhere() {
+        let is_success =
+            |names, receipts: &[Receipt]| audience(names).unwrap().verdict(receipts).is_success;
+        assert!(is_success(&["Pair"], &[played(2)]));
+        assert!(!is_success(&["Pair", "Down"], &[played(1), played(2)]));
+        assert!(is_success(&[], &[played(6)]));
+        assert!(!is_success(&[], &[]));
+    }
+
+    #[test]
+    fn warnings_name_offline_released_and_silent_speakers() {
+        let silent = Receipt {
+            outcome: None,
+            ..played(2)
+        };
+        let warnings = audience(&[]).unwrap().warnings(&[played(1), silent]);
+        let expected = [
+            "Pair (speaker 0000000000000002) does not answer",
+            "Old runs an earlier release",
+            "Down is offline",
+        ];
+        assert_eq!(warnings.len(), expected.len());
+        for (warning, start) in warnings.iter().zip(expected) {
+            assert!(warning.starts_with(start), "{warning}");
+        }
+    }
+}
