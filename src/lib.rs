@@ -43,3 +43,4 @@ pub mod event_loop;
 #[doc(hidden)]
 pub mod key;
 mod notice;
+mod storage;

@@ -1,0 +1,214 @@
+//! The files of a resident node.
+//!
+//! A disk may be full, read-only or hang, and none of that may stop the music. All disk work therefore runs in jobs on the threads of
+//! [`Lane`]s, and the node's thread only polls for results. Every failure ends up in one place, [`Storage::poll_warning`].
+
+pub(crate) mod folder;
+pub(crate) mod identity;
+pub(crate) mod site_file;
+pub(crate) mod slots;
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+
+pub(crate) use folder::{Folder, Format, StorageError};
+use lanradio_sys::thread::{self, ThreadError};
+use lanradio_sys::wait::Waker;
+use lanradio_wire::time::Instant;
+
+/// Jobs that a lane holds, including those whose results have not been polled.
+const MAX_JOBS: usize = 16;
+/// A disk that takes this long for one job counts as hanging.
+const HANGS_AFTER: Duration = Duration::from_secs(10);
+/// Trouble is reported again only after this long without any.
+const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
+
+type Job<T> = Box<dyn FnOnce(&Folder) -> Result<T, StorageError> + Send>;
+
+/// A resident node's folder. Clones share it.
+#[derive(Clone)]
+pub(crate) struct Storage {
+    /// Set once the folder has been found and locked. Jobs wait for that.
+    folder: Arc<OnceLock<Folder>>,
+    trouble: Rc<RefCell<Trouble>>,
+    waker: Waker,
+}
+
+/// What the user has to be told about the disk.
+#[derive(Default)]
+struct Trouble {
+    unreported: VecDeque<String>,
+    /// When each kind of trouble last occurred.
+    last_at: [Option<Instant>; 3],
+}
+
+impl Storage {
+    /// Starts to look for the folder with `open`, on a thread of its own. `waker` fires whenever a job ends.
+    pub(crate) fn start(
+        open: impl FnOnce() -> Folder + Send + 'static,
+        waker: Waker,
+    ) -> Result<Storage, ThreadError> {
+        let folder = Arc::new(OnceLock::new());
+        let found = Arc::clone(&folder);
+        thread::spawn("storage", move || _ = found.set(open()))?;
+        Ok(Storage {
+            folder,
+            trouble: Rc::default(),
+            waker,
+        })
+    }
+
+    /// Starts a thread that runs jobs in order. Work that must not wait for other work needs its own lane.
+    pub(crate) fn lane<T: Send + 'static>(&self, name: &str) -> Result<Lane<T>, ThreadError> {
+        let (jobs, waiting) = bounded::<Job<T>>(MAX_JOBS);
+        let (done, results) = bounded(MAX_JOBS);
+        let (folder, waker) = (Arc::clone(&self.folder), self.waker.clone());
+        thread::spawn(name, move || {
+            for job in waiting {
+                let _node_has_exited = done.send(job(folder.wait()));
+                waker.wake();
+            }
+        })?;
+        Ok(Lane {
+            jobs,
+            results,
+            pending: 0,
+            busy_since: Instant::default(),
+            storage: self.clone(),
+        })
+    }
+
+    /// Records trouble that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.
+    pub(crate) fn report(&self, error: &StorageError, now: Instant) {
+        let kind = match error {
+            StorageError::Io { .. } | StorageError::Hangs | StorageError::NoFolder => 0,
+            StorageError::Damaged(_) => 1,
+            StorageError::Newer(_) => 2,
+        };
+        let mut trouble = self.trouble.borrow_mut();
+        if (trouble.last_at[kind].replace(now)).is_none_or(|at| now.since(at) >= QUIET_FOR) {
+            trouble.unreported.push_back(error.to_string());
+        }
+    }
+
+    /// The next warning for the user. There is one for a failing disk, one for damaged files and one for newer files.
+    pub(crate) fn poll_warning(&self) -> Option<String> {
+        self.trouble.borrow_mut().unreported.pop_front()
+    }
+}
+
+/// A queue of disk jobs whose results are of type `T`.
+pub(crate) struct Lane<T> {
+    jobs: Sender<Job<T>>,
+    results: Receiver<Result<T, StorageError>>,
+    pending: usize,
+    /// When the running job began, as far as this side can tell.
+    busy_since: Instant,
+    storage: Storage,
+}
+
+impl<T> Lane<T> {
+    /// Queues a job. Returns false, and drops the job, if the lane is full.
+    pub(crate) fn submit(
+        &mut self,
+        now: Instant,
+        job: impl FnOnce(&Folder) -> Result<T, StorageError> + Send + 'static,
+    ) -> bool {
+        let is_taken = self.pending < MAX_JOBS && self.jobs.try_send(Box::new(job)).is_ok();
+        if self.pending == 0 {
+            self.busy_since = now;
+        }
+        self.pending += usize::from(is_taken);
+        is_taken
+    }
+
+    /// The result of the oldest job, if that has ended. Call it at least once a second, so that a hanging disk is reported.
+    pub(crate) fn poll(&mut self, now: Instant) -> Option<Result<T, StorageError>> {
+        self.wait(now, Duration::ZERO)
+    }
+
+    /// Like [`Lane::poll`], but blocks for up to `timeout`. It is for the start and the exit of a node, when nothing plays.
+    pub(crate) fn wait(
+        &mut self,
+        now: Instant,
+        timeout: Duration,
+    ) -> Option<Result<T, StorageError>> {
+        if self.pending == 0 {
+            return None;
+        }
+        let result = match timeout.is_zero() {
+            true => self.results.try_recv().ok(),
+            false => self.results.recv_timeout(timeout).ok(),
+        };
+        let Some(result) = result else {
+            if self.hangs(now) {
+                self.storage.report(&StorageError::Hangs, now);
+            }
+            return None;
+        };
+        (self.pending, self.busy_since) = (self.pending - 1, now);
+        if let Err(error) = &result {
+            self.storage.report(error, now);
+        }
+        Some(result)
+    }
+
+    /// Whether every result has been polled.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.pending == 0
+    }
+
+    /// Whether the running job has taken far too long.
+    pub(crate) fn hangs(&self, now: Instant) -> bool {
+        self.pending > 0 && now.since(self.busy_since) >= HANGS_AFTER
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(60);
+
+    fn storage() -> Storage {
+        let waker = lanradio_sys::wait::Waiter::new().unwrap().waker();
+        Storage::start(Folder::missing, waker).unwrap()
+    }
+
+    #[test]
+    fn failing_disk_is_reported_once_across_lanes() {
+        let (storage, now) = (storage(), Instant::default());
+        for name in ["one", "other"] {
+            let mut lane = storage.lane::<()>(name).unwrap();
+            assert!(lane.submit(now, |_| Err(StorageError::NoFolder)));
+            assert!(lane.wait(now, LONG).unwrap().is_err());
+        }
+        assert!(storage.poll_warning().is_some());
+        assert_eq!(storage.poll_warning(), None);
+    }
+
+    #[test]
+    fn hanging_disk_blocks_nobody_and_is_reported_once() {
+        let (storage, start) = (storage(), Instant::default());
+        let mut lane = storage.lane("slow").unwrap();
+        let (release, blocked) = bounded::<()>(0);
+        lane.submit(start, move |_| Ok(blocked.recv().is_err()));
+        let taken = (0..100).filter(|_| lane.submit(start, |_| Ok(false)));
+        assert_eq!(taken.count(), MAX_JOBS - 1);
+        assert!(lane.poll(start + HANGS_AFTER / 2).is_none());
+        assert_eq!(storage.poll_warning(), None);
+        for later in [HANGS_AFTER, 2 * HANGS_AFTER] {
+            assert!(lane.poll(start + later).is_none());
+        }
+        assert!(storage.poll_warning().unwrap().contains("not responding"));
+        assert_eq!(storage.poll_warning(), None);
+        drop(release);
+        assert!(lane.wait(start + LONG, LONG).unwrap().unwrap());
+        assert!(!lane.hangs(start + LONG));
+    }
+}

@@ -1,0 +1,143 @@
+//! The site's document and the speaker's identity on a resident node's disk.
+
+use std::time::Duration;
+
+use super::folder::{Folder, Format, StorageError};
+use super::identity::Identity;
+use super::{Lane, Storage};
+use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
+use lanradio_sys::thread::ThreadError;
+use lanradio_wire::time::Instant;
+
+const FILE: &str = "site";
+const FORMAT: Format = Format {
+    kind: "site",
+    version: 3,
+};
+/// How long the start and the exit of a node wait for the disk. What is read later is merged then.
+const DISK_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Reads the files once, and then carries out the writes of a [`Site`].
+pub(crate) struct SiteFile {
+    storage: Storage,
+    lane: Lane<Done>,
+    identity: Identity,
+    /// The identity on the disk; `None` until the disk has been read.
+    stored: Option<Option<Identity>>,
+    /// A read or write of the document is in the lane.
+    is_busy: bool,
+}
+
+/// The result of a job. Errors travel inside, because the job matters too.
+enum Done {
+    Read(
+        Result<Option<Identity>, StorageError>,
+        Box<Contents>,
+        Option<StorageError>,
+    ),
+    Written(Result<(), StorageError>),
+    Identified,
+}
+
+impl SiteFile {
+    /// Reads the files into `site`. `identity` is what the node has if nothing is stored.
+    pub(crate) fn open(
+        storage: &Storage,
+        identity: Identity,
+        site: &mut Site,
+        now: Instant,
+    ) -> Result<SiteFile, ThreadError> {
+        let mut file = SiteFile {
+            storage: storage.clone(),
+            lane: storage.lane("site")?,
+            identity,
+            stored: None,
+            is_busy: true,
+        };
+        file.lane.submit(now, |folder| {
+            let (contents, trouble) = read(folder);
+            Ok(Done::Read(
+                Identity::read(folder),
+                Box::new(contents),
+                trouble,
+            ))
+        });
+        file.take_results(site, now, DISK_TIMEOUT);
+        Ok(file)
+    }
+
+    /// Starts a write that the site has asked for.
+    pub(crate) fn write(&mut self, write: Write, site: &mut Site, now: Instant) {
+        self.is_busy = self.lane.submit(now, move |folder| {
+            Ok(Done::Written(match &write {
+                Write::Append(bytes) => folder.append(FILE, bytes),
+                Write::Replace(bytes) => folder.replace(FILE, FORMAT, bytes),
+            }))
+        });
+        if !self.is_busy {
+            site.handle_written(false, now);
+        }
+    }
+
+    /// Passes what the disk has done to `site`, and stores the speaker's id if that has changed.
+    pub(crate) fn poll(&mut self, site: &mut Site, now: Instant) {
+        self.take_results(site, now, Duration::ZERO);
+        if self.is_busy && self.lane.hangs(now) {
+            site.handle_disk_hang();
+        }
+        let Some(stored) = &mut self.stored else {
+            return;
+        };
+        if let Some(speaker) = site.presence().speaker {
+            self.identity.speaker = speaker.id;
+        }
+        if stored.as_ref() != Some(&self.identity) {
+            let identity = stored.insert(self.identity.clone()).clone();
+            (self.lane).submit(now, move |folder| {
+                identity.write(folder).map(|()| Done::Identified)
+            });
+        }
+    }
+
+    /// Waits a moment for the running writes, before the node exits.
+    pub(crate) fn finish(&mut self, site: &mut Site, now: Instant) {
+        self.take_results(site, now, DISK_TIMEOUT);
+    }
+
+    fn take_results(&mut self, site: &mut Site, now: Instant, timeout: Duration) {
+        while let Some(result) = self.lane.wait(now, timeout) {
+            let errors = match result {
+                Ok(Done::Read(identity, contents, trouble)) => {
+                    let stored = identity.as_ref().ok().cloned().flatten();
+                    self.identity = self.identity.clone().continuing(stored.as_ref());
+                    (self.stored, self.is_busy) = (Some(stored), false);
+                    site.set_speaker_id(self.identity.speaker);
+                    site.handle_read(&contents);
+                    [identity.err(), trouble]
+                }
+                Ok(Done::Written(result)) => {
+                    self.is_busy = false;
+                    site.handle_written(result.is_ok(), now);
+                    [result.err(), None]
+                }
+                Ok(Done::Identified) | Err(_) => continue,
+            };
+            errors
+                .iter()
+                .flatten()
+                .for_each(|error| self.storage.report(error, now));
+        }
+    }
+}
+
+/// Reads as much of the document as is intact, and says what is wrong with the rest. It blocks.
+pub(crate) fn read(folder: &Folder) -> (Contents, Option<StorageError>) {
+    match folder.read(FILE, FORMAT, MAX_JOURNAL_BYTES) {
+        Ok(bytes) => {
+            let contents = Contents::parse(&bytes.unwrap_or_default());
+            let path = folder.path(FILE).ok().filter(|_| contents.is_damaged);
+            (contents, path.map(StorageError::Damaged))
+        }
+        Err(error) => (Contents::default(), Some(error)),
+    }
+}

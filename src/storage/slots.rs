@@ -1,0 +1,112 @@
+//! The folders of the resident nodes on one computer: `resident/1`, `resident/2` and so on, in the state directory.
+//!
+//! A running node holds a lock on its folder. At its start it takes the free folder whose last user was most like itself, so that two
+//! listeners keep their own rooms in whatever order they start.
+
+use std::cmp::Reverse;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::folder::Folder;
+use super::identity::{Identity, Label};
+use lanradio_sys::system::files::{Lock, lock};
+
+/// The most resident nodes of one user on one computer.
+const MAX_SLOTS: u32 = 64;
+
+/// Finds or creates the folder for the node with this label. It blocks.
+pub(crate) fn claim(state: &Path, label: &Label) -> Folder {
+    let mut known: Vec<_> = (existing(state).into_iter())
+        .filter_map(|path| {
+            let stored = Identity::read(&Folder::at(path.clone(), None))
+                .ok()
+                .flatten();
+            let likeness = stored.map_or(Some(0), |stored| likeness(&stored.label, label))?;
+            Some((likeness, path))
+        })
+        .collect();
+    known.sort_by_key(|(likeness, _)| Reverse(*likeness));
+    let unused = all(state).filter(|path| !path.exists());
+    for path in known.into_iter().map(|(_, path)| path).chain(unused) {
+        match fs::create_dir_all(&path).and_then(|()| lock_slot(&path)) {
+            Ok(None) => {}
+            Ok(lock) => return Folder::at(path, lock),
+            // The disk is read-only or full. Reading may still work, and writing will report the cause.
+            Err(_) => return Folder::at(path, None),
+        }
+    }
+    Folder::missing()
+}
+
+/// The folders that exist.
+pub(crate) fn existing(state: &Path) -> Vec<PathBuf> {
+    all(state).filter(|path| path.is_dir()).collect()
+}
+
+/// Locks a folder; `None` if a running node has it.
+pub(crate) fn lock_slot(path: &Path) -> io::Result<Option<Lock>> {
+    lock(&path.join("lock"))
+}
+
+fn all(state: &Path) -> impl Iterator<Item = PathBuf> {
+    (1..=MAX_SLOTS).map(move |number| state.join("resident").join(number.to_string()))
+}
+
+/// How likely two labels belong to the same node; `None` if they do not.
+fn likeness(stored: &Label, label: &Label) -> Option<u8> {
+    let same_output = stored.output == label.output;
+    let same_name = stored
+        .name
+        .as_ref()
+        .zip(label.name.as_ref())
+        .map(|(a, b)| a == b);
+    if stored.command != label.command || same_name == Some(false) && !same_output {
+        return None;
+    }
+    Some(
+        1 + u8::from(stored.name == label.name)
+            + 2 * u8::from(same_output)
+            + 4 * u8::from(same_name == Some(true)),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::folder::tests::Scratch;
+    use super::*;
+
+    /// Starts a listener, and returns its folder and that folder's number.
+    fn start(state: &Scratch, output: &str, name: Option<&str>) -> (Folder, String) {
+        let label = Label {
+            command: "listen".into(),
+            output: output.into(),
+            name: name.map(Into::into),
+        };
+        let folder = claim(&state.0, &label);
+        Identity::derive(label, true, Vec::new())
+            .write(&folder)
+            .unwrap();
+        let path = folder.path("").unwrap();
+        (folder, path.file_name().unwrap().to_string_lossy().into())
+    }
+
+    #[test]
+    fn listeners_keep_their_folders_in_any_order() {
+        let state = Scratch::new("slots-order");
+        let running = [start(&state, "USB", None), start(&state, "HDMI", None)];
+        assert_eq!([&running[0].1, &running[1].1], ["1", "2"]);
+        drop(running);
+        let running = [start(&state, "HDMI", None), start(&state, "USB", None)];
+        assert_eq!([&running[0].1, &running[1].1], ["2", "1"]);
+        assert_eq!(start(&state, "USB", None).1, "3", "the first is in use");
+    }
+
+    #[test]
+    fn changed_output_keeps_the_folder_unless_the_name_changes_too() {
+        let state = Scratch::new("slots-change");
+        assert_eq!(start(&state, "default", Some("bar")).1, "1");
+        assert_eq!(start(&state, "USB", Some("bar")).1, "1");
+        assert_eq!(start(&state, "HDMI", Some("hall")).1, "2");
+    }
+}
