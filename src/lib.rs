@@ -43,4 +43,5 @@ pub mod event_loop;
 #[doc(hidden)]
 pub mod key;
 mod notice;
+mod resident;
 mod storage;

@@ -4,11 +4,13 @@
 //! * [`playout`]: a listener's jitter buffer
 //! * [`engine`]: one computer, which joins the two
 //! * [`site`]: the rooms and stations of a building
+//! * [`resume`]: continuing a station after a power cut
 //!
 //! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
 
 pub mod clips;
 pub mod engine;
 pub mod playout;
+pub mod resume;
 pub mod site;
 pub mod station;

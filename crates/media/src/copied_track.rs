@@ -54,6 +54,11 @@ impl CopiedTrack {
         self.id
     }
 
+    /// The same frames under another name.
+    pub(crate) fn renamed(self, id: TrackId) -> CopiedTrack {
+        CopiedTrack { id, ..self }
+    }
+
     /// Keeps a frame; `false` if it is held already.
     ///
     /// # Errors

@@ -4,6 +4,7 @@
 //! that does not fit is refused, and the caller is informed.
 
 mod released;
+mod whole;
 
 use super::copied_track::CopiedTrack;
 use super::covers::Covers;
@@ -16,6 +17,7 @@ use lanradio_wire::block::{BLOCK_FRAMES, Block};
 use lanradio_wire::cover::{COVER, Cover};
 use lanradio_wire::frames::Frames;
 use lanradio_wire::frames::Replica;
+pub use whole::WholeTrack;
 
 /// Tracks that are copied at a time; a list has no more.
 const MAX_COPIES: usize = lanradio_wire::frames::MAX_TRACKS;

@@ -3,7 +3,7 @@
 //! The music must not shift by a single sample where mixed frames meet unmixed ones. Decoded audio lags by the encoder's look-ahead, and
 //! encoding it again would double that lag. Each frame is therefore built from the end of its own decoded block and the start of the next.
 
-mod ducking;
+pub mod ducking;
 
 use std::cell::RefCell;
 

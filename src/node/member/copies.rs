@@ -38,6 +38,16 @@ pub(super) struct Copies {
     reported_refusal: bool,
 }
 
+impl Copies {
+    /// Numbers its requests from `key` on, so that answers to an earlier node of this process match none of them.
+    pub(super) fn starting_at(key: u64) -> Copies {
+        Copies {
+            next_key: key,
+            ..Copies::default()
+        }
+    }
+}
+
 #[derive(Clone, Copy)]
 enum Purpose {
     Plan(PlanDigest),

@@ -39,6 +39,17 @@ impl Member {
             .handle_encoder(encoding, EncoderEvent::Dropped);
     }
 
+    /// Asks the disk for one of this node's songs, before which `ready` frames can play. Returns whether to wait instead of encoding it.
+    pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
+        let cached = self.song_cache.as_mut().zip(self.engine.node.song(song));
+        cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.library))
+    }
+
+    /// The memory up to which nothing that may be needed again is dropped.
+    pub(crate) fn kept_bytes(&self) -> u64 {
+        KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9)
+    }
+
     /// Whether another frame fits.
     pub(crate) fn has_room(&mut self) -> bool {
         if self.library.is_full() {
@@ -118,7 +129,7 @@ impl Member {
 
     /// Drops what is needed least.
     fn evict(&mut self) {
-        let kept = KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9);
+        let kept = self.kept_bytes();
         if self.library.bytes_held() <= kept {
             return;
         }

@@ -140,7 +140,13 @@ impl Disk {
 impl Workers for Disk {
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError> {
         let (state, (to, found)) = (&mut *self.0.borrow_mut(), unbounded());
-        for item in songs.files {
+        let fallback = songs.fallback.into_iter().map(|item| (item, true));
+        for (item, is_fallback) in songs
+            .files
+            .into_iter()
+            .map(|item| (item, false))
+            .chain(fallback)
+        {
             let file = &item.path;
             state.ids += 1;
             let name = songs
@@ -158,12 +164,12 @@ impl Workers for Disk {
                 Some((title, expected_frames)) => Found::Song(Song {
                     id: EntryId(state.ids.to_be_bytes()),
                     item,
-                    source: (!songs.is_new).then_some(SourceId(hash)),
+                    source: (!songs.is_new).then_some(SourceId::new(hash, expected_frames)),
                     label: Label {
                         expected_frames,
                         ..Label::new(&title, "")
                     },
-                    is_fallback: false,
+                    is_fallback,
                     missing: None,
                 }),
             };

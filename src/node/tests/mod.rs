@@ -9,7 +9,11 @@ mod joining;
 mod listing;
 mod live;
 mod radio;
+mod residence;
+mod resuming;
+mod song_cache;
 mod status;
+mod storage;
 mod uploads;
 mod world;
 
@@ -300,6 +304,13 @@ fn flags() -> Flags {
 fn no_standby() -> Flags {
     Flags {
         standby: false,
+        ..flags()
+    }
+}
+
+fn resident(card: &storage::Card) -> Flags {
+    Flags {
+        card: Some(card.clone()),
         ..flags()
     }
 }

@@ -11,6 +11,8 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::disk::{Disk, Frame};
+use super::residence::Residence;
+use super::storage::Card;
 use crate::control::error::RequestError;
 use crate::control::remotes::Control;
 use crate::control::request::{Answer, Request, RequestKind};
@@ -52,6 +54,10 @@ pub(super) struct Flags {
     pub(super) encoding: Encoding,
     /// Other computers cannot reach the node API.
     pub(super) hides_api: bool,
+    pub(super) priority: i16,
+    /// The disk of a resident.
+    pub(super) card: Option<Card>,
+    pub(super) disk_cache_bytes: Option<u64>,
 }
 
 impl Default for Flags {
@@ -66,6 +72,9 @@ impl Default for Flags {
             cache_bytes: 64 << 20,
             encoding: Encoding::default(),
             hides_api: false,
+            priority: 0,
+            card: None,
+            disk_cache_bytes: None,
         }
     }
 }
@@ -85,6 +94,8 @@ pub(super) struct Host {
     /// The frames that it has played; `None` is silence, concealment or a mix.
     pub(super) heard: Vec<Option<Frame>>,
     pub(super) is_stopping: bool,
+    pub(super) residence: Residence,
+    is_cut_off: bool,
     /// The test has acted on the participant, as another thread would.
     is_woken: bool,
     inbox: VecDeque<Input>,
@@ -124,7 +135,7 @@ impl World {
             station: StationId(self.random.bits() as u32),
             sends: role.sends(),
             standby: flags.standby,
-            priority: 0,
+            priority: flags.priority,
             quorum: flags.quorum.unwrap_or(1),
             http_port: if flags.hides_api { 0 } else { PORT },
             seed: self.random.bits(),
@@ -160,7 +171,13 @@ impl World {
             must_choose: false,
             refusals: Default::default(),
         };
-        let member = Member::new(config, network, self.now);
+        let mut member = Member::new(config, network, self.now);
+        let residence = Residence::new(
+            &mut member,
+            flags.card.clone(),
+            flags.disk_cache_bytes,
+            self.now,
+        );
         let mut participant = Participant::new(member, role, sources, self.now, self.now);
         if listens {
             participant.speaker = Some(SpeakerState::default());
@@ -179,6 +196,8 @@ impl World {
             status: Default::default(),
             heard: Vec::new(),
             is_stopping: false,
+            residence,
+            is_cut_off: false,
             is_woken: false,
             inbox: VecDeque::new(),
             wakes_at: self.now,
@@ -186,9 +205,17 @@ impl World {
         Id(self.hosts.len() - 1)
     }
 
-    /// Like `kill -9`.
+    /// Like a power cut.
     pub(super) fn kill(&mut self, id: Id) {
-        self[id].participant = None;
+        let now = self.now;
+        if let Some(mut participant) = self[id].participant.take() {
+            self[id].residence.cut_power(&mut participant.member, now);
+        }
+    }
+
+    /// Pulls a computer's network cable, or plugs it in again.
+    pub(super) fn set_cut_off(&mut self, id: Id, is_cut_off: bool) {
+        (self[id].is_cut_off, self[id].residence.has_news) = (is_cut_off, true);
     }
 
     /// Gives a participant a turn, as a waker does.
@@ -269,6 +296,10 @@ impl World {
         let now = self.now;
         let is_woken = self[id].is_stopping
             || std::mem::take(&mut self[id].is_woken)
+            || self[id]
+                .residence
+                .poll_timeout()
+                .is_some_and(|at| at <= now)
             || inbox.iter().any(|input| matches!(input, Input::Fetched(_)));
         for input in inbox {
             match input {
@@ -288,6 +319,7 @@ impl World {
             participant.handle_stop(now);
         }
         if is_woken || !participant.handle_short_turn(now) {
+            self[id].residence.run(&mut participant.member, now);
             participant.handle_sources(now);
             participant.handle_timeout(now);
         }
@@ -295,13 +327,48 @@ impl World {
         // No client watches the queue.
         participant.member.engine.node.set_watched(false);
         if participant.is_done() {
+            self[id].residence.leave(&mut participant.member, now);
             participant.handle_exit(now);
             self.flush(id, &mut participant);
             self[id].exit = Some(participant.into_outcome());
         } else {
-            self[id].wakes_at = participant.poll_timeout(now);
+            let wakes_at = participant.poll_timeout(now);
+            self[id].wakes_at =
+                (self[id].residence.poll_timeout()).map_or(wakes_at, |at| at.min(wakes_at));
             self[id].participant = Some(participant);
         }
+        self.share_site(id);
+    }
+
+    /// Delivers a node's offers, and merges the documents of all that it can reach.
+    fn share_site(&mut self, id: Id) {
+        let (now, own) = (self.now, &mut self[id].residence);
+        let (offers, process) = (std::mem::take(&mut own.offers), own.process);
+        if !std::mem::take(&mut own.has_news) && offers.is_empty() {
+            return;
+        }
+        let is_reached = |other: &Id| {
+            *other != id && self[*other].participant.is_some() && self.is_connected(id, *other)
+        };
+        let others: Vec<Id> = (0..self.hosts.len()).map(Id).filter(is_reached).collect();
+        for other in &others {
+            let document = self[*other].residence.document.clone();
+            self[id].residence.merge(&document);
+        }
+        let document = self[id].residence.document.clone();
+        for other in others {
+            let residence = &mut self[other].residence;
+            if residence.document != document || !offers.is_empty() {
+                residence.merge(&document);
+                (offers.iter())
+                    .for_each(|offer| residence.resumer.handle_message(process, offer, now));
+                self.wake(other);
+            }
+        }
+    }
+
+    fn is_connected(&self, one: Id, other: Id) -> bool {
+        one == other || !self[one].is_cut_off && !self[other].is_cut_off
     }
 
     fn flush(&mut self, id: Id, participant: &mut Participant) {
@@ -355,14 +422,10 @@ impl World {
 
     fn deliver(&mut self, sender: Id, to: Option<SocketAddr>, channel: Channel, bytes: &[u8]) {
         let from = self[sender].addr;
-        for host in self
-            .hosts
-            .iter_mut()
-            .filter(|host| host.participant.is_some())
-        {
-            if to.is_none_or(|to| to == host.addr) {
-                host.inbox
-                    .push_back(Input::Datagram(channel, from, bytes.into()));
+        for id in (0..self.hosts.len()).map(Id) {
+            let is_addressed = to.is_none_or(|to| to == self[id].addr);
+            if is_addressed && self[id].participant.is_some() && self.is_connected(sender, id) {
+                (self[id].inbox).push_back(Input::Datagram(channel, from, bytes.into()));
             }
         }
     }
@@ -373,11 +436,13 @@ impl World {
             addr, path, body, ..
         } = job;
         let (request, mut answered) = Request::new(route(&path, body), self[client].addr, false);
-        let server = self
-            .hosts
-            .iter_mut()
-            .find(|host| host.addr == addr && host.participant.is_some());
-        let Some(server) = server else {
+        let is_server = |id: &Id| {
+            self[*id].addr == addr
+                && self[*id].participant.is_some()
+                && self.is_connected(client, *id)
+        };
+        let server = (0..self.hosts.len()).map(Id).find(is_server);
+        let Some(server) = server.map(|id| &mut self.hosts[id.0]) else {
             return Err(FetchError::Failed {
                 addr,
                 path,

@@ -7,11 +7,12 @@ use crossbeam_channel::{Receiver, TryRecvError};
 use super::MusicSource;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::sources::encoder::is_stdin;
+use crate::sources::encoder::{Encoding, is_stdin};
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::workers::Workers;
 use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
+use lanradio_media::opus::EncoderConfig;
 
 /// The state of the command's list.
 pub(super) struct Listing {
@@ -114,6 +115,13 @@ impl MusicSource {
                     missing,
                 })) => {
                     self.playable += 1;
+                    // Residents keep packets for as long as their source is the same. A song that plays once is otherwise not worth it.
+                    let is_kept =
+                        listing.turn != Turn::Once || is_fallback || member.song_cache.is_some();
+                    let source = source.map(|source| match is_kept {
+                        true => source.changed_by(deviation(self.encoding)),
+                        false => source,
+                    });
                     listing.add(id, source, label, is_fallback, member);
                     member.files.insert(id, item);
                     if let Some(why) = missing {
@@ -136,4 +144,10 @@ impl MusicSource {
         }
         Ok(())
     }
+}
+
+/// A number for the settings that change the sound. It is 0 for the command line's defaults, so those give the source ids of the releases.
+fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
+    let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
+    u64::from(bitrate) << 1 | u64::from(!levels)
 }

@@ -166,12 +166,24 @@ impl MusicSource {
         if ready >= READY && !self.is_urgent {
             return Ok(());
         }
+        // What an address serves may have changed since it was stored.
+        let is_address =
+            (member.files.get(&entry)).is_some_and(|item| address_of(&item.path).is_some());
+        if !is_address && member.recall(entry, ready) {
+            // The lap into a loop's first song can be encoded only once that song is here.
+            let lap_ends = member.engine.node.plan().queue().lap_ends();
+            if let Some(at) =
+                waiting.filter(|_| lap_ends.is_none_or(|[first, _]| first.id != entry))
+            {
+                self.finish(at, member);
+            }
+            return Ok(());
+        }
         let Some(item) = item_of(entry, member) else {
             // A pipe, or an upload whose file has made room for another, cannot be encoded again.
             member.engine.node.withdraw_song(entry);
             return Ok(());
         };
-        let is_address = address_of(&item.path).is_some();
         let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(&member.engine.node));
         let most = if ready < AT_ONCE {
             2 * MAX_ENCODERS

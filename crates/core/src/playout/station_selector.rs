@@ -66,6 +66,14 @@ impl StationSelector {
         matches!(self.config.buffer, BufferChoice::Auto { .. })
     }
 
+    /// The listener is heard this much later than the others from now on.
+    pub fn set_delay(&mut self, delay_us: i64) {
+        self.config.delay_us = delay_us;
+        for player in self.tuned.iter_mut().chain(&mut self.candidates) {
+            player.set_delay(delay_us);
+        }
+    }
+
     /// The player of other programs' streams.
     pub fn foreign(&self) -> &ExternalRtp {
         &self.foreign

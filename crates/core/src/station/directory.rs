@@ -82,11 +82,26 @@ impl Directory {
         self.find(name).or_else(least_used).unwrap_or(self.home)
     }
 
+    /// The listing of the station with this name; an empty one means the unnamed station.
+    pub fn listing_of(&self, name: &str) -> Option<&Listing> {
+        match name {
+            "" => self.on(self.home).next(),
+            name => self
+                .on(self.find(name)?)
+                .find(|listing| is_same_name(&listing.name, name)),
+        }
+    }
+
     /// The names from which somebody who has chosen none could choose; none if the station without a name is on air.
     pub fn choices(&self) -> Vec<&str> {
-        if self.on(self.home).next().is_some() {
-            return Vec::new();
+        match self.listing_of("") {
+            Some(_) => Vec::new(),
+            None => self.names(),
         }
+    }
+
+    /// The names of the stations that are on air at their own groups.
+    pub fn names(&self) -> Vec<&str> {
         let is_found = |listing: &&Listing| {
             groups_of(&listing.name, self.home).any(|group| group == listing.group)
         };

@@ -25,7 +25,7 @@
 
 pub mod arrival_clock;
 pub mod attendance;
-mod budget;
+pub(crate) mod budget;
 pub mod clock;
 pub mod delivery;
 pub mod directory;
@@ -48,7 +48,7 @@ pub mod released;
 pub mod repair;
 pub mod replication;
 mod reporting;
-mod room;
+pub(crate) mod room;
 pub mod roster;
 pub mod supplier;
 pub mod timeline;

@@ -3,7 +3,7 @@
 //! Each node owns its volume and applies commands from any other node, which repeats a command until it is acknowledged. A node announces
 //! its volume on every change and periodically, so every node has a list of all rooms, whichever node fails.
 
-mod balance;
+pub(crate) mod balance;
 
 use std::collections::VecDeque;
 
@@ -68,16 +68,9 @@ impl Room {
         if self.applied.len() > REMEMBERED {
             self.applied.pop_front();
         }
-        let (percent, is_muted) = match change {
-            VolumeChange::To(percent) => (percent, false),
-            VolumeChange::MutedAt(percent) => (percent, true),
-            VolumeChange::By(step) => (before.percent.saturating_add_signed(step), before.is_muted),
-            VolumeChange::Mute(is_muted) => (before.percent, is_muted),
-        };
-        let percent = percent.min(self.max_percent);
-        let volume = Volume { percent, is_muted };
+        let volume = changed(before, change, self.max_percent);
         let scaled_by = Weight::from_number(number).map(|_| number);
-        if scaled_by.is_some() || percent != before.percent {
+        if scaled_by.is_some() || volume.percent != before.percent {
             self.record_weight(volume, scaled_by);
         }
         self.volume = Some(volume);
@@ -130,4 +123,16 @@ impl Room {
         self.weights
             .handle_volume(self.node, volume.percent, weight);
     }
+}
+
+/// The volume after `change`, but no more than `max_percent`.
+pub(crate) fn changed(before: Volume, change: VolumeChange, max_percent: u16) -> Volume {
+    let (percent, is_muted) = match change {
+        VolumeChange::To(percent) => (percent, false),
+        VolumeChange::MutedAt(percent) => (percent, true),
+        VolumeChange::By(step) => (before.percent.saturating_add_signed(step), before.is_muted),
+        VolumeChange::Mute(is_muted) => (before.percent, is_muted),
+    };
+    let percent = percent.min(max_percent);
+    Volume { percent, is_muted }
 }

@@ -5,10 +5,12 @@
 //! this node leads, its proposals take the same path without the network.
 //!
 //! * `encodings`: the songs that are encoded here, and which one is next
+//! * `lending`: the songs that come from this node's disk
 //! * `proposing`: the next proposal
 //! * `resuming`: recognising the songs of this sender's previous run
 
 mod encodings;
+mod lending;
 mod proposing;
 mod resuming;
 
@@ -21,6 +23,7 @@ use super::replication::Displaced;
 pub use encodings::{EncoderEvent, Job};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
+pub use lending::Recording;
 pub use proposing::Situation;
 use resuming::Resuming;
 
@@ -77,6 +80,10 @@ pub struct Supplier {
     removals: BTreeSet<EntryId>,
     /// This node's version of each entry whose packets it has encoded and still holds.
     encodings: BTreeMap<EntryId, SharedEntry>,
+    /// The same for the entries of other owners whose packets it supplies from its disk.
+    loans: BTreeMap<EntryId, SharedEntry>,
+    /// It has made a loan in this station.
+    has_lent: bool,
     /// The entries to mark as having no packets, each with whether its file is missing.
     resets: BTreeMap<EntryId, bool>,
     /// The entries whose first encoding id may already name some packets.
@@ -106,6 +113,8 @@ impl Supplier {
             additions: VecDeque::new(),
             removals: BTreeSet::new(),
             encodings: BTreeMap::new(),
+            loans: BTreeMap::new(),
+            has_lent: false,
             resets: BTreeMap::new(),
             used: BTreeSet::new(),
             played: BTreeSet::new(),
@@ -188,6 +197,7 @@ impl Supplier {
     /// Whether it has songs that only a leader can schedule.
     pub fn needs_leader(&self, plan: &Plan) -> bool {
         self.has_unplayed()
+            || self.loan_updates(plan).next().is_some()
             || plan
                 .queue()
                 .playable_of(self.me, false)
@@ -222,13 +232,13 @@ impl Supplier {
 
     /// Whether this song is waiting here or is in the queue.
     pub fn supplies(&self, plan: &Plan, id: EntryId) -> bool {
-        let is_pending = || {
-            self.undecided
-                .iter()
-                .chain(&self.additions)
-                .any(|(entry, _)| entry.id == id)
-        };
-        plan.queue().get(id).is_some() || is_pending() || *plan.origin() == Origin::Partial
+        self.song(plan, id).is_some() || *plan.origin() == Origin::Partial
+    }
+
+    /// A song of the queue, or one that is waiting here.
+    pub fn song<'a>(&'a self, plan: &'a Plan, id: EntryId) -> Option<&'a SharedEntry> {
+        let mut pending = (self.undecided.iter().chain(&self.additions)).map(|(entry, _)| entry);
+        (plan.queue().get(id)).or_else(|| pending.find(|entry| entry.id == id))
     }
 
     /// The entries that are waiting to be added. The packets of those that were rescued must be kept.
@@ -239,7 +249,23 @@ impl Supplier {
     /// Another queue has replaced this node's. What the old one had and the new one lacks is proposed again.
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
-        let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
+        let additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
+        self.rescue_additions(additions, plan);
+        self.rescue_removals(old.removed(), plan);
+        let own = old
+            .entries()
+            .chain(old.fallback_entries())
+            .filter(|entry| entry.owner == self.me);
+        for entry in own {
+            if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
+                self.resuming.claim(other.owner, entry.clone());
+            }
+        }
+        self.settled = None;
+    }
+
+    /// Proposes entries that the queue lacks, before this node's own new ones.
+    pub fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>, plan: &Plan) {
         // A released leader takes only a node's own songs, and would play each of them.
         let is_taken = |entry: &Entry, place| entry.owner == self.me && place != Place::Played;
         additions.retain(|(entry, place)| !plan.is_released() || is_taken(entry, *place));
@@ -253,16 +279,6 @@ impl Supplier {
                 false => (entry, place),
             };
             self.additions.push_front(addition);
-        }
-        self.rescue_removals(old.removed(), plan);
-        let own = old
-            .entries()
-            .chain(old.fallback_entries())
-            .filter(|entry| entry.owner == self.me);
-        for entry in own {
-            if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
-                self.resuming.claim(other.owner, entry.clone());
-            }
         }
         self.settled = None;
     }
@@ -319,6 +335,7 @@ impl Supplier {
             }
         }
         (self.removals, self.resets, self.played, self.settled) = Default::default();
+        (self.loans, self.has_lent) = Default::default();
         self.resuming.enter_station(now);
         self.proposing.enter_station();
     }

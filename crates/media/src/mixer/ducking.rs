@@ -19,7 +19,7 @@ const RELAX: f32 = 0.02;
 
 /// Compares the music with the voice, for as long as the music is ducked.
 #[derive(Default)]
-pub(super) struct Ducking {
+pub struct Ducking {
     music: Average,
     voice: Average,
     /// What is added to the exponent at the beginning of the current frame, and at its end.
@@ -28,12 +28,12 @@ pub(super) struct Ducking {
 
 impl Ducking {
     /// Measures a frame of the music, before any gain.
-    pub(super) fn add_music(&mut self, frame: &[f32]) {
+    pub fn add_music(&mut self, frame: &[f32]) {
         self.music.add(mean_square(frame));
     }
 
     /// Moves on to a frame with the timeline's `gain`, and with this frame of a `voice` if one is speaking.
-    pub(super) fn advance(&mut self, gain: [f32; 2], voice: Option<&[f32]>) {
+    pub fn advance(&mut self, gain: [f32; 2], voice: Option<&[f32]>) {
         if gain == [1.0; 2] {
             *self = Ducking::default();
         }
@@ -55,7 +55,7 @@ impl Ducking {
     }
 
     /// The gain to apply to the current frame, in place of the timeline's.
-    pub(super) fn deepen(&self, gain: [f32; 2]) -> [f32; 2] {
+    pub fn deepen(&self, gain: [f32; 2]) -> [f32; 2] {
         [0, 1].map(|end| gain[end].powf(1.0 + self.extra[end]))
     }
 }

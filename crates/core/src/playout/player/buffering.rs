@@ -111,6 +111,11 @@ impl Player {
         self.config.output_latency = output_latency;
     }
 
+    /// The listener is heard this much later than the others from now on.
+    pub(crate) fn set_delay(&mut self, delay_us: i64) {
+        self.config.delay_us = delay_us;
+    }
+
     /// How much faster than ours the station's clock goes, in parts per million, as far as that is known.
     pub fn station_ppm(&self) -> f64 {
         self.timeline.skew_ppm()

@@ -7,6 +7,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::resuming::Hold;
 use super::roles::{ASK_AGAIN_AFTER, LISTEN, Role};
 use super::{Event, MAX_WARNED_OF, Node};
 use lanradio_wire::StationId;
@@ -39,6 +40,9 @@ impl Node {
             // Asked late, listens late: the answer needs its time.
             *until = (*until).max(now + (LISTEN - ASK_AGAIN_AFTER));
             self.say_hello();
+        } else if now >= *until && self.hold != Hold::Released {
+            // It stays silent, because the node that resumes would wait for a founder with a lower id.
+            (*until, self.hold) = (now + LISTEN, Hold::Overdue);
         } else if now >= *until {
             let is_covered = media_heard.is_some_and(|(_, at)| now.since(at) < LISTEN);
             match *media_heard {
@@ -51,7 +55,9 @@ impl Node {
                     self.tell(Event::Busy { station });
                     self.give_up_founding();
                 }
-                _ if !self.stays && !self.supplier.is_adding() => self.give_up_founding(),
+                _ if !self.stays && !self.supplier.is_adding() && !self.session.is_resumed => {
+                    self.give_up_founding()
+                }
                 _ if self.session.quorum > 1 => self.become_candidate_founder(),
                 _ => self.become_leading(),
             }
@@ -78,6 +84,7 @@ impl Node {
 
     /// The followed station is over. If this node has songs that were not played, it founds the next one.
     pub(super) fn handle_station_end(&mut self, reason: EndReason) {
+        self.last_end = Some((self.config.station, reason));
         let played_at = self.latest + self.station_buffer().unwrap_or_default();
         if reason == EndReason::Ended {
             self.supplier.handle_played_out(&self.session.plan);

@@ -12,11 +12,11 @@ use super::{Frames, Node};
 use crate::station::rejections::Doubt;
 use crate::station::replication::{Holdings, holds_next};
 use crate::station::roster::Heard;
-use lanradio_wire::control::{Heartbeat, Hello, Message};
+use lanradio_wire::control::{Heartbeat, Hello, MAX_NAME_BYTES, Message};
 use lanradio_wire::election::MAX_HEIRS;
 use lanradio_wire::election::{Confirm, TakeoverReadiness};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, NodeId, StationId};
+use lanradio_wire::{FrameIndex, NodeId, StationId, clip};
 
 /// How often a node looks at what it holds.
 const ASSESS_EVERY: Duration = Duration::from_millis(100);
@@ -35,6 +35,12 @@ impl Node {
         self.config.http_port = port;
         (self.session.assessed_at, self.timers.is_due) = (None, true);
         self.timers.hello_at = self.latest;
+    }
+
+    /// Renames this node, and tells the others at once.
+    pub fn set_name(&mut self, name: &str) {
+        self.config.name = clip(name, MAX_NAME_BYTES).into();
+        (self.timers.hello_at, self.timers.is_due) = (self.latest, true);
     }
 
     /// Says that this node is here.

@@ -15,6 +15,7 @@
 //! * `founding`, `following`, `succession`, `membership`: finding a station, following its leader, and knowing the others
 //! * `transmit`, `heartbeat`, `payloads`, `live`: what a leader sends; `covering`: what a standby sends in its place
 //! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`: one leader at a time
+//! * `resuming`: founding from a stored queue, and songs from disk
 //! * `delivery`: behaviour without multicast; `commands`: delivery of users' commands
 //! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the connections
 
@@ -42,6 +43,7 @@ mod rate_limits;
 mod repairing;
 mod replicating;
 mod reporting;
+mod resuming;
 mod roles;
 mod rooms;
 mod session;
@@ -133,6 +135,9 @@ pub struct Node {
     fetches: bool,
     /// Somebody looks at the queue here.
     watched: bool,
+    hold: resuming::Hold,
+    /// The last end of a station, until it is polled.
+    last_end: Option<(StationId, EndReason)>,
     flaws: Flaws,
     outputs: VecDeque<Output>,
     /// The latest time that was heard of: time that goes back is ignored.
@@ -185,6 +190,8 @@ impl Node {
             is_polling: false,
             fetches: false,
             watched: false,
+            hold: resuming::Hold::default(),
+            last_end: None,
             flaws: Flaws::default(),
             outputs: VecDeque::new(),
             latest: now,

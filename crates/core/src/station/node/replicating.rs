@@ -289,6 +289,7 @@ impl Node {
             .queue()
             .encoded()
             .chain(self.supplier.encodings())
+            .chain(self.supplier.loans())
             .chain(rescued)
     }
 

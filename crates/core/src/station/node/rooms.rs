@@ -16,6 +16,15 @@ impl Node {
         self.room.set_volume(volume, most);
     }
 
+    /// Like [`Node::set_volume`], for a node that is running: a new volume is announced to the station.
+    pub fn change_volume(&mut self, volume: Volume, most: u16) {
+        let is_news = self.volume() != Some(volume);
+        self.set_volume(volume, most);
+        if is_news && self.followed_term().is_some() {
+            self.announce_volume();
+        }
+    }
+
     /// The commands for [`Node::handle_volume`] that change all rooms together and keep their balance: `change` applies to the loudest
     /// room. `number` is random. No volume changes until the commands are sent.
     pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {

@@ -53,6 +53,8 @@ pub(super) struct Session {
     pub(super) ended: Option<Box<Ended>>,
     /// The entries that were removed before the station ended here. It may have ended only in this part of the network.
     pub(super) removed: Vec<EntryId>,
+    /// This node founds the station with a queue from its disk.
+    pub(super) is_resumed: bool,
 }
 
 /// What is needed to rebuild the last packets of a station that has ended.
@@ -86,6 +88,7 @@ impl Session {
             reported_track: None,
             ended: None,
             removed: Vec::new(),
+            is_resumed: false,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::resuming::Hold;
 use super::roles::Role;
 use super::{Event, Frames, Node, Output, ProposalFormat};
 use crate::station::flaws::Flaw;
@@ -158,6 +159,7 @@ impl Node {
             Role::Following(following)
                 if self.config.sends
                     || self.supplier.is_active()
+                    || self.supplier.has_lent()
                     || self.supplier.has_rescued() =>
             {
                 following
@@ -199,7 +201,7 @@ impl Node {
 
     /// A founder has no earlier run to look for, so it can start to encode at once.
     pub(super) fn decide_songs(&mut self) {
-        if self.is_founding() || self.is_candidate_founder() {
+        if self.is_founding() && self.hold == Hold::Released || self.is_candidate_founder() {
             self.with_supplier(Supplier::decide);
         }
     }

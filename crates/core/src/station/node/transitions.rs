@@ -330,6 +330,7 @@ impl Node {
             _ => now,
         };
         tracing::debug!(term = %leader.term, ?reason, "over");
+        self.last_end = Some((self.config.station, reason));
         self.role = Role::Over {
             leader,
             next,

@@ -69,6 +69,9 @@ impl Node {
     }
 
     fn start_if_ready(&mut self, next: FrameIndex, frames: &dyn Frames) {
+        if self.awaits_first_songs() {
+            return;
+        }
         self.extend(next, frames);
         // Live sound and announcements play during a pause.
         let plan = &self.session.plan;

@@ -72,7 +72,11 @@ impl Planning<'_> {
             .sender_gone
             .saturating_sub(before.sender_gone);
         self.planner.has_lost_music |= was_adding;
+        let is_lent =
+            |entry: &SharedEntry| entry.owner == owner && peers.is_present(entry.supplier());
         let what = match count {
+            // A resident has taken back a song that it will lend again in time.
+            _ if self.plan.queue().encoded().any(is_lent) => return,
             0 => return,
             1 => {
                 "1 song is unavailable until its sender returns: nobody has a copy of it".to_owned()

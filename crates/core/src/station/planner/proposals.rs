@@ -77,7 +77,8 @@ impl Planning<'_> {
         }
     }
 
-    /// Only its owner may change an entry. A restarted sender may take over the entries of an owner that is gone.
+    /// Only its owner may change an entry. A restarted sender may take over the entries of an owner that is gone, and a resident may
+    /// lend their packets.
     fn update(&mut self, node: NodeId, entry: SharedEntry) {
         let Some(known) = self
             .plan
@@ -87,7 +88,11 @@ impl Planning<'_> {
         else {
             return;
         };
-        if entry.owner != node || known.owner != node && self.peers.is_present(known.owner) {
+        let is_allowed = match entry.owner == node {
+            true => known.owner == node || !self.peers.is_present(known.owner),
+            false => self.is_loan(node, known, &entry),
+        };
+        if !is_allowed {
             return;
         }
         self.planner.has_lost_music &= known.owner == node; // a restarted sender continues its list
@@ -99,6 +104,17 @@ impl Planning<'_> {
             self.planner.notices.push_back(Notice::Retitled(entry.id));
         }
         self.apply(Op::Update(entry));
+    }
+
+    /// Whether `node` supplies finished packets for a song that has no supplier, or takes its own back.
+    fn is_loan(&self, node: NodeId, known: &Entry, new: &Entry) -> bool {
+        let is_lender = known.is_encoded_by(node);
+        let is_offer = new.is_encoded_by(node) && new.finished().is_some();
+        (new.owner, new.source) == (known.owner, known.source)
+            && match new.packets {
+                Some(_) => is_offer && (is_lender || !self.peers.is_present(known.supplier())),
+                None => is_lender,
+            }
     }
 
     /// Removes the songs of senders that are gone, as soon as one of `owner`'s can play in their place.

@@ -51,6 +51,11 @@ impl SourceId {
         SourceId(state << SourceId::LOCATION_BITS | SourceId(location).location())
     }
 
+    /// The same file in another state, for any `difference` from 1 to 2^24 - 1.
+    pub fn changed_by(self, difference: u64) -> SourceId {
+        SourceId(self.0 ^ difference << SourceId::LOCATION_BITS)
+    }
+
     /// The part that stays the same when the file is changed.
     pub fn location(self) -> u64 {
         self.0 & ((1 << SourceId::LOCATION_BITS) - 1)
@@ -129,7 +134,7 @@ pub struct Finished {
 /// What an encoder has produced so far.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Packets {
-    /// The node that encoded them.
+    /// The node that encoded them, or that lends them from its disk.
     pub encoder: NodeId,
     /// None while more frames may come.
     pub finished: Option<Finished>,
@@ -238,6 +243,11 @@ impl Entry {
     /// Whether `node` has produced the current packets.
     pub fn is_encoded_by(&self, node: NodeId) -> bool {
         (self.packets.as_ref()).is_some_and(|packets| packets.encoder == node)
+    }
+
+    /// The node from which its packets come, or will come once they are encoded.
+    pub fn supplier(&self) -> NodeId {
+        (self.packets.as_ref()).map_or(self.owner, |packets| packets.encoder)
     }
 
     /// Whether an [`Op::Update`](super::Op::Update) with `other` would change nothing.

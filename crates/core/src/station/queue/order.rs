@@ -91,6 +91,24 @@ impl Queue {
         encoded.filter(|entry| !self.is_spent(entry.id))
     }
 
+    /// The upcoming entries in play order, whether or not they are available, and the fallback last.
+    pub fn upcoming(&self) -> impl Iterator<Item = &SharedEntry> {
+        let main = (self.ahead().into_iter()).flat_map(|(first, end)| self.main.range(first..end));
+        let fallback = self.fallback_ahead().into_iter();
+        (main.filter(|entry| !self.is_spent(entry.id)))
+            .chain(fallback.flat_map(|(first, end)| self.fallback.range(first..end)))
+    }
+
+    /// The entries of both lists that come after this one in list order, or all of them if it is none or unknown.
+    pub fn entries_after(&self, id: Option<EntryId>) -> impl Iterator<Item = &SharedEntry> {
+        let key = |lane: &Lane| id.and_then(|id| lane.key(id));
+        let (main, fallback) = match key(&self.fallback) {
+            Some(key) => (Key::MAX, key + 1),
+            None => (key(&self.main).map_or(0, |key| key + 1), 0),
+        };
+        (self.main.range(main..)).chain(self.fallback.range(fallback..))
+    }
+
     /// The entries from the cursor to the end of the list, whether or not they are available.
     pub fn waiting(&self) -> impl Iterator<Item = &SharedEntry> {
         let rest = self.main.range(start(&self.main, self.state.cursor)..);

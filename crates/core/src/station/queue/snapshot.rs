@@ -2,12 +2,17 @@
 //!
 //! The items start just before the cursor, so that a follower can play and even lead with only the first few of them.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::lane::Lane;
 use super::log::Log;
 use super::order::cursor_key;
-use super::{MAX_ENTRIES, MAX_PLAYED, Queue, SharedEntry, Stamp, State, Tombstone, Turn};
+use super::{
+    Entry, EntryId, MAX_ENTRIES, MAX_PLAYED, Op, Presence, Queue, SharedEntry, Stamp, State,
+    Tombstone, Turn,
+};
 
 /// One element of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,6 +93,32 @@ impl Queue {
             }
         }
         queue
+    }
+
+    /// Prepares a stored queue for a new station, in which none of its nodes and packets exist. `cues` are the songs that were scheduled,
+    /// in play order, each with the frame from which it was still to be heard.
+    pub fn strand(&mut self, cues: &[(EntryId, u64)], is_paused: bool) {
+        let number = self.stamp().number;
+        for (id, frame) in cues.iter().rev() {
+            self.apply(0, Op::Cue(*id, *frame));
+        }
+        for entry in self.encoded().cloned().collect::<Vec<_>>() {
+            let packets = None;
+            let entry = Entry {
+                packets,
+                ..Entry::clone(&entry)
+            };
+            self.apply(0, Op::Update(entry.into()));
+        }
+        let owners = self.entries_after(None).map(|entry| entry.owner);
+        let owners: BTreeSet<_> = owners.chain(self.state.adding.iter().copied()).collect();
+        for owner in owners {
+            self.apply(0, Op::Owner(owner, Presence::Gone));
+        }
+        self.state.is_paused = is_paused;
+        self.state.commands.clear();
+        self.state.proposals.clear();
+        self.log = Log::starting_at(Stamp { author: 0, number });
     }
 
     /// Gives a queue that no leader has numbered a history of its own, so that followers can ask for the operations after it.

@@ -26,7 +26,7 @@ pub struct RoomCommand {
 
 /// What one node knows of the balance.
 #[derive(Debug, Default)]
-pub(super) struct Weights {
+pub(crate) struct Weights {
     rooms: BTreeMap<NodeId, Level>,
     /// The heaviest room that was turned to 0 with all the others. If it leaves before they come back, they must not take its level.
     heaviest_at_zero: u16,
@@ -51,7 +51,7 @@ enum SetBy {
 
 impl Weights {
     /// A room has this volume. It has a `weight` if the volume comes from a change of all rooms.
-    pub(super) fn handle_volume(&mut self, room: NodeId, percent: u16, weight: Option<Weight>) {
+    pub(crate) fn handle_volume(&mut self, room: NodeId, percent: u16, weight: Option<Weight>) {
         if let Some(Weight(weight)) = weight {
             self.heaviest_at_zero = match percent {
                 0 => self.heaviest_at_zero.max(weight),
@@ -90,7 +90,7 @@ impl Weights {
     }
 
     /// The commands that apply `change` to the loudest of `rooms` and keep the others in proportion. Muted rooms stay muted.
-    pub(super) fn plan(
+    pub(crate) fn plan(
         &mut self,
         number: u64,
         rooms: &[(NodeId, Volume)],

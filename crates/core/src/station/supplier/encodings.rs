@@ -57,19 +57,7 @@ impl Supplier {
     /// Starts an encoding of one of this node's songs, and returns its id. A released leader knows one id per song, so there, and with
     /// `keeps_id`, the id is used again.
     pub fn begin(&mut self, plan: &Plan, id: EntryId, keeps_id: bool) -> Option<TrackId> {
-        let pending = || {
-            self.undecided
-                .iter()
-                .chain(&self.additions)
-                .map(|(entry, _)| entry)
-                .find(|entry| entry.id == id)
-        };
-        let mut entry = Entry::clone(
-            plan.queue()
-                .get(id)
-                .or_else(pending)
-                .filter(|entry| entry.owner == self.me)?,
-        );
+        let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
         let is_first = entry.encoding == id.into() && self.used.insert(id);
         if !is_first && !keeps_id && !plan.is_released() {
             entry.encoding = TrackId(self.random_id().0);
@@ -116,6 +104,7 @@ impl Supplier {
                 self.change(encoding, |_, packets| packets.finished = Some(finished))
             }
             EncoderEvent::Dropped => {
+                self.loans.retain(|_, loan| loan.encoding != encoding);
                 let adopted = || {
                     plan.queue().by_encoding(encoding).filter(|entry| {
                         entry.owner == self.me && !self.encodings.contains_key(&entry.id)

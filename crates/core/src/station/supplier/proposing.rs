@@ -70,6 +70,7 @@ impl Supplier {
             return None;
         }
         self.forget_done(situation);
+        self.review_loans(situation);
         self.decide(situation);
         let is_done = leads
             || queue
@@ -231,6 +232,8 @@ impl Supplier {
                 .take(MAX_PROPOSED - ops.len())
                 .map(Op::Update),
         );
+        let loans = self.loan_updates(plan).take(MAX_PROPOSED - ops.len());
+        ops.extend(loans.map(Op::Update));
         let mut done = Vec::new();
         for (id, is_missing) in &self.resets {
             match queue

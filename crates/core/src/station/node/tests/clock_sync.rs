@@ -424,7 +424,7 @@ fn answer_counts_the_time_until_it_is_sent() {
     let clock = bench.node.station_clock().expect("leads");
     let time = Time {
         station: STATION,
-        term: bench.term(),
+        term: bench.node.term().expect("leads"),
         number: 1,
         received_us: clock.station_us(bench.now),
         waited_us: 100,

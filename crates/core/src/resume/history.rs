@@ -1,0 +1,183 @@
+//! What the site's document records about one station name: the queue that began last, and the one that ended last.
+//!
+//! Every node holds the document, so any of them can tell a returning resident that its stored queue has ended.
+
+use serde::{Deserialize, Serialize};
+
+use lanradio_wire::StationId;
+use lanradio_wire::site::resume::Lineage;
+use lanradio_wire::site::{Key, Value};
+
+const TABLE: &str = "queues";
+const STARTED: &str = "started";
+const ENDED: &str = "ended";
+
+/// The time on air of one station id. Every resume begins another broadcast of the same lineage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Broadcast {
+    /// The queue that it plays.
+    pub lineage: Lineage,
+    /// How often that queue has been resumed.
+    pub restarts: u32,
+    /// The station's id.
+    pub station: StationId,
+}
+
+/// The end of a queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ending {
+    /// Its last broadcast.
+    pub broadcast: Broadcast,
+    /// A user has stopped it.
+    pub was_stopped: bool,
+}
+
+/// The row of one station name.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct History {
+    /// The latest broadcast in which a resident took part.
+    pub started: Option<Broadcast>,
+    /// The latest end.
+    pub ended: Option<Ending>,
+}
+
+/// Names a station in the document and on disk, whatever its spelling.
+pub fn station_key(name: &str) -> String {
+    blake3::hash(name.to_lowercase().as_bytes()).to_hex()[..16].into()
+}
+
+impl History {
+    /// Reads the row of the station called `name`. A malformed field counts as missing.
+    pub fn read<'a>(name: &str, get: impl Fn(&Key) -> Option<&'a Value>) -> History {
+        let field = |column| get(&key(name, column)).and_then(parse);
+        History {
+            started: field(STARTED).map(|(broadcast, _)| broadcast),
+            ended: field(ENDED).map(|(broadcast, was_stopped)| Ending {
+                broadcast,
+                was_stopped,
+            }),
+        }
+    }
+
+    /// Whether this queue, or a later one, has ended.
+    pub fn has_ended(&self, lineage: Lineage) -> bool {
+        let ended = self.ended.map(|ending| ending.broadcast.lineage);
+        ended.is_some_and(|ended| ended == lineage || ended.generation > lineage.generation)
+    }
+
+    /// The first broadcast of a queue that is later than all in this row, and than the generation `known`.
+    pub(super) fn next_broadcast(&self, station: StationId, known: u64) -> Broadcast {
+        let broadcasts = [self.started, self.ended.map(|ending| ending.broadcast)];
+        let generations =
+            (broadcasts.iter().flatten()).map(|broadcast| broadcast.lineage.generation);
+        let lineage = Lineage {
+            generation: generations.fold(known, u64::max).saturating_add(1),
+            first_station: station,
+        };
+        Broadcast {
+            lineage,
+            restarts: 0,
+            station,
+        }
+    }
+}
+
+impl Broadcast {
+    /// The field that records it as the latest of the station called `name`.
+    pub(super) fn field(self, name: &str) -> (Key, Value) {
+        (key(name, STARTED), format(self, false))
+    }
+}
+
+impl Ending {
+    /// The field that records it as the latest of the station called `name`.
+    pub(super) fn field(self, name: &str) -> (Key, Value) {
+        (key(name, ENDED), format(self.broadcast, self.was_stopped))
+    }
+}
+
+fn key(name: &str, column: &str) -> Key {
+    Key::new(TABLE, &station_key(name), column)
+}
+
+fn format(
+    Broadcast {
+        lineage,
+        restarts,
+        station,
+    }: Broadcast,
+    was_stopped: bool,
+) -> Value {
+    let (generation, first, was_stopped) = (
+        lineage.generation,
+        lineage.first_station.0,
+        u8::from(was_stopped),
+    );
+    Value::Text(format!(
+        "{generation} {first} {restarts} {} {was_stopped}",
+        station.0
+    ))
+}
+
+fn parse(value: &Value) -> Option<(Broadcast, bool)> {
+    let Value::Text(text) = value else {
+        return None;
+    };
+    let mut words = text.split(' ');
+    let generation = words.next()?.parse().ok()?;
+    let mut number = || words.next()?.parse::<u32>().ok();
+    let first_station = StationId(number()?);
+    let broadcast = Broadcast {
+        lineage: Lineage {
+            generation,
+            first_station,
+        },
+        restarts: number()?,
+        station: StationId(number()?),
+    };
+    Some((broadcast, number()? == 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn end_covers_its_own_queue_and_earlier_ones_but_not_a_concurrent_one() {
+        let broadcast =
+            |station, known| History::default().next_broadcast(StationId(station), known);
+        let ending = Ending {
+            broadcast: broadcast(7, 4),
+            was_stopped: true,
+        };
+        let document = BTreeMap::from([ending.field("Bar"), broadcast(9, 8).field("Bar")]);
+        let history = History::read("BAR", |key| document.get(key));
+        assert_eq!(
+            (history.started, history.ended),
+            (Some(broadcast(9, 8)), Some(ending))
+        );
+        let others = [(7, 4), (8, 3), (8, 4), (8, 5)];
+        let has_ended =
+            others.map(|(station, known)| history.has_ended(broadcast(station, known).lineage));
+        assert_eq!(has_ended, [true, true, false, false]);
+        assert_eq!(
+            history.next_broadcast(StationId(1), 0).lineage.generation,
+            10
+        );
+        assert_eq!(
+            History::read("", |key| document.get(key)),
+            History::default()
+        );
+    }
+
+    #[test]
+    fn malformed_fields_count_as_missing() {
+        let texts = ["", "1 2 3 4", "1 2 3 99999999999 1", "-1 2 3 4 1"]
+            .map(|text| Value::Text(text.into()));
+        for value in texts.iter().chain([&Value::Number(3)]) {
+            assert_eq!(History::read("", |_| Some(value)), History::default());
+        }
+    }
+}

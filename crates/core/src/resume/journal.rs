@@ -1,0 +1,217 @@
+//! The file in which a resident keeps one station: a snapshot of the queue, followed by records.
+//!
+//! A record holds the operations since the previous one, and the position. Records are appended, so the cost of a write does not depend on
+//! the length of the queue. Reading stops at the first record that is incomplete, so a power cut loses only the write that it interrupts.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::history::Broadcast;
+use super::sections;
+use crate::station::queue::{EntryId, Op, Place, Queue, SharedEntry, Snapshot, Stamp};
+use lanradio_wire::FrameIndex;
+use lanradio_wire::control::BUFFER_MS;
+use lanradio_wire::site::resume::Version;
+
+/// Where a station is, and the settings that its founder chose.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// What is on air.
+    pub broadcast: Broadcast,
+    /// The frame that is on air.
+    pub frame: FrameIndex,
+    /// The song that is heard and those that are scheduled after it, each with the frame from which it is still to be heard.
+    pub cues: Vec<(EntryId, u64)>,
+    /// No music plays.
+    pub is_paused: bool,
+    /// The station's buffer.
+    pub buffer_ms: u32,
+    /// The station's quorum.
+    pub quorum: u16,
+}
+
+/// One append to the file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Record {
+    /// The state of the queue in the file before this record.
+    pub from: Stamp,
+    /// The operations since then, each with its author.
+    pub ops: Vec<(u64, Op)>,
+    /// The position after them.
+    pub position: Position,
+}
+
+/// A station as it was read from a file.
+#[derive(Debug)]
+pub struct Saved {
+    /// The queue, [stranded](Queue::strand) and cued at the position.
+    pub queue: Queue,
+    /// The last position.
+    pub position: Position,
+}
+
+/// The edits that a stored queue has, and the one on air lacks.
+#[derive(Debug, Default)]
+pub struct Edits {
+    /// The entries to add.
+    pub additions: Vec<(SharedEntry, Place)>,
+    /// The entries to remove.
+    pub removals: Vec<EntryId>,
+}
+
+/// The contents of a new file.
+pub fn file_of(snapshot: &Snapshot, position: Position) -> Vec<u8> {
+    let (mut file, from) = (Vec::new(), snapshot.stamp);
+    sections::push_value(&mut file, &(from, &snapshot.state, &snapshot.items));
+    let ops = Vec::new();
+    sections::push_value(
+        &mut file,
+        &Record {
+            from,
+            ops,
+            position,
+        },
+    );
+    file
+}
+
+impl Record {
+    /// The bytes to append.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        sections::push_value(&mut bytes, self);
+        bytes
+    }
+}
+
+impl Saved {
+    /// Reads a file. None if its snapshot or its first record is damaged. This takes long for a long queue.
+    pub fn parse(mut file: &[u8]) -> Option<Saved> {
+        let (stamp, state, items) = sections::take_value(&mut file)?;
+        let mut queue = Queue::restore(Snapshot {
+            stamp,
+            state,
+            items,
+        });
+        let mut last = None;
+        while let Some(record) =
+            sections::take_value::<Record>(&mut file).filter(|record| record.from == queue.stamp())
+        {
+            (record.ops.into_iter()).for_each(|(author, op)| queue.apply(author, op));
+            last = Some(record.position);
+        }
+        let position = last.filter(|position| BUFFER_MS.contains(&position.buffer_ms))?;
+        queue.strand(&position.cues, position.is_paused);
+        Some(Saved { queue, position })
+    }
+
+    /// How new it is.
+    pub fn version(&self) -> Version {
+        Version {
+            lineage: self.position.broadcast.lineage,
+            restarts: self.position.broadcast.restarts,
+            frame: self.position.frame,
+            operations: self.queue.stamp().number,
+        }
+    }
+
+    /// The station's buffer.
+    pub fn buffer(&self) -> Duration {
+        Duration::from_millis(self.position.buffer_ms.into())
+    }
+
+    /// The edits that `on_air` lacks. This takes long for a long queue.
+    pub fn edits_missing_from(&self, on_air: Snapshot) -> Edits {
+        let on_air = Queue::restore(on_air);
+        Edits {
+            additions: self.queue.additions_missing_from(&on_air, |_| false),
+            removals: (self.queue.removed().filter(|id| !on_air.has_dropped(*id))).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::history::History;
+    use super::*;
+    use crate::station::queue::{Entry, Label, Turn};
+    use lanradio_wire::{NodeId, StationId};
+
+    fn song(number: u8) -> SharedEntry {
+        Entry::new(
+            EntryId([number; 16]),
+            NodeId(1),
+            Turn::Looped,
+            &Label::new("song", ""),
+        )
+        .into()
+    }
+
+    fn position(number: u8) -> Position {
+        Position {
+            broadcast: History::default().next_broadcast(StationId(1), 0),
+            frame: FrameIndex(number.into()),
+            cues: vec![(song(number).id, 7)],
+            is_paused: number % 2 == 1,
+            buffer_ms: 500,
+            quorum: 1,
+        }
+    }
+
+    /// A file in which record `n` adds song `n` and cues it, and the offset at which each record ends.
+    fn file() -> (Vec<u8>, Vec<usize>) {
+        let mut queue = Queue::default();
+        queue.apply(3, Op::Add(vec![song(0)], Place::End));
+        let mut file = file_of(&queue.snapshot(), position(0));
+        let mut ends = vec![file.len()];
+        for number in 1..4 {
+            let (from, op) = (queue.stamp(), Op::Add(vec![song(number)], Place::End));
+            queue.apply(3, op.clone());
+            let (ops, position) = (vec![(3, op)], position(number));
+            file.extend(
+                Record {
+                    from,
+                    ops,
+                    position,
+                }
+                .to_bytes(),
+            );
+            ends.push(file.len());
+        }
+        (file, ends)
+    }
+
+    #[track_caller]
+    fn assert_has_records(file: &[u8], count: usize) {
+        let state = |saved: Saved| {
+            (
+                saved.queue.len(),
+                saved.queue.cued(),
+                saved.queue.is_paused(),
+            )
+        };
+        let expected = (count.checked_sub(1))
+            .map(|last| (count, Some((song(last as u8).id, 7)), last % 2 == 1));
+        assert_eq!(Saved::parse(file).map(state), expected);
+    }
+
+    #[test]
+    fn file_that_is_torn_or_damaged_at_any_byte_yields_the_records_before_it() {
+        let (file, ends) = file();
+        assert_has_records(&file, ends.len());
+        for at in 0..file.len() {
+            let whole = ends.iter().filter(|end| **end <= at).count();
+            assert_has_records(&file[..at], whole);
+            let mut damaged = file.clone();
+            damaged[at] ^= 0x10;
+            assert_has_records(&damaged, whole);
+        }
+    }
+
+    #[test]
+    fn record_that_does_not_continue_the_file_is_ignored() {
+        let (file, ends) = file();
+        assert_has_records(&[&file[..ends[1]], &file[ends[2]..]].concat(), 2);
+    }
+}

@@ -1,0 +1,224 @@
+//! The schedule by which a resident writes the station that is on air.
+//!
+//! Users' edits are written at once. The leader's own operations wait for the next position, because an SD card pays a whole block for
+//! every write.
+
+use std::time::Duration;
+
+use super::history::Broadcast;
+use super::journal::{Position, Record};
+use crate::station::Node;
+use crate::station::plan::Plan;
+use crate::station::queue::{EntryId, Op, RequestId, Snapshot, Stamp};
+use lanradio_wire::FRAME;
+use lanradio_wire::time::Instant;
+
+/// The longest time between two positions on disk. With a slow write, a resume is still less than a minute behind.
+const POSITION_EVERY: Duration = Duration::from_secs(50);
+/// A new song is written at once if the last write is this old.
+const SONG_EVERY: Duration = Duration::from_secs(30);
+/// The shortest time between two writes.
+const EDIT_EVERY: Duration = Duration::from_millis(200);
+/// How often the position is noted, so that it is known when the station has gone.
+const NOTE_EVERY: Duration = Duration::from_secs(1);
+/// The file is rewritten when its records carry this many operations, plus two for each entry of the queue.
+const COMPACT_AFTER: usize = 20_000;
+/// The pause after a failed write. It doubles with each further one, up to [`RETRY_AT_LEAST`].
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+const RETRY_AT_LEAST: Duration = Duration::from_secs(1_200);
+/// A released leader sends no operations, so every change takes a snapshot. These may write so many bytes a second on average.
+const RELEASED_BYTES_PER_SECOND: u64 = 40;
+/// How far ahead of that rate they may be.
+const RELEASED_BURST: Duration = Duration::from_secs(6 * 3_600);
+
+/// What to write.
+#[derive(Debug)]
+pub(super) enum Write {
+    Replace(Box<Snapshot>, Position),
+    Append(Record),
+}
+
+/// Follows a queue, and decides what to write when.
+#[derive(Debug)]
+pub(super) struct Recorder {
+    /// The state of the queue in the file, and the last position there. None if the file has to be replaced.
+    file: Option<(Stamp, Position)>,
+    /// The operations from that state to `seen`. None if they are not known.
+    ops: Option<Vec<(u64, Op)>>,
+    seen: Stamp,
+    /// The weight of the file's records and of `ops`.
+    weight: usize,
+    has_edit: bool,
+    position: Position,
+    noted_at: Instant,
+    written_at: Instant,
+    /// Nothing is written before this.
+    rests_until: Instant,
+    retry_after: Duration,
+    /// When the snapshots under a released leader are paid for.
+    paid_at: Instant,
+}
+
+impl Recorder {
+    pub(super) fn new(node: &Node, broadcast: Broadcast, now: Instant) -> Recorder {
+        Recorder {
+            file: None,
+            ops: None,
+            seen: node.plan().queue().stamp(),
+            weight: 0,
+            has_edit: false,
+            position: position_of(node, broadcast),
+            noted_at: now,
+            written_at: now,
+            rests_until: now,
+            retry_after: RETRY_AFTER,
+            paid_at: now,
+        }
+    }
+
+    /// Takes note of what has changed. The node must hold the whole queue.
+    pub(super) fn observe(&mut self, node: &Node, broadcast: Broadcast, now: Instant) {
+        let queue = node.plan().queue();
+        let has_changed = queue.stamp() != self.seen;
+        if has_changed {
+            let is_short = self.weight < COMPACT_AFTER + 2 * queue.len();
+            match (
+                &mut self.ops,
+                queue.ops_since(self.seen).filter(|_| is_short),
+            ) {
+                (Some(ops), Some(new)) => {
+                    for (author, op) in new {
+                        self.weight += op.weight();
+                        self.has_edit |= is_edit(op);
+                        ops.push((*author, op.clone()));
+                    }
+                }
+                _ => self.ops = None,
+            }
+            self.seen = queue.stamp();
+        }
+        if has_changed || now >= self.noted_at + NOTE_EVERY || broadcast != self.position.broadcast
+        {
+            let old = std::mem::replace(&mut self.position, position_of(node, broadcast));
+            self.has_edit |= (old.broadcast, old.is_paused) != (broadcast, self.position.is_paused);
+            self.noted_at = now;
+        }
+    }
+
+    /// The write that is due. Call it directly after [`Recorder::observe`], and only when the previous write has ended.
+    pub(super) fn poll_write(&mut self, plan: &Plan, now: Instant) -> Option<Write> {
+        if now < self.rests_until {
+            return None;
+        }
+        let may_replace = !plan.is_released() || self.paid_at < now + RELEASED_BURST;
+        let write = match &self.file {
+            Some((_, written)) if self.ops.is_some() || !may_replace => {
+                let song = |position: &Position| position.cues.first().map(|(id, _)| *id);
+                let every = match song(written) == song(&self.position) {
+                    true => POSITION_EVERY,
+                    false => SONG_EVERY,
+                };
+                if !self.has_edit && now < self.written_at + every {
+                    return None;
+                }
+                Write::Append(self.take_record()?)
+            }
+            _ => {
+                if plan.is_released() {
+                    let bytes = 4_096 + 128 * plan.queue().len() as u64;
+                    self.paid_at = self.paid_at.max(now)
+                        + Duration::from_secs(bytes / RELEASED_BYTES_PER_SECOND);
+                }
+                self.file = Some((self.seen, self.position.clone()));
+                (self.ops, self.weight, self.has_edit) = (Some(Vec::new()), 0, false);
+                Write::Replace(plan.queue().snapshot().into(), self.position.clone())
+            }
+        };
+        (self.written_at, self.rests_until) = (now, now + EDIT_EVERY);
+        Some(write)
+    }
+
+    /// Everything that the file lacks, if a record can add it.
+    pub(super) fn take_record(&mut self) -> Option<Record> {
+        self.has_edit = false;
+        let (stamp, written) = self.file.as_mut()?;
+        let ops = self.ops.as_mut().map(std::mem::take).unwrap_or_default();
+        if ops.is_empty() && *written == self.position {
+            return None;
+        }
+        let (from, position) = (*stamp, self.position.clone());
+        if !ops.is_empty() {
+            *stamp = self.seen;
+        }
+        *written = position.clone();
+        self.weight += 1;
+        Some(Record {
+            from,
+            ops,
+            position,
+        })
+    }
+
+    /// A write has ended. After a failure the file may end in half a record, so it is replaced.
+    pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
+        if has_succeeded {
+            self.retry_after = RETRY_AFTER;
+            return;
+        }
+        (self.file, self.ops, self.rests_until) = (None, None, now + self.retry_after);
+        self.retry_after = (2 * self.retry_after).min(RETRY_AT_LEAST);
+    }
+
+    /// When an edit that waits can be written. Positions need no wake-up of their own.
+    pub(super) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
+        let is_waiting = self.has_edit || self.ops.is_none();
+        Some(self.rests_until).filter(|at| is_waiting && *at > now)
+    }
+}
+
+fn is_edit(op: &Op) -> bool {
+    !matches!(
+        op,
+        Op::Update(_)
+            | Op::Cue(..)
+            | Op::Pass(_)
+            | Op::Retire(_)
+            | Op::Lose(..)
+            | Op::Owner(..)
+            | Op::Receipt(RequestId::Proposal(..), _)
+    )
+}
+
+fn position_of(node: &Node, broadcast: Broadcast) -> Position {
+    let buffer = node.station_buffer().unwrap_or(node.config().buffer);
+    Position {
+        broadcast,
+        frame: node.play_position(),
+        cues: cues_of(node, (buffer.as_micros() / FRAME.as_micros()) as u64),
+        is_paused: node.plan().queue().is_paused(),
+        buffer_ms: buffer.as_millis().try_into().unwrap_or(u32::MAX),
+        quorum: node.station_quorum().unwrap_or(1),
+    }
+}
+
+/// The queue's cursor has passed the scheduled songs, so they must be cued again. `unheard` frames are still in the listeners' buffers.
+fn cues_of(node: &Node, unheard: u64) -> Vec<(EntryId, u64)> {
+    let plan = node.plan();
+    let Some((current, frame)) =
+        (node.current_song()).and_then(|(what, frame)| Some((what.song()?, frame)))
+    else {
+        return Vec::new();
+    };
+    if plan.queue().is_paused() || plan.queue().cued() == Some((current, frame)) {
+        return vec![(current, frame)];
+    }
+    let spans = plan.timeline.spans_from(node.play_position());
+    let spans = spans.skip_while(|span| span.entry() != Some(current));
+    let mut cues = vec![(current, frame.saturating_sub(unheard))];
+    for (song, frame) in spans.filter_map(|span| span.position_at(span.first)) {
+        if cues.iter().all(|(known, _)| *known != song) {
+            cues.push((song, frame));
+        }
+    }
+    cues
+}

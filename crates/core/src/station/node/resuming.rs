@@ -1,0 +1,123 @@
+//! Founding a station from a stored queue, and supplying songs from disk. [`crate::resume`] decides when.
+
+use std::time::Duration;
+
+use super::Node;
+use super::roles::Role;
+use crate::station::plan::Origin;
+use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
+use crate::station::supplier::Recording;
+use lanradio_wire::control::EndReason;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{StationId, TrackId};
+
+/// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
+const AWAITED_SONGS: usize = 3;
+
+/// Whether a founder waits, because a resident node is about to resume the station.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Hold {
+    #[default]
+    Released,
+    Held,
+    /// It would have gone on air by now.
+    Overdue,
+}
+
+impl Node {
+    /// Keeps this node from founding a station with an empty queue, or lets it. It still joins any station that it hears.
+    pub fn hold_founding(&mut self, is_held: bool, now: Instant) {
+        if is_held == (self.hold != Hold::Released) {
+            return;
+        }
+        self.latest = self.latest.max(now);
+        let hold = if is_held { Hold::Held } else { Hold::Released };
+        if std::mem::replace(&mut self.hold, hold) == Hold::Overdue && self.is_founding() {
+            self.become_founding(self.latest);
+        }
+        self.decide_songs();
+    }
+
+    /// Whether this node could found a station from a stored queue now.
+    pub fn can_resume(&self) -> bool {
+        let is_free = matches!(self.role, Role::Waiting { .. } | Role::Founding { .. });
+        is_free && self.config.standby && !self.departs && !self.session.is_resumed
+    }
+
+    /// Founds a station with a [stranded](Queue::strand) queue, if it [can](Node::can_resume). A sender uses its own buffer and quorum.
+    pub fn resume(&mut self, queue: Queue, buffer: Duration, quorum: u16, now: Instant) {
+        if !self.can_resume() {
+            return;
+        }
+        self.latest = self.latest.max(now);
+        self.become_waiting(None);
+        let station = StationId(self.random.bits() as u32);
+        self.enter_station(station, self.config.first_frame);
+        self.session.plan.install_queue(queue, Origin::Complete);
+        self.session.is_resumed = true;
+        if !self.config.sends {
+            (self.session.buffer, self.session.quorum) = (buffer, quorum);
+        }
+        self.hold = Hold::Released;
+        self.become_founding(self.latest);
+        self.decide_songs();
+    }
+
+    /// Whether this node is founding a station from a stored queue, and is not on air yet.
+    pub fn is_resuming(&self) -> bool {
+        self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
+    }
+
+    /// The station whose end this node has announced or heard since the last call.
+    pub fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
+        self.last_end.take()
+    }
+
+    /// Proposes the edits that a stored queue has and the leader's lacks.
+    pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
+        let plan = &self.session.plan;
+        if !plan.is_released() {
+            self.supplier.rescue_additions(additions, plan);
+            self.supplier.rescue_removals(removals, plan);
+            self.timers.is_due = true;
+        }
+    }
+
+    /// A song of the queue, or one that this node is about to add.
+    pub fn song(&self, id: EntryId) -> Option<&SharedEntry> {
+        self.supplier.song(&self.session.plan, id)
+    }
+
+    /// Whether the node from which a song's packets should come is gone, and this node does not supply them either.
+    pub fn is_unsupplied(&self, entry: &Entry) -> bool {
+        let (supplier, plan) = (entry.supplier(), &self.session.plan);
+        let is_known = plan.queue().presence(supplier) == Presence::Gone
+            || !self.session.roster.is_incomplete(self.latest);
+        is_known
+            && !plan.is_released()
+            && !self.peers().is_present(supplier)
+            && !self.supplier.has_packets_of(entry.id)
+    }
+
+    /// Supplies a song from disk; see [`Supplier::supply`](crate::station::supplier::Supplier::supply). Report it as
+    /// [`Dropped`](crate::station::supplier::EncoderEvent::Dropped) when its packets leave the memory.
+    pub fn supply(&mut self, song: EntryId, recording: Recording) -> Option<TrackId> {
+        self.timers.is_due = true;
+        self.supplier.supply(&self.session.plan, song, recording)
+    }
+
+    /// The songs of other owners that this node supplies.
+    pub fn loans(&self) -> impl Iterator<Item = &SharedEntry> {
+        self.supplier.loans()
+    }
+
+    /// Whether this leader has just resumed, and the residents have yet to supply the first songs. It waits only while it is young.
+    pub(super) fn awaits_first_songs(&self) -> bool {
+        let (plan, queue) = (&self.session.plan, self.session.plan.queue());
+        self.session.is_resumed
+            && (self.role.leader()).is_some_and(|leader| leader.is_young(self.latest))
+            && plan.timeline.spans().is_empty()
+            && (queue.upcoming().take(AWAITED_SONGS))
+                .any(|entry| queue.unavailable(entry).is_some())
+    }
+}

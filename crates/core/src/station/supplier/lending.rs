@@ -1,0 +1,142 @@
+//! Songs whose packets come from this node's disk instead of an encoder.
+//!
+//! A node that has stored a song of its own treats it as freshly encoded. It *lends* the song of another owner while no present node
+//! supplies it: the entry keeps its owner and names the lender as its encoder, so that the other nodes copy from there. A restarted sender
+//! therefore adopts its list as if nothing had been lent.
+
+use super::Supplier;
+use super::proposing::Situation;
+use crate::station::plan::Plan;
+use crate::station::queue::{Entry, EntryId, Label, Packets, SharedEntry};
+use lanradio_wire::TrackId;
+use lanradio_wire::cover::Cover;
+
+/// A finished encoding that this node holds in full.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recording {
+    /// The id that it should have, by which the joints of its neighbours name it.
+    pub encoding: TrackId,
+    /// Its length, hash and joints.
+    pub packets: Packets,
+    /// Its artwork.
+    pub cover: Option<Cover>,
+}
+
+impl Supplier {
+    /// Supplies a song from a recording, and returns the id under which to store the packets. None if the song is gone or is supplied from
+    /// here already, or if it is another owner's and the leader is a released node.
+    pub fn supply(&mut self, plan: &Plan, id: EntryId, recording: Recording) -> Option<TrackId> {
+        let (queue, known) = (plan.queue(), Entry::clone(self.song(plan, id)?));
+        let is_own = known.owner == self.me;
+        if self.encodings.contains_key(&id)
+            || self.loans.contains_key(&id)
+            || !is_own && plan.is_released()
+        {
+            return None;
+        }
+        let wanted = recording.encoding;
+        let is_taken = (queue.by_encoding(wanted))
+            .is_some_and(|other| other.id != id || other.packets.is_some())
+            || wanted != id.into() && queue.knows(EntryId(wanted.0))
+            || self.encoded(wanted).is_some();
+        let encoding = match is_taken {
+            _ if plan.is_released() || known.finished() == recording.packets.finished => {
+                known.encoding
+            }
+            true => self.random_id().into(),
+            false => wanted,
+        };
+        let packets = Packets {
+            encoder: self.me,
+            ..recording.packets
+        };
+        let entry = with_packets(&known, encoding, Some(packets.into()), recording.cover);
+        if is_own {
+            self.keep_own(entry);
+        } else {
+            self.loans.insert(id, entry);
+            self.has_lent = true;
+        }
+        self.settled = None;
+        Some(encoding)
+    }
+
+    /// This node's versions of the songs that it lends.
+    pub fn loans(&self) -> impl Iterator<Item = &SharedEntry> {
+        self.loans.values()
+    }
+
+    /// Whether this node has a finished or growing encoding of a song, or lends it.
+    pub fn has_packets_of(&self, id: EntryId) -> bool {
+        self.encodings.contains_key(&id) || self.loans.contains_key(&id)
+    }
+
+    /// Whether it has lent songs in this station, and so has to keep the queue informed.
+    pub fn has_lent(&self) -> bool {
+        self.has_lent
+    }
+
+    /// Ends the loans that are not needed any more. A song that this node has adopted meanwhile becomes its own encoding.
+    pub(super) fn review_loans(&mut self, Situation { plan, peers, .. }: Situation<'_>) {
+        for (id, loan) in std::mem::take(&mut self.loans) {
+            let known = plan.queue().get(id);
+            let Some(known) =
+                known.filter(|known| known.source == loan.source && !plan.is_released())
+            else {
+                continue;
+            };
+            let entry = with_packets(known, loan.encoding, loan.packets.clone(), loan.label.cover);
+            if known.owner == self.me && !self.encodings.contains_key(&id) {
+                self.keep_own(entry);
+            } else if known.owner != self.me
+                && (known.is_encoded_by(self.me) || !peers.is_present(known.supplier()))
+            {
+                self.loans.insert(id, entry);
+            }
+        }
+    }
+
+    /// The loans that the queue lacks, and the entries that it still shows as lent.
+    pub(super) fn loan_updates<'a>(&'a self, plan: &'a Plan) -> impl Iterator<Item = SharedEntry> {
+        let queue = plan.queue();
+        let is_news = |loan: &&SharedEntry| {
+            (queue.get(loan.id)).is_some_and(|known| !known.agrees_with(loan))
+        };
+        let is_over = |entry: &&SharedEntry| {
+            entry.is_encoded_by(self.me) && entry.owner != self.me && !self.has_packets_of(entry.id)
+        };
+        let over = (queue
+            .encoded()
+            .take_while(|_| self.has_lent && !plan.is_released()))
+        .filter(is_over);
+        let over = over.map(|entry| with_packets(entry, entry.encoding, None, None));
+        self.loans().filter(is_news).cloned().chain(over)
+    }
+
+    fn keep_own(&mut self, entry: SharedEntry) {
+        self.used.insert(entry.id);
+        self.resets.remove(&entry.id);
+        self.encodings.insert(entry.id, entry);
+    }
+}
+
+fn with_packets(
+    entry: &Entry,
+    encoding: TrackId,
+    packets: Option<Box<Packets>>,
+    cover: Option<Cover>,
+) -> SharedEntry {
+    let label = Label {
+        cover: cover.or(entry.label.cover),
+        ..entry.label.clone()
+    };
+    let entry = Entry {
+        encoding,
+        packets,
+        label,
+        is_missing: false,
+        loss: None,
+        ..entry.clone()
+    };
+    entry.into()
+}

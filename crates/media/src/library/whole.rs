@@ -1,0 +1,52 @@
+//! Tracks that enter the library in one piece, from a resident's disk.
+
+use super::Library;
+use crate::copied_track::CopiedTrack;
+use lanradio_wire::TrackId;
+use lanradio_wire::asset::{Asset, Joint};
+
+/// All frames of a track, checked against its hash. Building it takes long, and keeping it does not.
+#[derive(Debug)]
+pub struct WholeTrack(CopiedTrack);
+
+impl WholeTrack {
+    /// The track of these packets. None unless they are `frames` valid packets with this `hash`.
+    pub fn verified<'a>(
+        packets: impl Iterator<Item = &'a [u8]>,
+        frames: u64,
+        hash: [u8; 32],
+    ) -> Option<WholeTrack> {
+        let mut track = CopiedTrack::new(TrackId([0; 16]));
+        for (k, packet) in (0..).zip(packets) {
+            track.insert(k, packet).ok()?;
+        }
+        (track.end() == frames && track.digest(frames)?.0 == hash).then_some(WholeTrack(track))
+    }
+
+    /// The memory that it occupies, in bytes.
+    pub fn bytes_held(&self) -> u64 {
+        self.0.bytes_held() as u64
+    }
+}
+
+impl Library {
+    /// Keeps a track in place of whatever has this id. It may exceed the budget, so the caller makes room first.
+    pub fn keep_whole(&mut self, id: TrackId, track: WholeTrack) {
+        self.drop_tracks([id], 0);
+        self.copies.insert(id, track.0.renamed(id));
+        self.order.push(id);
+    }
+
+    /// Keeps a joint of a track that [`Library::keep_whole`] has stored.
+    pub fn keep_joint<'a>(
+        &mut self,
+        id: TrackId,
+        joint: Joint,
+        packets: impl Iterator<Item = &'a [u8]>,
+    ) {
+        for (k, packet) in (0..).zip(packets) {
+            let (pieces, k) = Asset::Joint(id, joint).address(k);
+            self.keep_alone(pieces, k, packet);
+        }
+    }
+}

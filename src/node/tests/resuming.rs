@@ -1,0 +1,496 @@
+//! Power cuts and reboots of resident nodes.
+
+use super::storage::{Card, Fault};
+use super::*;
+use lanradio_core::station::random::Random;
+use lanradio_wire::command::Repeat;
+
+const RESUMES: &str = "continuing the queue";
+const SONGS: [&str; 4] = ["a", "b", "c", "d"];
+/// The most frames that a resumed station may be behind.
+const MINUTE: u64 = 60 * 50;
+
+/// Two resident rooms that play a loop of two-minute songs from a sender that is not resident.
+struct Cafe {
+    world: World,
+    cards: [Card; 2],
+    rooms: [Id; 2],
+    sender: Id,
+}
+
+impl Cafe {
+    fn new() -> Cafe {
+        Cafe::with(1, &looped())
+    }
+
+    fn with(seed: u64, flags: &Flags) -> Cafe {
+        let mut world = World::new();
+        world.random = Random::new(seed);
+        SONGS.iter().for_each(|song| world.disk.put(song, 120));
+        let cards = [Card::default(), Card::default()];
+        let rooms = cards
+            .each_ref()
+            .map(|card| world.listen("room", &resident(card)));
+        let sender = world.send("sender", &SONGS, flags);
+        world.until("the songs on disk", |_| {
+            cards
+                .iter()
+                .all(|card| card.names("songs").len() == SONGS.len())
+        });
+        Cafe {
+            world,
+            cards,
+            rooms,
+            sender,
+        }
+    }
+
+    fn cut_power(&mut self) {
+        for id in self.rooms.into_iter().chain([self.sender]) {
+            self.world.kill(id);
+        }
+        self.world.run(1.0);
+    }
+
+    fn boot(&mut self, room: usize) -> Id {
+        self.rooms[room] = self.world.listen("room", &resident(&self.cards[room]));
+        self.rooms[room]
+    }
+
+    fn change(&mut self, change: impl FnOnce(&mut dyn FnMut(&str) -> TrackId) -> Change) {
+        let (world, room) = (&mut self.world, self.rooms[0]);
+        let change = change(&mut |title| world.song(room, title));
+        world.change(room, change);
+        world.run(0.5);
+    }
+
+    fn stop(&mut self) {
+        self.world.ask(self.sender, RequestKind::Stop).unwrap();
+        self.world.run(2.0);
+    }
+
+    /// The song and frame that a room has played last.
+    fn position(&self, room: usize) -> (String, u64) {
+        let (song, first, count) = *self.world[self.rooms[room]].runs().last().unwrap();
+        (song.into(), first + count)
+    }
+
+    /// Runs for five seconds, in which the room must begin to play less than a minute before `position`.
+    #[track_caller]
+    fn assert_continues(&mut self, room: Id, (song, frame): &(String, u64)) {
+        self.world.run(5.0);
+        let runs = self.world[room].runs();
+        let is_near = |(heard, first, _): &(&str, u64, u64)| {
+            heard == song && (frame.saturating_sub(MINUTE)..frame + 250).contains(first)
+        };
+        assert!(
+            runs.first().is_some_and(is_near),
+            "{runs:?} after {song} {frame}: {:#?}",
+            self.world[room].lines
+        );
+    }
+
+    #[track_caller]
+    fn assert_silent(&mut self, room: Id) {
+        self.world.run(10.0);
+        assert_eq!(self.world[room].songs(), [""; 0]);
+    }
+}
+
+#[test]
+fn edited_loop_continues_after_a_power_cut_and_a_plain_node_follows_and_takes_over() {
+    let mut cafe = Cafe::new();
+    cafe.change(|id| Change::Remove(id("d")));
+    cafe.change(|id| Change::Move {
+        song: id("c"),
+        before: Some(id("b")),
+    });
+    cafe.change(|id| Change::Play(id("c")));
+    cafe.world.run(100.0);
+    let position = cafe.position(0);
+    cafe.cut_power();
+    let plain = cafe.world.listen("plain", &flags());
+    cafe.assert_silent(plain);
+    let rooms = [cafe.boot(0), cafe.boot(1)];
+    cafe.assert_continues(rooms[0], &position);
+    assert_eq!(
+        rooms
+            .iter()
+            .filter(|room| cafe.world[**room].says(RESUMES))
+            .count(),
+        1
+    );
+    cafe.world.run(10.0);
+    cafe.cut_power();
+    cafe.world.run(400.0);
+    assert_eq!(cafe.world[plain].songs()[..4], ["c", "b", "a", "c"]);
+}
+
+#[test]
+fn paused_station_comes_back_paused_at_the_same_frame_with_its_repeat_mode() {
+    let mut cafe = Cafe::new();
+    cafe.world.run(10.0);
+    cafe.change(|_| Change::Repeat(Repeat::One));
+    cafe.change(|_| Change::Pause);
+    let (song, frame) = cafe.position(0);
+    for _ in 0..2 {
+        cafe.cut_power();
+        let room = cafe.boot(0);
+        cafe.assert_silent(room);
+    }
+    cafe.change(|_| Change::Resume);
+    cafe.world.run(130.0);
+    let runs = cafe.world[cafe.rooms[0]].runs();
+    assert!(runs[0].1.abs_diff(frame) < 25, "{runs:?} after {frame}");
+    assert_eq!(cafe.world[cafe.rooms[0]].songs(), [&song, &song]);
+}
+
+#[test]
+fn clean_shutdown_in_either_order_resumes_where_it_was() {
+    for is_sender_first in [true, false] {
+        let mut cafe = Cafe::new();
+        cafe.world.run(20.0);
+        let [one, other] = cafe.rooms;
+        for id in if is_sender_first {
+            [cafe.sender, one, other]
+        } else {
+            [one, other, cafe.sender]
+        } {
+            cafe.world[id].is_stopping = true;
+            cafe.world.wait_success(id);
+        }
+        let (position, room) = (cafe.position(1), cafe.boot(1));
+        cafe.assert_continues(room, &position);
+        assert!(cafe.world[room].runs()[0].1 + 150 > position.1);
+    }
+}
+
+#[test]
+fn newest_state_among_those_present_wins() {
+    for (seed, stale) in [(1, 0), (1, 1), (2, 0), (2, 1)] {
+        let mut cafe = Cafe::with(seed, &looped());
+        cafe.world.kill(cafe.rooms[stale]);
+        cafe.world.run(200.0);
+        let position = cafe.position(1 - stale);
+        cafe.cut_power();
+        let room = cafe.boot(stale);
+        cafe.world.run(0.5);
+        cafe.boot(1 - stale);
+        cafe.assert_continues(room, &position);
+    }
+}
+
+#[test]
+fn latecomer_with_a_newer_state_joins_and_brings_its_edits() {
+    let mut cafe = Cafe::new();
+    cafe.world.kill(cafe.rooms[1]);
+    cafe.change(|id| Change::Remove(id("b")));
+    cafe.world.disk.put("wish", 10);
+    cafe.world.add(&["wish"], Place::End);
+    cafe.world.run(2.0);
+    cafe.cut_power();
+    let early = cafe.boot(1);
+    cafe.world.run(10.0);
+    assert_eq!(cafe.world.titles(early), ["a*", "b", "c", "d"]);
+    let late = cafe.boot(0);
+    cafe.world.run(400.0);
+    assert_eq!(cafe.world[early].songs()[..4], ["a", "c", "wish", "d"]);
+    assert!(!cafe.world[late].says(RESUMES));
+}
+
+#[test]
+fn stop_and_the_end_of_the_queue_leave_nothing_even_on_a_resident_that_was_down() {
+    for is_stopped in [true, false] {
+        let mut cafe = Cafe::with(1, &flags());
+        let witness = cafe.world.listen("witness", &no_standby());
+        cafe.world.kill(cafe.rooms[1]);
+        match is_stopped {
+            true => cafe.stop(),
+            false => cafe.world.run(490.0),
+        }
+        assert_eq!(cafe.cards[0].names("queues"), [""; 0]);
+        cafe.cut_power();
+        let room = cafe.boot(1);
+        cafe.assert_silent(room);
+        cafe.world.kill(witness);
+        cafe.cut_power();
+        let room = cafe.boot(1);
+        cafe.assert_silent(room);
+
+        cafe.sender = cafe.world.send("sender", &["c"], &flags());
+        cafe.world.run(10.0);
+        let position = cafe.position(1);
+        cafe.cut_power();
+        let [_, room] = [cafe.boot(0), cafe.boot(1)];
+        cafe.assert_continues(room, &position);
+    }
+}
+
+#[test]
+fn resident_that_has_resumed_stops_when_it_learns_of_the_stop_unless_somebody_has_used_the_station()
+{
+    for is_used in [false, true] {
+        let mut cafe = Cafe::new();
+        cafe.world.kill(cafe.rooms[0]);
+        cafe.stop();
+        cafe.cut_power();
+        let unaware = cafe.boot(0);
+        cafe.world.run(10.0);
+        if is_used {
+            cafe.change(|id| Change::Play(id("c")));
+        }
+        cafe.boot(1);
+        cafe.world.run(10.0);
+        assert_eq!(cafe.world[unaware].events("off_air").is_empty(), is_used);
+        cafe.cut_power();
+        let room = cafe.boot(0);
+        cafe.world.run(5.0);
+        assert_eq!(
+            cafe.world[room].songs(),
+            if is_used { &["c"][..] } else { &[] }
+        );
+    }
+}
+
+#[test]
+fn resident_that_was_cut_off_during_a_stop_ends_the_music_when_it_returns() {
+    let mut cafe = Cafe::new();
+    let cut_off = cafe.rooms[0];
+    cafe.change(|id| Change::Remove(id("d")));
+    cafe.world.set_cut_off(cut_off, true);
+    cafe.world.run(2.0);
+    cafe.stop();
+    cafe.world.run(5.0);
+    cafe.world.set_cut_off(cut_off, false);
+    cafe.world.run(5.0);
+    assert_eq!(
+        cafe.world[cut_off].events("off_air")[0]["reason"],
+        "stopped"
+    );
+    assert_eq!(
+        cafe.cards.each_ref().map(|card| card.names("queues").len()),
+        [0, 0]
+    );
+}
+
+#[test]
+fn restarted_sender_waits_for_the_residents_and_recognises_its_songs() {
+    let mut cafe = Cafe::new();
+    cafe.change(|id| Change::Remove(id("b")));
+    cafe.change(|id| Change::Play(id("c")));
+    let position = ("c".into(), 0);
+    cafe.cut_power();
+    cafe.sender = cafe.world.send("sender", &SONGS, &looped());
+    let room = cafe.boot(0);
+    cafe.assert_continues(room, &position);
+    cafe.world.run(400.0);
+    assert_eq!(cafe.world[room].songs(), ["c", "d", "a", "c"]);
+    assert_eq!(cafe.world.titles(room).len(), 3);
+}
+
+#[test]
+fn new_song_that_is_sent_at_any_moment_of_the_resume_plays() {
+    for delay in [0.0, 0.9, 1.1, 1.3, 2.0] {
+        let mut cafe = Cafe::new();
+        cafe.world.disk.put("new", 5);
+        cafe.cut_power();
+        let room = cafe.boot(0);
+        cafe.world.run(delay);
+        cafe.world.send("guest", &["new"], &flags());
+        cafe.world.run(260.0);
+        let runs = cafe.world[room].runs();
+        assert!(
+            runs.contains(&("new", 0, 250)) && runs.len() > 2,
+            "{delay}: {runs:?}"
+        );
+    }
+}
+
+#[test]
+fn resident_sender_resumes_alone_and_plays_the_rest_once() {
+    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let sender = world.send("sender", &SONGS, &resident(&card));
+    world.run(115.0);
+    world.kill(sender);
+    let room = world.listen("room", &flags());
+    let sender = world.send("sender", &SONGS, &resident(&card));
+    world.run(100.0);
+    world.wait_success(sender);
+    assert_eq!(world[room].songs(), ["b", "c", "d"]);
+    assert_eq!(
+        SONGS.map(|song| world.disk.frames_encoded(song)),
+        [3_000; 4]
+    );
+    assert_eq!(card.names("queues"), [""; 0]);
+}
+
+#[test]
+fn fallback_survives_and_an_announcement_does_not_erase_the_queue() {
+    let (mut world, card) = (World::with(&["a", "fallback"]), Card::default());
+    let mut sources = world.sources(&flags());
+    let [files, fallback] = ["a", "fallback"].map(|song| vec![PathBuf::from(song).into()]);
+    sources.music.encoding.has_fallback = true;
+    (sources.music)
+        .list(Songs {
+            files,
+            fallback,
+            ..Songs::default()
+        })
+        .unwrap();
+    let nodes = [
+        world.listen("room", &resident(&card)),
+        world.start("sender", &flags(), Role::Send, sources),
+    ];
+    world.run(10.0);
+    nodes.into_iter().for_each(|id| world.kill(id));
+    world.announce(3);
+    world.run(0.5);
+    let room = world.listen("room", &resident(&card));
+    world.run(140.0);
+    assert_eq!(world[room].songs(), ["a", "fallback", "fallback"]);
+}
+
+#[test]
+fn station_with_a_quorum_resumes_when_enough_nodes_are_back() {
+    let mut cafe = Cafe::with(
+        1,
+        &Flags {
+            quorum: Some(2),
+            ..looped()
+        },
+    );
+    cafe.world.run(5.0);
+    let position = cafe.position(0);
+    cafe.cut_power();
+    let room = cafe.boot(0);
+    cafe.assert_silent(room);
+    cafe.boot(1);
+    cafe.assert_continues(room, &position);
+}
+
+#[test]
+fn failing_disk_never_stops_the_music_and_is_used_again_when_it_recovers() {
+    for fault in [Fault::Full, Fault::ReadOnly, Fault::Hangs] {
+        let mut cafe = Cafe::new();
+        cafe.cards[0].contents().fault = fault;
+        cafe.world.kill(cafe.sender);
+        cafe.world.kill(cafe.rooms[1]);
+        cafe.world.run(130.0);
+        cafe.cards[0].contents().fault = Fault::None;
+        cafe.world.run(200.0);
+        assert_eq!(
+            cafe.world[cafe.rooms[0]].runs()[..2],
+            [("a", 0, 6_000), ("b", 0, 6_000)]
+        );
+        let position = cafe.position(0);
+        cafe.cut_power();
+        let room = cafe.boot(0);
+        cafe.assert_continues(room, &position);
+    }
+}
+
+#[test]
+fn sender_whose_disk_hangs_from_the_start_plays() {
+    let (mut world, card) = (World::with(&["a"]), Card::default());
+    card.contents().fault = Fault::Hangs;
+    let room = world.listen("room", &flags());
+    world.send("sender", &["a"], &resident(&card));
+    world.run(5.0);
+    assert_eq!(world[room].songs(), ["a"]);
+}
+
+#[test]
+fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
+    let mut cafe = Cafe::new();
+    cafe.cut_power();
+    let name = cafe.cards[0].names("queues").remove(0);
+    cafe.cards[0].contents().files.get_mut(&name).unwrap().1[30] ^= 1;
+    let newer = (2, b"future".to_vec());
+    cafe.cards[1]
+        .contents()
+        .files
+        .insert(name.clone(), newer.clone());
+    let rooms = [cafe.boot(0), cafe.boot(1)];
+    cafe.assert_silent(rooms[0]);
+    assert_eq!(
+        rooms.map(|room| cafe.world[room].residence.errors.len()),
+        [1, 1]
+    );
+    cafe.sender = cafe.world.send("sender", &["d"], &flags());
+    cafe.world.run(5.0);
+    assert_eq!(
+        rooms.map(|room| cafe.world[room].songs() == ["d"]),
+        [true; 2]
+    );
+    assert_eq!(cafe.cards[0].names("queues"), std::slice::from_ref(&name));
+    cafe.stop();
+    assert_eq!(cafe.cards[1].contents().files[&name], newer);
+}
+
+/// The cuts come during writes, elections and the resume itself. After each one, all rooms must play one station from near its position.
+#[test]
+fn power_cuts_at_random_instants_lose_neither_the_position_nor_an_edit() {
+    let seeds = std::env::var("LANRADIO_SEEDS").map_or(6, |seeds| seeds.parse().unwrap());
+    for seed in 0..seeds {
+        println!("seed {seed}");
+        let mut cafe = Cafe::with(seed, &looped());
+        cafe.change(|id| Change::Remove(id("b")));
+        let (order, lap) = (["a", "c", "d"], 3 * 6_000);
+        let place = |song: &str, frame: u64| {
+            order.iter().position(|other| *other == song).unwrap() as u64 * 6_000 + frame
+        };
+        let mut last = 0;
+        for _ in 0..8 {
+            let mut seconds = |most: u64| (cafe.world.random.bits() % (most * 1_000)) as f64 / 1e3;
+            let (gap, is_short) = (seconds(2), seconds(2) < 1.0);
+            let (uptime, first) = (
+                seconds(if is_short { 3 } else { 80 }),
+                usize::from(seconds(2) < 1.0),
+            );
+            cafe.cut_power();
+            cafe.boot(first);
+            cafe.world.run(gap);
+            cafe.boot(1 - first);
+            cafe.world.run(uptime);
+            let runs = cafe.rooms.map(|room| cafe.world[room].runs());
+            assert!(
+                uptime < 5.0 || runs.iter().all(|runs| !runs.is_empty()),
+                "{runs:?}"
+            );
+            if let (Some((song, frame, _)), Some((last_song, from, count))) =
+                (runs[first].first(), runs[first].last())
+            {
+                let behind = (last + lap + 250 - place(song, *frame)) % lap;
+                assert!(behind < MINUTE + 250, "{runs:?} after {last}");
+                last = place(last_song, from + count);
+            }
+            if uptime >= 5.0 {
+                let [one, other] = [0, 1].map(|room| cafe.position(room));
+                assert!(
+                    place(&one.0, one.1).abs_diff(place(&other.0, other.1)) <= 5,
+                    "{runs:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn long_queue_is_not_rewritten_and_a_day_takes_less_than_15_mb() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs: Vec<String> = (0..3_000).map(|number| format!("song {number}")).collect();
+    songs.iter().for_each(|song| world.disk.put(song, 180));
+    world.send(
+        "sender",
+        &songs,
+        &Flags {
+            looped: true,
+            ..resident(&card)
+        },
+    );
+    world.run(60.0);
+    card.contents().queue_bytes = 0;
+    world.run(1_800.0);
+    let per_day = card.contents().queue_bytes * 48;
+    assert!((5_000_000..11_000_000).contains(&per_day), "{per_day}");
+}

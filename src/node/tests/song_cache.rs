@@ -1,0 +1,214 @@
+//! Songs on the disks of resident nodes.
+
+use super::storage::Card;
+use super::*;
+
+const SECONDS: u64 = 4;
+/// Room for about a fifth of the loop.
+const MEMORY_BYTES: u64 = 40_000;
+
+fn loop_of(world: &World, count: usize) -> Vec<String> {
+    let songs: Vec<String> = (0..count).map(|number| format!("s{number:02}")).collect();
+    songs.iter().for_each(|song| world.disk.put(song, SECONDS));
+    songs
+}
+
+fn small(flags: Flags) -> Flags {
+    Flags {
+        cache_bytes: MEMORY_BYTES,
+        looped: true,
+        ..flags
+    }
+}
+
+/// Runs for two laps, in which a room must play every song whole and in order.
+#[track_caller]
+fn assert_two_laps(world: &mut World, room: Id, songs: &[String]) {
+    world[room].heard.clear();
+    world.run((2 * songs.len() as u64 * SECONDS + 3 * SECONDS) as f64);
+    let runs = world[room].runs();
+    let first = songs.iter().position(|song| song == runs[1].0).unwrap();
+    let expected = songs.iter().cycle().skip(first).take(2 * songs.len());
+    let expected: Vec<_> = expected
+        .map(|song| (song.as_str(), 0, SECONDS * 50))
+        .collect();
+    assert_eq!(
+        runs[1..runs.len().min(expected.len() + 1)],
+        expected,
+        "{:#?}",
+        world[room].warnings()
+    );
+}
+
+#[test]
+fn loop_that_exceeds_the_memory_outlives_its_sender_under_a_plain_leader_and_after_a_power_cut() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs = loop_of(&world, 60);
+    let plain = world.listen(
+        "plain",
+        &small(Flags {
+            priority: 9,
+            ..flags()
+        }),
+    );
+    let keeper = world.listen("keeper", &small(resident(&card)));
+    let sender = world.send("sender", &songs, &small(flags()));
+    world.run(500.0);
+    assert_eq!(
+        card.contents().songs_written,
+        60,
+        "each song is written once, although it was encoded twice"
+    );
+    assert!(world.disk.frames_encoded("s05") >= 2 * SECONDS * 50);
+    world.kill(sender);
+    assert_two_laps(&mut world, plain, &songs);
+    assert!(world[plain].member().engine.node.term().is_some());
+    assert!(world[keeper].member().library.bytes_held() < 2 * MEMORY_BYTES);
+
+    [plain, keeper].into_iter().for_each(|id| world.kill(id));
+    let keeper = world.listen("keeper", &small(resident(&card)));
+    world.run(5.0);
+    assert_two_laps(&mut world, keeper, &songs);
+    assert_eq!(world[keeper].warnings(), [""; 0]);
+
+    world.send("sender", &songs, &small(flags()));
+    assert_two_laps(&mut world, keeper, &songs);
+    assert_eq!(
+        (world.titles(keeper).len(), card.contents().songs_written),
+        (60, 60)
+    );
+}
+
+#[test]
+fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_changed() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs = loop_of(&world, 30);
+    let encodings =
+        |world: &World, song: &str| world.disk.frames_encoded(song) as f64 / (SECONDS * 50) as f64;
+    let room = world.listen("room", &no_standby());
+    let mut sender = world.send("sender", &songs, &small(resident(&card)));
+    world.run(2.0);
+    assert_two_laps(&mut world, room, &songs);
+    for is_stopped in [false, true] {
+        match is_stopped {
+            true => drop(world.ask(sender, RequestKind::Stop).unwrap()),
+            false => world.kill(sender),
+        }
+        world.run(10.0);
+        sender = world.send("sender", &songs, &small(resident(&card)));
+        world.run(3.0);
+        assert_two_laps(&mut world, room, &songs);
+    }
+    assert!(songs.iter().all(|song| encodings(&world, song) == 1.0));
+
+    world.kill(sender);
+    world.disk.put("s07", 2 * SECONDS);
+    sender = world.send("sender", &songs, &small(resident(&card)));
+    world.run(300.0);
+    assert_eq!(
+        ["s06", "s07"].map(|song| encodings(&world, song)),
+        [1.0, 3.0]
+    );
+
+    world.kill(sender);
+    let mut flags = small(resident(&card));
+    flags.encoding.config.bitrate_kbps = 64;
+    world.send("sender", &songs, &flags);
+    world.run(300.0);
+    assert_eq!(
+        (encodings(&world, "s06"), world.titles(room).len()),
+        (2.0, 30)
+    );
+}
+
+#[test]
+fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
+    let (mut world, cards) = (World::new(), [Card::default(), Card::default()]);
+    let songs = loop_of(&world, 20);
+    let rooms = cards
+        .each_ref()
+        .map(|card| world.listen("room", &small(resident(card))));
+    let sender = world.send("sender", &songs, &small(flags()));
+    world.run(100.0);
+    rooms
+        .into_iter()
+        .chain([sender])
+        .for_each(|id| world.kill(id));
+    let mut whole = Vec::new();
+    for (at, name) in cards[0].names("songs").into_iter().enumerate() {
+        let mut contents = cards[at % 2].contents();
+        let (_, bytes) = contents.files.get_mut(&name).unwrap();
+        whole.push((at % 2, name, bytes.len()));
+        let at = at * 97 % bytes.len();
+        bytes.drain(at..=at);
+    }
+    let rooms = cards
+        .each_ref()
+        .map(|card| world.listen("room", &small(resident(card))));
+    world.run(5.0);
+    assert_two_laps(&mut world, rooms[0], &songs);
+    for (card, name, bytes) in whole {
+        assert!(
+            cards[card].contents().files[&name].1.len().abs_diff(bytes) <= 1,
+            "{name}"
+        );
+        let bytes = cards[card].contents().files[&name].1.clone();
+        assert!(
+            lanradio_core::resume::stored_song::StoredSong::parse(&bytes).is_some(),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn sender_encodes_a_damaged_song_again_and_leaves_a_newer_file_alone() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs = loop_of(&world, 5);
+    let sender = world.send("sender", &songs, &small(resident(&card)));
+    world.run(10.0);
+    world.ask(sender, RequestKind::Stop).unwrap();
+    world.wait_success(sender);
+    let names = card.names("songs");
+    card.contents().files.get_mut(&names[0]).unwrap().1[500] ^= 1;
+    card.contents().files.get_mut(&names[1]).unwrap().0 = 2;
+    let newer = card.contents().files[&names[1]].clone();
+    let room = world.listen("room", &flags());
+    world.send("sender", &songs, &small(resident(&card)));
+    world.run(2.0);
+    assert_two_laps(&mut world, room, &songs);
+    let encoded: u64 = songs
+        .iter()
+        .map(|song| world.disk.frames_encoded(song))
+        .sum();
+    assert_eq!(encoded, 7 * SECONDS * 50);
+    assert_eq!(
+        (card.names("songs").len(), &card.contents().files[&names[1]]),
+        (5, &newer)
+    );
+}
+
+#[test]
+fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_every_lap() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs = loop_of(&world, 20);
+    let limited = |songs: u64| Flags {
+        disk_cache_bytes: Some((songs + 1) * 4_096),
+        ..resident(&card)
+    };
+    let nodes = [
+        world.listen("room", &limited(16)),
+        world.send("sender", &songs, &looped()),
+    ];
+    world.run(80.0);
+    let before = card.contents().songs_written;
+    world.run(160.0);
+    let written = card.contents().songs_written - before;
+    assert!(
+        card.names("songs").len() <= 17 && written <= 2 * 20,
+        "{written}"
+    );
+    nodes.into_iter().for_each(|id| world.kill(id));
+    let room = world.listen("room", &limited(3));
+    world.run(5.0);
+    assert!(card.names("songs").len() <= 4 && !world[room].songs().is_empty());
+}

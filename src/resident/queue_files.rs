@@ -1,0 +1,52 @@
+//! The jobs that read and write the stations' queues: one file for each station name, in `queues`.
+
+use super::disk::{self, Disk};
+use crate::storage::{Format, StorageError};
+use lanradio_core::resume::journal::{self, Saved};
+use lanradio_core::resume::{Done, Job, station_key};
+
+const FOLDER: &str = "queues";
+const FORMAT: Format = Format {
+    kind: "queue",
+    version: 1,
+};
+/// More than a full queue with the longest titles takes, together with its records.
+const MAX_BYTES: u64 = 512 << 20;
+/// The most stations of which a queue is kept. A room that visits more forgets the oldest.
+const MAX_STATIONS: usize = 16;
+
+/// Runs a job for the station called `station`. It blocks.
+pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Done, StorageError> {
+    let key = station_key(station);
+    let name = format!("{FOLDER}/{key}");
+    let load = || disk::load(disk, (&name, FORMAT, MAX_BYTES), Saved::parse);
+    match job {
+        Job::Load => return Ok(load()?.map_or(Done::Nothing, |saved| Done::Loaded(saved.into()))),
+        Job::Replace {
+            snapshot,
+            position,
+            merges,
+        } => {
+            let old = merges.then(load).and_then(|old| old.ok()?);
+            let old = old.filter(|old| old.version().lineage == position.broadcast.lineage);
+            forget_oldest(disk, &key)?;
+            disk.replace(&name, FORMAT, &journal::file_of(&snapshot, position))?;
+            return Ok(old.map_or(Done::Nothing, |old| {
+                Done::Merged(old.edits_missing_from(*snapshot))
+            }));
+        }
+        Job::Append(record) => disk.append(&name, &record.to_bytes())?,
+        Job::Remove => disk.remove(&name, FORMAT)?,
+        Job::Discard(saved) => drop(saved),
+    }
+    Ok(Done::Nothing)
+}
+
+fn forget_oldest(disk: &impl Disk, kept: &str) -> Result<(), StorageError> {
+    let files = disk::tidy(disk, FOLDER, FORMAT)?;
+    let others = files.iter().rev().filter(|file| file.name != kept);
+    for file in others.skip(MAX_STATIONS - 1) {
+        let _newer_file_stays = disk.remove(&format!("{FOLDER}/{}", file.name), FORMAT);
+    }
+    Ok(())
+}

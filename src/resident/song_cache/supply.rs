@@ -1,0 +1,148 @@
+//! Moving stored songs into the library and out of it again, and telling the node that it supplies them.
+
+use super::catalogue;
+use super::index::Index;
+use super::saving::is_held;
+use crate::resident::song_files::{Loaded, SongKey, SongName};
+use lanradio_core::resume::stored_song::JOINTS;
+use lanradio_core::station::queue::{EntryId, SharedEntry};
+use lanradio_core::station::supplier::{EncoderEvent, Recording};
+use lanradio_core::station::timeline::KEPT_FRAMES;
+use lanradio_core::station::{Frames, Node};
+use lanradio_media::library::Library;
+use lanradio_wire::TrackId;
+
+/// The memory that the window may take, unless that is more than half of the library's.
+const WINDOW_BYTES: u64 = 32 << 20;
+
+/// The limit for the window.
+pub(super) fn window_bytes(library: &Library) -> u64 {
+    WINDOW_BYTES.min(library.budget_bytes() / 2)
+}
+
+/// Whether some song lacks its supplier, or has this node in its place. Otherwise there is nothing to lend.
+pub(super) fn is_needed(node: &Node) -> bool {
+    let queue = node.plan().queue();
+    !queue.state().gone.is_empty()
+        || node.loans().next().is_some()
+        || queue.encoded().any(|entry| node.is_unsupplied(entry))
+}
+
+/// Supplies the songs of the window that are in memory, up to the first that has to be read. Returns that one with its file.
+pub(super) fn lend(
+    window: &[SharedEntry],
+    index: &Index,
+    node: &mut Node,
+    library: &Library,
+) -> Option<(EntryId, SongName)> {
+    let scheduled = catalogue::scheduled(node);
+    for entry in window {
+        let file = index.get(SongKey::of(entry));
+        let Some((name, _)) =
+            file.filter(|(_, bytes)| *bytes <= library.budget_bytes() && node.is_unsupplied(entry))
+        else {
+            continue;
+        };
+        match entry.packets.as_deref() {
+            Some(packets) if is_held(entry, library) => {
+                let (encoding, packets) = (entry.encoding, packets.clone());
+                node.supply(
+                    entry.id,
+                    Recording {
+                        encoding,
+                        packets,
+                        cover: None,
+                    },
+                );
+            }
+            // The timeline names other packets, which only their holders can supply.
+            Some(_)
+                if scheduled.contains(&entry.id)
+                    && entry.finished().map(SongName::hash_of) != Some(name.hash) => {}
+            _ => return Some((entry.id, name)),
+        }
+    }
+    None
+}
+
+/// Puts a song that was read into the library.
+pub(super) fn keep(
+    id: EntryId,
+    key: SongKey,
+    loaded: Loaded,
+    node: &mut Node,
+    library: &mut Library,
+) {
+    let Some(entry) = node.song(id).filter(|entry| SongKey::of(entry) == key) else {
+        return;
+    };
+    let recording = Recording {
+        cover: loaded
+            .picture
+            .and_then(|picture| library.keep_picture(&picture)),
+        ..loaded.song.recording_for(entry)
+    };
+    let Some(encoding) = node.supply(id, recording) else {
+        return;
+    };
+    library.keep_whole(encoding, loaded.track);
+    for (joint, packets) in JOINTS.into_iter().zip(&loaded.song.joints) {
+        library.keep_joint(encoding, joint, packets.iter());
+    }
+}
+
+/// Drops stored songs outside the window from memory, the latest first, until at most `kept_bytes` are held. Unless it `takes_copies`, it
+/// drops only loans, because the node would copy the others again.
+pub(super) fn make_room(
+    window: &[SharedEntry],
+    (kept_bytes, takes_copies): (u64, bool),
+    index: &Index,
+    node: &mut Node,
+    library: &mut Library,
+) {
+    if library.bytes_held() <= kept_bytes {
+        return;
+    }
+    let (plan, me) = (node.plan(), node.config().node);
+    let recent = plan.scheduled(node.play_position().minus(KEPT_FRAMES));
+    let needed: Vec<EntryId> = recent.chain(window).map(|entry| entry.id).collect();
+    let is_spare = |entry: &&SharedEntry| {
+        !needed.contains(&entry.id)
+            && (takes_copies || entry.is_encoded_by(me) && entry.owner != me)
+            && index.get(SongKey::of(entry)).is_some()
+    };
+    let mut spare: Vec<TrackId> = (plan
+        .queue()
+        .encoded_ahead()
+        .filter(is_spare)
+        .map(|entry| entry.encoding))
+    .collect();
+    spare.reverse();
+    for encoding in library.drop_tracks(spare, kept_bytes) {
+        node.handle_encoder(encoding, EncoderEvent::Dropped);
+    }
+}
+
+/// Stops supplying the songs that have left the memory in whole or in part. They are read again before their next turn.
+pub(super) fn take_back(index: &Index, node: &mut Node, library: &Library) {
+    let (me, scheduled) = (node.config().node, catalogue::scheduled(node));
+    let queue = node.plan().queue();
+    let own = (queue.encoded()).filter(|entry| {
+        entry.owner == me && entry.is_encoded_by(me) && index.get(SongKey::of(entry)).is_some()
+    });
+    let is_gone = |entry: &&SharedEntry| {
+        let lacks_frames = |frames| library.held_from(entry.encoding, 0) < frames;
+        entry
+            .finished()
+            .is_some_and(|finished| lacks_frames(finished.frames))
+            && !scheduled.contains(&entry.id)
+    };
+    let gone: Vec<TrackId> = (own
+        .chain(node.loans())
+        .filter(is_gone)
+        .map(|entry| entry.encoding))
+    .collect();
+    for encoding in gone {
+        node.handle_encoder(encoding, EncoderEvent::Dropped);
+    }
+}
