@@ -12,10 +12,12 @@ use crate::monitor::health_details::clock;
 use crate::monitor::status::{Missing, Unavailable};
 use crate::output::device::speaker::DeviceNews;
 use lanradio_core::playout::Statistics;
+use lanradio_core::site::Settings;
 use lanradio_core::station::attendance::Change;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::room::Volume;
+use lanradio_wire::site::SpeakerId;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
 
 /// One report. `docs/events-and-api.md` describes the events and their fields.
@@ -62,6 +64,33 @@ pub(crate) enum Notice {
         is_known: bool,
     },
     Volume(Volume),
+    /// This room plays another station (empty for the unnamed one), or is off.
+    Tuned(Option<String>),
+    /// This speaker's name, delay or channel has changed.
+    Speaker(Settings),
+    /// Another speaker of the site has started or stopped.
+    Room {
+        id: SpeakerId,
+        name: String,
+        is_online: bool,
+    },
+    /// This node has put a station on air from the queue on its disk.
+    Restored {
+        songs: usize,
+        is_paused: bool,
+    },
+    /// An announcement to this room has begun or ended.
+    Clip {
+        id: TrackId,
+        state: &'static str,
+    },
+    /// An announcement that this node made to chosen rooms is over.
+    Announced {
+        id: TrackId,
+        played: Vec<String>,
+        missed: Vec<String>,
+        is_cancelled: bool,
+    },
     /// Other nodes hold all of a song that this node sends.
     Safe {
         track: TrackId,
@@ -156,6 +185,19 @@ impl Notice {
             },
             Notice::Volume(volume) if volume.is_muted => Note("muted".into()),
             Notice::Volume(volume) => Note(format!("volume {} %", volume.percent)),
+            Notice::Restored { is_paused: false, .. } => Note("resuming the queue that this computer has stored".into()),
+            Notice::Restored { is_paused: true, .. } => Note("resuming the queue that this computer has stored; it is paused".into()),
+            Notice::Tuned(station) => Note(match station.as_deref() {
+                None => "this room is off (turn it on with lanradio tune)".into(),
+                Some("") => "tuned to the unnamed station".into(),
+                Some(name) => format!("tuned to {}", sanitize(name)),
+            }),
+            Notice::Speaker(Settings { name, speaker, .. }) => Note(format!(
+                "this room is {}, and plays {} with a delay of {} ms",
+                sanitize(name),
+                speaker.channel.as_str(),
+                speaker.delay_us as f64 / 1e3
+            )),
             Notice::Safe { title, artist, other_computers, is_first, .. } => {
                 let holders = match other_computers {
                     0 => "another program on this computer".into(),
@@ -184,6 +226,9 @@ impl Notice {
             | Notice::Leader { .. }
             | Notice::TunedIn { .. }
             | Notice::Replica { .. }
+            | Notice::Room { .. }
+            | Notice::Clip { .. }
+            | Notice::Announced { .. }
             | Notice::Relay { .. }
             | Notice::Stats(_) => return None,
         })
@@ -222,6 +267,41 @@ impl Notice {
             Notice::Volume(volume) => (
                 "volume",
                 json!({ "percent": volume.percent, "muted": volume.is_muted }),
+            ),
+            Notice::Tuned(station) => {
+                let name = station
+                    .as_deref()
+                    .filter(|name| !name.is_empty())
+                    .map(sanitize);
+                (
+                    "tuned",
+                    json!({ "station": name, "off": station.is_none() }),
+                )
+            }
+            Notice::Speaker(Settings { name, speaker, .. }) => (
+                "speaker",
+                json!({ "name": sanitize(name), "delay_ms": speaker.delay_us as f64 / 1e3, "channel": speaker.channel }),
+            ),
+            Notice::Room {
+                id,
+                name,
+                is_online,
+            } => (
+                "room",
+                json!({ "id": id.to_string(), "name": sanitize(name), "online": is_online }),
+            ),
+            Notice::Restored { songs, is_paused } => {
+                ("restored", json!({ "songs": songs, "paused": is_paused }))
+            }
+            Notice::Clip { id, state } => ("clip", json!({ "id": id.to_string(), "state": state })),
+            Notice::Announced {
+                id,
+                played,
+                missed,
+                is_cancelled,
+            } => (
+                "announced",
+                json!({ "id": id.to_string(), "played": played, "missed": missed, "cancelled": is_cancelled }),
             ),
             Notice::Safe {
                 track,

@@ -4,7 +4,9 @@
 
 mod care;
 mod common;
+mod examples;
 mod remotes;
+mod site;
 mod sounds;
 
 use std::path::PathBuf;
@@ -20,60 +22,14 @@ pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
+use lanradio_wire::site::Channel;
 pub use remotes::RemoteArgs;
+pub use site::{ResidentArgs, RoomsArgs, RoomsWhat, SiteArgs, SiteWhat, TuneArgs};
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
-
-const EXAMPLES: &str = "\
-Examples:
-  lanradio send song.flac      play a song to everybody on this network
-  lanradio listen              play it on each of the other computers
-";
-const SEND_EXAMPLES: &str = "\
-Examples:
-  lanradio send first.mp3 second.flac      two songs, one after the other
-  lanradio send --loop Music/              all music in a folder, on repeat
-  lanradio send https://ADDRESS            internet radio
-  lanradio send --input default            the microphone
-";
-const ADD_EXAMPLES: &str = "\
-Examples:
-  lanradio add song.mp3                    at the end of the queue
-  lanradio add --next song.mp3             after the current song
-";
-const VOLUME_EXAMPLES: &str = "\
-Examples:
-  lanradio volume                          show the volume of each room
-  lanradio volume kitchen 40               or +10, -10, mute, unmute
-  lanradio volume -10                      turn all rooms down
-";
-const LISTEN_EXAMPLES: &str = "\
-Examples:
-  lanradio listen                          play whatever is on air, now and later
-  lanradio listen -o USB --volume 50%      on another sound device, at half volume
-  lanradio listen -o heard.wav --once      record what is on air, then exit
-  lanradio listen -o - | aplay -f cd -r 48000     play through another program
-";
-const STATUS_EXAMPLES: &str = "\
-Examples:
-  lanradio status                          the current song, the listeners and their health
-  lanradio status -v                       with all statistics
-  lanradio status --json | jq .playing     for scripts
-";
-const KEY_EXAMPLES: &str = "\
-Examples:
-  lanradio key                             on the first computer: create a six-word passphrase
-  lanradio key enter                       on every other computer: enter that passphrase
-";
-
-const SDP_EXAMPLES: &str = "\
-Examples:
-  lanradio sdp > station.sdp && ffplay -protocol_whitelist file,rtp,udp station.sdp
-  lanradio sdp --group 239.255.1.2:6000
-";
 
 /// A radio station on the local network that nobody can knock off the air.
 #[derive(Debug, Parser)]
-#[command(name = "lanradio", version, before_help = EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
+#[command(name = "lanradio", version, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -86,18 +42,18 @@ pub enum Command {
     /// Play music to everybody on this network.
     ///
     /// If something is already on air, your music is queued after it.
-    #[command(before_help = SEND_EXAMPLES)]
+    #[command(before_help = examples::SEND_EXAMPLES)]
     Send(SendArgs),
     /// Add music to the queue, then exit.
     ///
     /// Exits once another computer has copied the music. If nothing is on air, the waiting listeners start playing it.
-    #[command(before_help = ADD_EXAMPLES)]
+    #[command(before_help = examples::ADD_EXAMPLES)]
     Add(AddArgs),
     /// Play what is on air, in sync with the other rooms.
     ///
     /// Waits for music and plays it until you press Ctrl-C. If the sender drops out, this computer can take over. Also plays Opus over RTP
     /// from ffmpeg or GStreamer.
-    #[command(before_help = LISTEN_EXAMPLES)]
+    #[command(before_help = examples::LISTEN_EXAMPLES)]
     Listen(ListenArgs),
     /// Play an announcement over the music, in every room.
     #[command(before_help = sounds::ANNOUNCE_EXAMPLES)]
@@ -107,7 +63,7 @@ pub enum Command {
     /// A ! marks listeners that hear gaps or no sound at all. The statistics below them show why; -v shows them for every listener. They
     /// count 20 ms frames since that listener started. Repaired: lost in transit but replaced in time, so the loss was inaudible. Late:
     /// arrived too late to play; a longer --buffer helps. Lost: never arrived; check Wi-Fi, cables and switches. Gaps: heard as silence.
-    #[command(before_help = STATUS_EXAMPLES)]
+    #[command(before_help = examples::STATUS_EXAMPLES)]
     Status(StatusArgs),
     /// Stop the music for everybody.
     Stop(PlainArgs),
@@ -131,8 +87,17 @@ pub enum Command {
     /// Move a song to another position in the queue.
     Move(MoveArgs),
     /// Show or change the volume of each room.
-    #[command(before_help = VOLUME_EXAMPLES)]
+    #[command(before_help = examples::VOLUME_EXAMPLES)]
     Volume(VolumeArgs),
+    /// List the rooms, or change one's name, delay or channel.
+    #[command(before_help = examples::ROOMS_EXAMPLES)]
+    Rooms(RoomsArgs),
+    /// Move a room to another station, or turn it off.
+    #[command(before_help = examples::TUNE_EXAMPLES)]
+    Tune(TuneArgs),
+    /// Back up, restore or reset the building's rooms and settings.
+    #[command(before_help = examples::SITE_EXAMPLES)]
+    Site(SiteArgs),
     /// Show the address of the web page that controls the music, as a QR code.
     Qr(PlainArgs),
     /// Empty the queue; the current song plays to its end.
@@ -142,7 +107,7 @@ pub enum Command {
     /// Repeat the queue or the current song.
     Repeat(RepeatArgs),
     /// Print an SDP file that lets VLC, ffplay and other players tune in.
-    #[command(before_help = SDP_EXAMPLES)]
+    #[command(before_help = examples::SDP_EXAMPLES)]
     Sdp(SdpArgs),
     /// Send the station to an Icecast server, for listeners anywhere.
     ///
@@ -158,7 +123,7 @@ pub enum Command {
     ///
     /// Every command then uses the passphrase. Computers without it can only listen. The words come from the Electronic Frontier
     /// Foundation's list (eff.org/dice, CC BY 3.0 US).
-    #[command(before_help = KEY_EXAMPLES)]
+    #[command(before_help = examples::KEY_EXAMPLES)]
     Key(KeyArgs),
     /// Find out why there is no sound, or why the sound has gaps.
     ///
@@ -201,6 +166,9 @@ pub struct SendArgs {
     /// Also play on this computer's default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub listen: bool,
+    /// What it stores.
+    #[command(flatten)]
+    pub residence: ResidentArgs,
     /// What people control it by.
     #[command(flatten)]
     pub remotes: RemoteArgs,
@@ -258,6 +226,9 @@ pub struct ListenArgs {
     /// The maximum is 5s. A negative delay must leave at least 40ms of the buffer.
     #[arg(long, env = "LANRADIO_DELAY", value_name = "DURATION", value_parser = values::delay_us, allow_hyphen_values = true)]
     pub delay: Option<i64>,
+    /// Play only one channel, or both as mono. Two listeners with the same --name, left and right, are a stereo pair.
+    #[arg(long, env = "LANRADIO_CHANNEL", value_name = "stereo|mono|left|right", value_parser = str::parse::<Channel>, hide_short_help = true)]
+    pub channel: Option<Channel>,
     /// Exit when the music ends, instead of waiting for more.
     #[arg(long, env = "LANRADIO_ONCE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub once: bool,
@@ -289,6 +260,9 @@ pub struct ListenArgs {
     /// Whether all is made equally loud.
     #[command(flatten)]
     pub loudness: LoudnessArgs,
+    /// What it stores.
+    #[command(flatten)]
+    pub residence: ResidentArgs,
     /// What people control it by.
     #[command(flatten)]
     pub remotes: RemoteArgs,
@@ -442,6 +416,9 @@ impl Command {
             Command::Doctor(args) => &args.common,
             Command::Dismiss(args) => &args.common,
             Command::Volume(args) => &args.common,
+            Command::Rooms(args) => &args.common,
+            Command::Tune(args) => &args.common,
+            Command::Site(args) => &args.common,
             Command::Play(args) => &args.common,
             Command::Seek(args) => &args.common,
             Command::Remove(args) => &args.common,

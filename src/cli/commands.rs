@@ -5,33 +5,38 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::args::{
-    Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, SendArgs,
+    Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, ResidentArgs, SendArgs,
 };
 use super::conflicts::buffer_limits;
-use super::qr;
 use super::settings::Source;
 use super::values::{self, Buffer};
+use super::{qr, site};
 use crate::console::Console;
 use crate::control::leader::{Form, Status};
 use crate::control::remotes::{Control, Remotes, ServerAt};
-use crate::control::{leader, page_address, queue, rooms};
+use crate::control::site::commands as site_commands;
+use crate::control::{announce, leader, page_address, queue, rooms};
 use crate::discovery::{describe, peers, stations};
 use crate::doctor::{self, devices};
 use crate::error::AppError;
 use crate::key::command;
 use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
+use crate::node::driver::SiteOptions;
 use crate::node::listen::{ListenConfig, Room};
 use crate::node::send::{Extras, Input, Options, Place, SendConfig, Speech};
-use crate::node::session::CommonConfig;
+use crate::node::session::{CommonConfig, Session};
 use crate::node::target::{Station, Target};
 use crate::node::{listen, send};
 use crate::outlets::{bridge, relay};
+use crate::sources::encoder::Encoding;
 use crate::sources::files::music_files;
 use crate::sources::item::Item;
+use crate::sources::voice::Voice;
 use lanradio_core::playout::player::BufferChoice;
 use lanradio_core::station::random::Random;
 use lanradio_media::opus::EncoderConfig;
+use lanradio_sys::sockets::Join;
 use lanradio_sys::{random, standard_error};
 
 /// A station's buffer, unless its founder chooses another.
@@ -56,6 +61,14 @@ pub(super) fn run(
         remembers: true,
         begins_anew,
     };
+    let site_options = |remotes: &RemoteArgs, residence: &ResidentArgs| SiteOptions {
+        is_resident: residence.resident,
+        disk_cache_bytes: residence.disk_cache,
+        max_volume: (source("max_volume") > Source::Default).then_some(remotes.max_volume),
+        ..SiteOptions::default()
+    };
+    let connect =
+        |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     match command {
         Command::Send(args) => {
             let order = &args.order;
@@ -82,6 +95,7 @@ pub(super) fn run(
                 live_format: order.live_format,
                 live_idle: order.live_idle,
                 is_unicast_only: args.unicast,
+                site: site_options(&args.remotes, &args.residence),
             };
             let config = SendConfig {
                 looped: args.r#loop,
@@ -90,15 +104,23 @@ pub(super) fn run(
             };
             send::run_with_extras(&config, &target()?, &options, extras, console)
         }
-        Command::Announce(args) if args.cancel => {
-            queue::cancel_announcements(config, &target()?, console)
-        }
+        Command::Announce(args) if args.cancel => announce::cancel(config, &target()?, console),
         Command::Announce(args) => {
             let speech = args.file.clone().map_or_else(
                 || Speech::Microphone(args.input.clone().unwrap_or_default()),
                 Speech::File,
             );
             let config = send_config(&args.encoder, &args.common);
+            if let Some(address) = args.address(source("everywhere") > source("room")) {
+                let encoding = Encoding {
+                    config: config.encoder,
+                    levels: options(&args.encoder).levels,
+                    has_fallback: false,
+                };
+                let open = || Voice::open(&speech, args.chime, encoding);
+                let voice = (&speech, open);
+                return announce::run(&config.common, &target()?, &address, voice, console);
+            }
             send::announce(
                 &config,
                 &target()?,
@@ -142,10 +164,15 @@ pub(super) fn run(
         }
         Command::Listen(args) => {
             let room = room(&args.remotes, source("volume") > Source::Default);
-            listen::in_room(
+            let site = SiteOptions {
+                delay_us: args.delay,
+                channel: args.channel,
+                ..site_options(&args.remotes, &args.residence)
+            };
+            listen::in_site(
                 &listen_config(args),
                 &target()?,
-                room,
+                (room, site),
                 &remotes(&args.remotes, &args.loudness),
                 console,
             )
@@ -154,13 +181,33 @@ pub(super) fn run(
             let (room, change) = values::room_volume(&args.words).map_err(AppError::Refused)?;
             print(&rooms::volume(config, &target()?, room, change, console)?)
         }
+        Command::Rooms(args) => match site::room_edit(args).map_err(AppError::Refused)? {
+            Some((command, arguments)) => {
+                site_commands::edit(&mut connect(console)?, command, arguments, console)
+            }
+            None => {
+                let expected = args.expect.unwrap_or_default();
+                let (text, verdict) =
+                    site_commands::rooms(&mut connect(console)?, args.json, expected, console)?;
+                print(&text).and(verdict)
+            }
+        },
+        Command::Tune(args) => {
+            site_commands::tune(&mut connect(console)?, &args.room, &args.to, console)
+        }
+        Command::Site(args) => print(&site::run(args, connect, console)?),
         Command::Status(args) => {
             let form = match (args.json, verbose) {
                 (true, _) => Form::Json,
                 (false, true) => Form::AllFigures,
                 (false, false) => Form::Table,
             };
-            let Some(status) = Status::for_form(config, &target()?, form, console)? else {
+            let mut session = connect(console)?;
+            let status = Status::for_form(&mut session, form, console);
+            if matches!(status, Err(AppError::NoStation { .. })) && !args.json {
+                print(&site_commands::idle_rooms(&mut session))?;
+            }
+            let Some(status) = status? else {
                 return Ok(());
             };
             print(&status.text(form))?;

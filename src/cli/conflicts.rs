@@ -80,6 +80,8 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
             }
         }
         Command::Sdp(_)
+        | Command::Rooms(_)
+        | Command::Site(_)
         | Command::Status(_)
         | Command::Queue(_)
         | Command::Stations(_)
@@ -89,6 +91,12 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
             usage(&format!(
                 "{name} and --events - both write to standard output (stdout); send the events to a file"
             ))
+        }
+        Command::Rooms(args) => {
+            super::site::room_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
+        }
+        Command::Site(args) => {
+            super::site::site_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
         }
         _ => Ok(()),
     }
@@ -122,6 +130,12 @@ pub(super) fn check_sources(
         Command::Announce(args) => match &args.file {
             _ if args.cancel && (args.file.is_some() || source("input") == Source::Typed) => {
                 "--cancel takes no FILE or --input; cancel first, and then announce again"
+            }
+            _ if args.cancel && [source("room"), source("everywhere")].contains(&Source::Typed) => {
+                "--cancel stops the announcements in all rooms; omit --room and --everywhere"
+            }
+            _ if [source("room"), source("everywhere")] == [Source::Typed; 2] => {
+                "give either --room or --everywhere, not both"
             }
             None if args.cancel => return Ok(()),
             None if args.input.is_none() => "name a recording (FILE), or speak with --input",

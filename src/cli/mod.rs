@@ -11,6 +11,7 @@ mod qr;
 mod screen;
 mod settings;
 mod settings_files;
+mod site;
 mod typed;
 pub mod values;
 

@@ -18,7 +18,7 @@ use lanradio_wire::control::EndReason;
 
 /// Bytes of frames in one answer: 16 s at 128 kbit/s.
 pub(crate) const PIECE_BYTES: usize = 256 << 10;
-const JSON: &str = "application/json";
+pub(crate) const JSON: &str = "application/json";
 
 /// Answers a request that the client is allowed to make.
 pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
@@ -48,6 +48,9 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
         RequestKind::Change { .. }
         | RequestKind::Volume { .. }
         | RequestKind::Upload(_)
+        | RequestKind::Clip(..)
+        | RequestKind::CancelClips(_)
+        | RequestKind::Site(_)
         | RequestKind::OnAir(_)
         | RequestKind::Metrics => {
             Answer::Refused(RequestError::Internal("the request was not dispatched"))

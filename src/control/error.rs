@@ -2,6 +2,7 @@
 //!
 //! HTTP derives its status and MPD its ACK code from the [`ErrorClass`].
 
+use lanradio_core::site;
 use lanradio_core::station::queue::ProposalError;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::{PlanDigest, TrackId};
@@ -48,6 +49,13 @@ pub enum RequestError {
     Proposal(#[from] ProposalError),
     #[error(transparent)]
     Command(#[from] Refusal),
+    #[error(transparent)]
+    Site(#[from] site::Refusal),
+    #[error("this room is off; tune it to a station first, or use another computer")]
+    RoomIsOff,
+    /// A node of another station has refused the request.
+    #[error("{why}")]
+    Forwarded { status: u16, why: String },
     #[error("too many pending requests; try again")]
     TooManyRequests,
     #[error("too many commands at once; try again")]
@@ -82,9 +90,16 @@ impl RequestError {
     /// The kind of error.
     pub fn class(&self) -> ErrorClass {
         match self {
-            Self::Proposal(ProposalError::Malformed(_)) => ErrorClass::Invalid,
-            Self::Forbidden(_) => ErrorClass::Forbidden,
+            Self::Proposal(ProposalError::Malformed(_))
+            | Self::Site(site::Refusal::Invalid(_))
+            | Self::Forwarded { status: 400, .. } => ErrorClass::Invalid,
+            Self::Forbidden(_)
+            | Self::Forwarded {
+                status: 401 | 403, ..
+            } => ErrorClass::Forbidden,
             Self::NoStation
+            | Self::Site(site::Refusal::NoSuchRoom { .. } | site::Refusal::NoSuchStation(_))
+            | Self::Forwarded { status: 404, .. }
             | Self::NothingOnAir
             | Self::NotMissing
             | Self::NoSuchPlan(_)
@@ -95,6 +110,8 @@ impl RequestError {
             | Self::TooManyRequests
             | Self::TooManyCommands
             | Self::Timeout
+            | Self::Site(site::Refusal::Busy)
+            | Self::Forwarded { status: 500.., .. }
             | Self::System(_) => ErrorClass::Unavailable,
             Self::NotLeader
             | Self::NoQueueCopy
@@ -105,6 +122,9 @@ impl RequestError {
             | Self::NoSuchAnnouncement
             | Self::CannotCancel
             | Self::Proposal(_)
+            | Self::Site(_)
+            | Self::RoomIsOff
+            | Self::Forwarded { .. }
             | Self::Command(_) => ErrorClass::Conflict,
             Self::Internal(_) => ErrorClass::Internal,
         }

@@ -53,7 +53,8 @@ pub fn status(
     form: Form,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let status = Status::for_form(config, &Target::default(), form, console)?;
+    let mut session = Session::begin(config, &Target::default(), Join::CONTROL, console)?;
+    let status = Status::for_form(&mut session, form, console)?;
     Ok(status.map(|status| status.text(form)).unwrap_or_default())
 }
 
@@ -74,22 +75,21 @@ impl Status {
         target: &Target,
         console: &mut dyn Console,
     ) -> Result<Option<Status>, AppError> {
-        Status::for_form(config, target, Form::Json, console)
+        let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+        Status::for_form(&mut session, Form::Json, console)
     }
 
     /// Asks for only as many upcoming songs as `form` shows.
     pub(crate) fn for_form(
-        config: &CommonConfig,
-        target: &Target,
+        session: &mut Session,
         form: Form,
         console: &mut dyn Console,
     ) -> Result<Option<Status>, AppError> {
-        let mut session = Session::begin(config, target, Join::CONTROL, console)?;
         let path = match form {
             Form::Table => format!("/status?limit={TITLES}"),
             Form::AllFigures | Form::Json => "/status".into(),
         };
-        let Some(body) = ask_leader(&mut session, &path, None, console)? else {
+        let Some(body) = ask_leader(session, &path, None, console)? else {
             return Ok(None);
         };
         Ok(Some(Status {

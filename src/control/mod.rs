@@ -2,6 +2,7 @@
 //!
 //! The servers run on the event loop's thread. They send a [`request`] to the node, and follow its changes through [`news`].
 
+pub(crate) mod announce;
 pub(crate) mod answers;
 pub(crate) mod artwork;
 pub mod error;
@@ -14,12 +15,14 @@ pub mod mpd;
 pub mod neighbours;
 pub mod news;
 pub mod page_address;
+pub(crate) mod page_url;
 pub(crate) mod publisher;
 pub mod qr_code;
 pub mod queue;
 pub mod remotes;
 pub mod request;
 pub mod rooms;
+pub mod site;
 pub mod songs;
 mod status;
 pub(crate) mod view;

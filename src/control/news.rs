@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use tokio::sync::watch;
 
 use super::json_list::JsonList;
+use super::site::report::Report;
 pub(crate) use super::songs::as_text;
 use super::songs::{Selection, SongState, Songs};
 use crate::monitor::status::{Delivery, Role, Unavailable};
@@ -137,6 +138,8 @@ pub struct News {
     pub queue: Arc<Queue>,
     /// The computers and their volumes.
     pub rooms: Arc<Rooms>,
+    /// The rooms and stations of the whole site.
+    pub site: Arc<Report>,
 }
 
 /// The channel from the node to its subscribers. Clones share it.
@@ -227,6 +230,7 @@ mod tests {
         };
         let rooms = Rooms::default();
         News {
+            site: Arc::default(),
             queue: queue.into(),
             rooms: Arc::new(rooms),
         }

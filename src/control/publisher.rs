@@ -10,6 +10,8 @@ use std::time::Duration;
 use super::artwork::Artwork;
 use super::listing;
 use super::news::{News, NewsBoard, Room, Rooms};
+use super::page_url::page;
+use super::site::report::Report;
 use super::view::NodeView;
 use crate::monitor::status::{Delivery, Role};
 use lanradio_core::station::Node;
@@ -26,6 +28,8 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// Publishes the queue and the rooms on a [`NewsBoard`] when they change.
 #[derive(Debug, Default)]
 pub(crate) struct Publisher {
+    /// The site's report, which the driver keeps up to date.
+    pub(crate) site: Arc<Report>,
     edition: Option<Edition>,
     queue_due: Instant,
     rooms_due: Instant,
@@ -93,10 +97,14 @@ impl Publisher {
                 same.map_or_else(|| Arc::new(rooms), |same| Arc::clone(&same.rooms))
             }
         };
-        let is_known =
-            |known: &News| Arc::ptr_eq(&known.queue, &queue) && Arc::ptr_eq(&known.rooms, &rooms);
+        let site = Arc::clone(&self.site);
+        let is_known = |known: &News| {
+            Arc::ptr_eq(&known.queue, &queue)
+                && Arc::ptr_eq(&known.rooms, &rooms)
+                && Arc::ptr_eq(&known.site, &site)
+        };
         if !known.as_ref().is_some_and(is_known) {
-            board.write(News { queue, rooms });
+            board.write(News { queue, rooms, site });
         }
     }
 }
@@ -128,10 +136,4 @@ pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
     Rooms {
         rooms: std::iter::once(here).chain(others).collect(),
     }
-}
-
-/// The address of the page at a node; none if it has no port for others, or one that only means something on this machine.
-pub(crate) fn page(at: SocketAddr) -> Option<String> {
-    let is_local = matches!(at, SocketAddr::V6(at) if at.scope_id() != 0);
-    (at.port() != 0 && !is_local).then(|| format!("http://{at}/"))
 }

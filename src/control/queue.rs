@@ -6,11 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::leader::{CANCEL, QUEUE, Unanswered, ask_leader, parse, verbatim};
+use super::leader::{QUEUE, Unanswered, ask_leader, parse, verbatim};
 use super::news::Queue;
 use super::songs::SongState;
 use crate::console::{Console, title_of};
@@ -101,26 +100,6 @@ pub fn change(
         if ask(&mut session, &path, Some(about), console)?.is_none() {
             return Ok(());
         }
-    }
-    Ok(())
-}
-
-/// Stops the announcement that is playing and drops those that are waiting.
-pub(crate) fn cancel_announcements(
-    config: &CommonConfig,
-    target: &Target,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    #[derive(Deserialize)]
-    struct Done {
-        cancelled: usize,
-    }
-    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    if let Some(body) = ask(&mut session, CANCEL, Some(json!({})), console)? {
-        console.note(&match parse::<Done>(&body)?.cancelled {
-            1 => "cancelled the announcement".into(),
-            count => format!("cancelled {count} announcements"),
-        });
     }
     Ok(())
 }

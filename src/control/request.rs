@@ -15,6 +15,7 @@ use super::news::NewsBoard;
 use super::songs::Selection;
 use crate::key::passphrase::Passphrase;
 use crate::sources::upload::uploads::Upload;
+use lanradio_core::site::Edit;
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
@@ -276,6 +277,12 @@ pub enum RequestKind {
     Upload(Box<Upload>),
     /// `POST /api/v1/announce`, before all of it has come. Then it is an upload.
     MayAnnounce,
+    /// `POST /api/v1/announce` with `room` or `everywhere`, once the recording is here. The upload itself reports the result.
+    Clip(Box<Upload>, lanradio_core::clips::Address),
+    /// Cancels one announcement to chosen rooms, or all. The answer is [`Answer::Announcements`], with those that were cancelled.
+    CancelClips(Option<TrackId>),
+    /// Something that concerns the whole site.
+    Site(SiteRequest),
     /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
     OnAir(Wanted),
     /// `GET /metrics`: figures for Prometheus.
@@ -284,6 +291,31 @@ pub enum RequestKind {
     Dismiss(Option<String>),
     /// `POST /stop`: ends the music in every room.
     Stop,
+}
+
+/// What a client wants of the site.
+#[derive(Debug)]
+pub enum SiteRequest {
+    /// `GET /api/v1/site`: the rooms and stations.
+    Show,
+    /// `GET /api/v1/site/export`: a backup.
+    Export,
+    /// `POST /api/v1/site/{command}`.
+    Edit {
+        /// Identifies the command across retries.
+        number: u64,
+        /// What is to be done.
+        edit: Edit,
+    },
+    /// `/api/v1/stations/{station}/…`: a request for a node of that station.
+    Forward {
+        /// Its name; empty for the unnamed one.
+        station: String,
+        /// The path and query there.
+        path: String,
+        /// The body of a command; `None` for a GET request.
+        body: Option<Vec<u8>>,
+    },
 }
 
 /// A request that waits for its answer.

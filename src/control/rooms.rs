@@ -7,13 +7,16 @@ use serde_json::{Value, json};
 use super::error::RequestError;
 use super::leader::Unanswered;
 use super::queue::{ask, get};
+use super::site;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
+use lanradio_core::site::has_id;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
 
 /// Who has just begun to listen has said by then how loud it is there.
@@ -21,10 +24,11 @@ const TOLD_WITHIN: Duration = Duration::from_millis(1_200);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 const VOLUME: &str = "/api/v1/volume";
 
-/// Lists the rooms, or one of them; before that, changes their volume. Without a name all rooms are meant: they keep their proportions.
+/// Lists the rooms, or one of them; before that, changes their volume. Without a name, all rooms of the station are meant, and they keep
+/// their proportions. Rooms that are not in a station on air are reached through the site.
 ///
 /// # Errors
-/// If no station is heard, its leader or the room does not answer, or no room is called so.
+/// If no room is found, or the leader or the room does not answer.
 pub fn volume(
     config: &CommonConfig,
     target: &Target,
@@ -35,13 +39,22 @@ pub fn volume(
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     let began = session.clock.now();
     let rooms = loop {
-        let Some(status) = get(&mut session, "/status?limit=0", console)? else {
-            return Ok(String::new());
+        let status = match get(&mut session, "/status?limit=0", console) {
+            Ok(Some(status)) => status,
+            Ok(None) => return Ok(String::new()),
+            Err(error @ AppError::NoStation { .. }) => {
+                return in_site(&mut session, room, change, console).unwrap_or(Err(error));
+            }
+            Err(error) => return Err(error),
         };
         let now = session.clock.now();
         match rooms(&status, room) {
-            Err(_) if now.since(began) < TOLD_WITHIN => session.wait(now + ASK_AGAIN, false),
-            found => break found?,
+            Ok(rooms) => break rooms,
+            Err(error) => match room.and_then(|_| in_site(&mut session, room, change, console)) {
+                Some(outcome) => return outcome,
+                None if now.since(began) < TOLD_WITHIN => session.wait(now + ASK_AGAIN, false),
+                None => return Err(error),
+            },
         }
     };
     let Some(change) = change else {
@@ -64,6 +77,45 @@ pub fn volume(
         outcome = outcome.and(asked.map(|_| String::new()));
     }
     Ok(outcome?)
+}
+
+/// Does the same through the site; `None` if that has no such room.
+fn in_site(
+    session: &mut Session,
+    room: Option<&str>,
+    change: Option<VolumeChange>,
+    console: &mut dyn Console,
+) -> Option<Result<String, AppError>> {
+    let report = site::commands::fetch(session).ok()??;
+    let station = session.target.station.name().map(str::to_owned);
+    // In a silent building, a command without a station means every room.
+    let is_for_all = station.is_none() && report.stations.iter().all(|station| !station.on_air);
+    let rooms = report.rooms.iter().filter(|known| match room {
+        Some(room) => {
+            is_same_name(&known.name, room)
+                || known.speakers.iter().any(|one| has_id(&one.id, room))
+        }
+        None => known.online && (is_for_all || known.is_on(station.as_deref())),
+    });
+    let lines: Vec<_> = rooms
+        .map(|room| line(&room.name, room.volume_percent, room.muted))
+        .collect();
+    // The site names the rooms that exist.
+    if lines.is_empty()
+        && (room.is_none() || report.rooms.is_empty() || change.is_none() || !is_for_all)
+    {
+        return None;
+    }
+    let Some(change) = change else {
+        return Some(Ok(lines.concat()));
+    };
+    let mut arguments = to_json(change);
+    match room {
+        Some(room) => arguments["room"] = json!(room),
+        None if is_for_all => arguments["all"] = json!(true),
+        None => arguments["station"] = json!(station.unwrap_or_default()),
+    }
+    Some(site::commands::edit(session, "volume", arguments, console).map(|()| String::new()))
 }
 
 fn name(room: &NodeStatus) -> String {
@@ -124,19 +176,19 @@ fn to_json(change: VolumeChange) -> Value {
 }
 
 fn listing(rooms: &[NodeStatus]) -> String {
-    let line = |room: &NodeStatus| {
-        let muted = if room.muted == Some(true) {
-            ", muted"
-        } else {
-            ""
-        };
-        format!(
-            "{}: {} %{muted}\n",
-            name(room),
-            room.volume_percent.unwrap_or_default()
-        )
-    };
-    rooms.iter().map(line).collect()
+    let lines = rooms
+        .iter()
+        .map(|room| line(&room.name, room.volume_percent, room.muted == Some(true)));
+    lines.collect()
+}
+
+fn line(name: &str, percent: Option<u16>, is_muted: bool) -> String {
+    let muted = if is_muted { ", muted" } else { "" };
+    format!(
+        "{}: {} %{muted}\n",
+        sanitize(name),
+        percent.unwrap_or_default()
+    )
 }
 
 #[cfg(test)]

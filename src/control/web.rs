@@ -17,6 +17,7 @@ mod pace;
 mod page;
 pub(crate) mod places;
 mod routes;
+mod site;
 mod tracks;
 mod upload;
 
@@ -330,7 +331,9 @@ impl Client {
     /// Asks the node.
     async fn ask(&self, kind: RequestKind) -> Answer {
         let timeout = match kind {
-            RequestKind::Change { .. } | RequestKind::Volume { .. } => self.shared.limits.command,
+            RequestKind::Change { .. } | RequestKind::Volume { .. } | RequestKind::Site(_) => {
+                self.shared.limits.command
+            }
             _ => self.shared.limits.answer,
         };
         let node = self.shared.node.for_client(self.has_key);

@@ -44,6 +44,8 @@ const YOUNG_EVERY: Duration = Duration::from_millis(250);
 const YOUNG_REPEATS: u8 = 3;
 /// A waiting node broadcasts a query every this many ticks.
 const WAITING_TICKS: u64 = 2;
+/// That interval is added once more for every so many computers of its site, which keeps the traffic of an idle building constant.
+const CROWD: u64 = 3;
 /// Ticks between the repetitions that are least urgent.
 const SLOW_TICKS: u64 = 5;
 
@@ -95,6 +97,8 @@ pub(crate) struct Hosts {
     pub(crate) remembered: Vec<IpAddr>,
     /// In this node's station, so they need not be searched for.
     pub(crate) members: BTreeSet<IpAddr>,
+    /// While this node waits for a station: the other computers of its site that it hears by multicast or broadcast.
+    pub(crate) waiting_with: BTreeSet<IpAddr>,
 }
 
 /// Finds leaders, and lets this node be found.
@@ -257,7 +261,12 @@ impl Search {
         let is_slow_tick = self.ticks.is_multiple_of(SLOW_TICKS);
         match self.activity {
             Activity::Waiting => {
-                self.query(self.ticks.is_multiple_of(WAITING_TICKS), is_slow_tick, now);
+                let crowd = 1 + self.hosts.waiting_with.len() as u64 / CROWD;
+                self.query(
+                    self.ticks.is_multiple_of(WAITING_TICKS * crowd),
+                    is_slow_tick,
+                    now,
+                );
             }
             Activity::Leading {
                 doubts_multicast, ..
@@ -422,10 +431,24 @@ impl Search {
 }
 
 impl Hosts {
-    /// The chosen kinds of computers, without those in this node's station.
+    /// Every computer that is known by its address.
+    pub(crate) fn all(&self) -> BTreeSet<IpAddr> {
+        let all = self
+            .peers
+            .iter()
+            .chain(&self.remembered)
+            .chain(&self.members);
+        all.copied().collect()
+    }
+
+    /// The chosen kinds of computers, without those in this node's station, and without remembered ones that the group reaches.
     fn outsiders(&self, peers: bool, remembered: bool) -> BTreeSet<IpAddr> {
         let peers = self.peers.iter().filter(|_| peers);
-        let all = peers.chain(self.remembered.iter().filter(|_| remembered));
+        let all = peers.chain(
+            self.remembered
+                .iter()
+                .filter(|host| remembered && !self.waiting_with.contains(host)),
+        );
         all.filter(|host| !self.members.contains(host))
             .copied()
             .collect()

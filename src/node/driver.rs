@@ -3,74 +3,40 @@
 //! One thread owns all of this. It sleeps until a deadline or until input arrives, and then handles everything in one turn. The
 //! other threads reach it through channels and a waker.
 
+mod clips;
+mod config;
+mod outputs;
 mod publicity;
 mod relays;
+mod resident;
 mod searching;
 mod servers;
+mod site;
+mod site_requests;
 mod tuning;
-
-use std::time::Duration;
 
 use crossbeam_channel::Receiver;
 
 use super::http_client::{Client, Fetched, Fetcher};
-use super::member::{Member, MemberConfig, Network, Output};
 use super::participant::{Participant, Role, Sources, SpeakerState};
 use super::session::{Moved, Session};
-use super::target::Station;
 use crate::console::Console;
-use crate::control::neighbours::is_neighbour;
 use crate::control::publisher::Publisher;
-use crate::control::remotes::Remotes;
 use crate::error::AppError;
 use crate::notice::{Line, Notice};
 use crate::output::loudspeaker::Loudspeaker;
-use lanradio_core::engine;
-use lanradio_core::playout::player;
-use lanradio_core::station::node;
+pub(crate) use config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
+use config::{network, new_member};
+use lanradio_core::site::Site;
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::keys::Keys;
-use lanradio_sys::{host, random, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;
 
-/// The buffer of a station that a node without `--buffer` founds for an upload.
-pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 /// Copying uses at most a third of a 100 Mbit/s network.
 const COPY_BYTES_PER_SECOND: u32 = 4 << 20;
-/// A failure to send within this time of the previous one is not reported again.
-const SAME_FAILURE: Duration = Duration::from_secs(60);
 
-/// The settings in which the commands' nodes differ.
-pub(crate) struct NodeConfig {
-    /// The node keeps a copy of the music, and takes over if it has to.
-    pub(crate) standby: bool,
-    /// Its rank among equally good heirs; higher goes first.
-    pub(crate) priority: i16,
-    /// Memory for encoded frames.
-    pub(crate) cache_bytes: u64,
-    pub(crate) remotes: Remotes,
-    /// The station's buffer, if this node founds it.
-    pub(crate) buffer: Duration,
-    /// `None` if the node does not receive the stream.
-    pub(crate) player: Option<player::Config>,
-}
-
-impl NodeConfig {
-    /// A node that receives and repairs the stream in order to pass it on.
-    pub(crate) fn passing_on(standby: bool) -> NodeConfig {
-        NodeConfig {
-            standby,
-            priority: 0,
-            cache_bytes: host::cache_mib() << 20,
-            remotes: Remotes::default(),
-            buffer: DEFAULT_BUFFER,
-            player: Some(player::Config::default()),
-        }
-    }
-}
-
-/// See the module.
+/// A running command with all of its I/O.
 pub(crate) struct Driver<'a> {
     pub(crate) participant: Participant,
     pub(crate) session: Session,
@@ -85,8 +51,14 @@ pub(crate) struct Driver<'a> {
     keys: Option<Keys>,
     relays: relays::Connections,
     publicity: publicity::Publicity,
-    /// How many stations the user was last asked to choose from.
-    reported_choices: usize,
+    config: NodeConfig,
+    /// The site and the parts below outlast the participant, which is replaced when the room moves to another station.
+    site: Site,
+    link: site::SiteLink,
+    requests: site_requests::SiteRequests,
+    tuner: tuning::Tuner,
+    residence: resident::Residence,
+    clips: clips::Clips,
     send_failed_at: Option<Instant>,
 }
 
@@ -106,39 +78,14 @@ impl<'a> Driver<'a> {
         let client = Client::new(session.target.passphrase.clone());
         let (fetcher, fetched) =
             Fetcher::start(client, session.waiter.waker(), COPY_BYTES_PER_SECOND)?;
-        let (station, first_frame) = crate::debug::found()?;
-        let node = node::Config {
-            node: session.node,
-            name: session.name.clone(),
-            station,
-            sends: role.sends(),
-            standby: config.standby,
-            priority: config.priority,
-            quorum: session.config.quorum.unwrap_or(1),
-            http_port: servers.api_port(session.sockets.local_addr().ip()),
-            seed: random::seed()?,
-            buffer: config.buffer,
-            first_frame,
-        };
-        let member = MemberConfig {
-            engine: engine::Config {
-                node,
-                player: config.player,
-                seed: random::seed()?,
-                is_down: session.began_down,
-            },
-            cache_bytes: config.cache_bytes,
-            control: config.remotes.control,
-            quorum: session.config.quorum,
-            seed: random::seed()?,
-        };
+        let (site, link) = site::join(&session, (&config.site, config.speaker.as_ref()), &role)?;
+        let residence =
+            resident::Residence::new(link.storage.clone(), config.site.disk_cache_bytes)?;
+        let member = new_member(&session, &servers, &config, role.sends())?;
         let now = session.clock.now();
-        let mut member = Member::new(member, network(&session, &servers), now);
-        if let Some(every) = crate::debug::renewal() {
-            member.engine.multicast.set_renewal(every);
-        }
         let mut driver = Driver {
             participant: Participant::new(member, role, sources, session.started, now),
+            tuner: tuning::Tuner::new(session.target.station.clone()),
             session,
             speaker: None,
             crossings: Vec::new(),
@@ -150,9 +97,15 @@ impl<'a> Driver<'a> {
             keys: None,
             relays: relays::Connections::new(),
             publicity: publicity::Publicity::default(),
-            reported_choices: 0,
+            config,
+            site,
+            link,
+            requests: site_requests::SiteRequests::default(),
+            residence,
+            clips: clips::Clips::default(),
             send_failed_at: None,
         };
+        driver.update_activity();
         driver.report_servers();
         driver.read_keyboard();
         Ok(driver)
@@ -163,7 +116,14 @@ impl<'a> Driver<'a> {
     /// # Errors
     /// Those of [`Participant::into_outcome`], and if a recording is incomplete.
     pub(crate) fn run(mut self) -> Result<(), AppError> {
-        while !self.participant.is_done() {
+        // A resident room may have been tuned to another station, and must not play a frame of this one.
+        self.flush_site();
+        self.carry_out_all();
+        loop {
+            self.complete_move()?;
+            if self.participant.is_done() {
+                break;
+            }
             self.sleep();
             self.turn();
         }
@@ -172,7 +132,10 @@ impl<'a> Driver<'a> {
 
     /// Sleeps until there is something to do.
     pub(crate) fn sleep(&mut self) {
-        let until = self.participant.poll_timeout(self.now());
+        let until = self
+            .participant
+            .poll_timeout(self.now())
+            .min(self.own_timeout());
         self.session.wait(until, self.participant.is_media_urgent());
     }
 
@@ -191,17 +154,24 @@ impl<'a> Driver<'a> {
         if self.is_asked_to_stop() {
             self.participant.handle_stop(self.now());
         }
+        if !self.tuner.is_moving() {
+            self.run_residence();
+        }
         self.participant.handle_sources(self.now());
         if let Err(error) = self.run_relays() {
             self.participant.end(Err(error));
         }
         self.take_from_threads();
         self.watch_link();
+        self.run_site();
         let now = self.now();
         if !self.session.sockets.is_behind(now) {
             self.participant.handle_timeout(now);
         }
         self.flush();
+        self.run_clips();
+        self.flush_site();
+        self.publish_site();
         let view = &mut self.participant.member.view(self.session.clock.now());
         self.publisher.publish(view, &self.servers.handle.news);
     }
@@ -222,11 +192,8 @@ impl<'a> Driver<'a> {
     /// Fades the sound out, reports the final counters, and waits for the output's writer.
     pub(crate) fn finish(mut self) -> Result<(), AppError> {
         self.end_relays();
-        self.participant.handle_exit(self.now());
-        if let Some(speaker) = &mut self.speaker {
-            speaker.leave();
-        }
-        self.flush();
+        self.leave_station(true);
+        self.leave_site();
         self.console.finish();
         let finished = self.speaker.take().map(|speaker| speaker.output.finish());
         let (has_failed, warning) = finished.unwrap_or_default();
@@ -240,6 +207,41 @@ impl<'a> Driver<'a> {
             )),
             false => Ok(()),
         }
+    }
+
+    /// Says goodbye to the station, and fades the sound out.
+    fn leave_station(&mut self, is_exiting: bool) {
+        self.leave_residence(is_exiting);
+        if !is_exiting {
+            self.participant.end(Ok(()));
+        }
+        self.participant.handle_exit(self.now());
+        if let Some(speaker) = &mut self.speaker {
+            speaker.leave();
+        }
+        self.flush();
+    }
+
+    /// The next deadline that is not the participant's.
+    fn own_timeout(&self) -> Instant {
+        let deadlines = [
+            self.tuner.poll_timeout(),
+            self.residence
+                .poll_timeout()
+                .filter(|_| !self.tuner.is_moving()),
+            self.clips.poll_timeout(),
+        ];
+        deadlines
+            .into_iter()
+            .flatten()
+            .fold(self.site.poll_timeout(), Instant::min)
+    }
+
+    /// Publishes the effect of a command before it is answered, so that the client sees its own change.
+    fn publish_now(&mut self) {
+        self.publish_site();
+        let view = &mut self.participant.member.view(self.session.clock.now());
+        self.publisher.publish_now(view, &self.servers.handle.news);
     }
 
     fn now(&self) -> Instant {
@@ -257,8 +259,9 @@ impl<'a> Driver<'a> {
     /// Returns false if the turn has more to do than the work of a steady stream.
     fn short_turn(&mut self) -> bool {
         let now = self.now();
-        let is_enough =
-            self.session.sockets.is_on_time(now) && self.participant.handle_short_turn(now);
+        let is_enough = self.session.sockets.is_on_time(now)
+            && now < self.own_timeout()
+            && self.participant.handle_short_turn(now);
         if is_enough {
             self.carry_out_all();
         }
@@ -273,10 +276,10 @@ impl<'a> Driver<'a> {
         for fetched in self.fetched.try_iter() {
             participant.member.handle_fetched(fetched, clock.now());
         }
-        for request in self.servers.requests.try_iter() {
-            let from = request.from.ip();
-            (participant.member).handle_request(request, || is_neighbour(from), clock.now());
+        while let Ok(request) = self.servers.requests.try_recv() {
+            self.dispatch(request);
         }
+        self.take_forwarded();
     }
 
     /// Updates the participant's view of the network and the loudspeaker.
@@ -314,70 +317,6 @@ impl<'a> Driver<'a> {
         }
     }
 
-    fn carry_out(&mut self, output: Output) {
-        let (session, member) = (&mut self.session, &mut self.participant.member);
-        let (engine, now) = (&mut member.engine, session.clock.now());
-        let mut sent = Ok(());
-        match (output, &mut self.speaker) {
-            (Output::Media(packet), _) => sent = session.send_media(packet),
-            (Output::Rtcp(packet), _) => sent = session.send_rtcp(packet),
-            (Output::Control { to, mut message }, _) => {
-                engine.node.handle_sending(&mut message, now);
-                match to {
-                    Some(to) => session.send_to(to, &message),
-                    None => sent = session.send_control(&message),
-                }
-            }
-            (Output::Unicast { to, message }, _) => session.send_to_all(&to, &message),
-            (Output::Pong(to, ping), _) => {
-                session.answer_ping(to, ping, engine.node.config().http_port, engine.plays());
-            }
-            (Output::Fetch(job), _) => {
-                if let Err(refused) = self.fetcher.submit(session.home(), job) {
-                    member.handle_fetched(refused, now);
-                }
-            }
-            (Output::Answer(request, answer), _) => {
-                (self.publisher).publish_now(&mut member.view(now), &self.servers.handle.news);
-                request.answer(answer);
-            }
-            (Output::ReleasePorts, _) => self.servers.release_ports(),
-            (Output::Rejoin, _) => {
-                let moved = session.rejoin(self.console);
-                self.handle_moved(moved);
-            }
-            (Output::Renew, _) => session.sockets.renew(),
-            (Output::PrepareSpeaker, Some(speaker)) => speaker.output.prepare(),
-            (Output::Play(decision), Some(speaker)) => {
-                speaker.play(&decision, &mut engine.selector, now)
-            }
-            (Output::PlayForeign(decision), Some(speaker)) => {
-                speaker.play_foreign(decision, &mut engine.selector, now);
-            }
-            (Output::Volume(volume), Some(speaker)) => speaker.set_volume(volume),
-            (
-                Output::PrepareSpeaker
-                | Output::Play(_)
-                | Output::PlayForeign(_)
-                | Output::Volume(_),
-                None,
-            ) => {}
-            (Output::Upload(_), _) => {}
-            (Output::Crossing(crossing), _) => self.crossings.push(crossing),
-            (Output::Interrupt, _) => signals::interrupt(),
-            (Output::Notice(notice), _) => self.report(&notice),
-            (Output::Tick, _) => self.tick(),
-        }
-        if let Err(error) = sent
-            && (self.send_failed_at.replace(now)).is_none_or(|at| now.since(at) >= SAME_FAILURE)
-        {
-            self.report(&Notice::Warning(format!(
-                "cannot send on {}: {error}; the music resumes when the network is back",
-                self.session.interface()
-            )));
-        }
-    }
-
     fn tick(&mut self) {
         self.session.look_after(self.console);
         self.offer_services();
@@ -392,6 +331,8 @@ impl<'a> Driver<'a> {
         self.retune();
         self.ask_for_stations();
         self.keep_searching();
+        self.check_listing();
+        self.tick_site();
     }
 
     fn watch_link(&mut self) {
@@ -413,6 +354,7 @@ impl<'a> Driver<'a> {
         }
         self.refresh();
         if let Some(moved) = moved {
+            self.site.handle_network(self.session.clock.now());
             let (member, now) = (&mut self.participant.member, self.session.clock.now());
             member.handle_moved(&moved, now);
             if moved.left.is_some_and(|left| left.was_loopback) {
@@ -437,23 +379,5 @@ impl<'a> Driver<'a> {
                 (self.console).detail(&format!("keyboard shortcuts are unavailable: {error}"))
             }
         }
-    }
-}
-
-fn network(session: &Session, servers: &Servers) -> Network {
-    let (addr, interface) = (session.sockets.local_addr(), session.sockets.interface());
-    Network {
-        group: session.group,
-        addr,
-        page: servers.page_at(addr),
-        interface: interface.name.clone(),
-        is_wireless: interface.wireless,
-        is_loopback: interface.loopback,
-        is_cut_off: session.is_cut_off(),
-        has_passphrase: session.target.passphrase.is_some(),
-        stranger: session.strangers.on_air,
-        must_choose: session.target.station == Station::Any
-            && session.directory.choices().len() > 1,
-        refusals: servers.refusals(),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::driver::{DEFAULT_BUFFER, Driver, NodeConfig};
+use super::driver::{DEFAULT_BUFFER, Driver, NodeConfig, SiteOptions, SpeakerOptions};
 use super::participant::{Role, Sources};
 use super::session::{CommonConfig, Session};
 use super::target::Target;
@@ -15,6 +15,7 @@ pub use crate::output::room::Room;
 use crate::output::writer::OutputConfig;
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{BufferChoice, Config};
+use lanradio_wire::room::MAX_VOLUME;
 
 /// What to do about a device that is not there.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
@@ -69,6 +70,22 @@ pub fn in_room(
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
+    let site = SiteOptions {
+        max_volume: (room.most < MAX_VOLUME).then_some(room.most),
+        delay_us: (config.delay_us != 0).then_some(config.delay_us),
+        ..SiteOptions::default()
+    };
+    in_site(config, target, (room, site), remotes, console)
+}
+
+/// The same with the settings that only the command line has.
+pub(crate) fn in_site(
+    config: &ListenConfig,
+    target: &Target,
+    (room, site): (Room, SiteOptions),
+    remotes: &Remotes,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
     config.output.check()?;
     let mut memory = room.memory(&config.output);
     let begun = Session::await_network(
@@ -106,6 +123,12 @@ pub fn in_room(
             batches: speaker.output.takes_early(),
             ..Config::default()
         }),
+        site,
+        speaker: Some(SpeakerOptions {
+            output: label(&config.output),
+            volume,
+            is_volume_fixed: room.begins_anew,
+        }),
     };
     let role = Role::Listen {
         once: config.once,
@@ -132,4 +155,14 @@ pub fn in_room(
         driver.participant.check_buffer(buffer);
     }
     driver.run()
+}
+
+/// Tells an output from the others of this computer. Speaker ids are derived from it, so it must not change.
+fn label(output: &OutputConfig) -> String {
+    match output {
+        OutputConfig::Device(_) => output.name().unwrap_or_default().into(),
+        OutputConfig::Null => "null:".into(),
+        OutputConfig::File(path) => format!("file:{}", path.display()),
+        OutputConfig::Stdout => "stdout:".into(),
+    }
 }

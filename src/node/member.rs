@@ -19,6 +19,7 @@ use crate::control::request::{Answer, Request};
 use crate::node::http_client::Job;
 use crate::node::session::Stranger;
 use crate::notice::Notice;
+use crate::resident::song_cache::SongCache;
 use crate::sources::item::Item;
 use crate::sources::upload::uploads::Upload;
 use copies::Copies;
@@ -132,6 +133,8 @@ pub(crate) struct Member {
     /// The packets that were encoded here, and are dropped once the node has no use for them.
     pub(crate) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,
+    /// The songs on disk; `None` unless the node is resident.
+    pub(crate) song_cache: Option<SongCache>,
     /// An own encoding whose beginning was dropped while it played, and a frame from which on it is held.
     truncated: Option<(TrackId, u64)>,
     /// Where the next check of `files` against the queue continues.
@@ -156,10 +159,11 @@ impl Member {
             files: BTreeMap::new(),
             encodings: BTreeSet::new(),
             network,
+            song_cache: None,
             truncated: None,
             last_checked_file: None,
             artwork: Artwork::default(),
-            copies: Copies::default(),
+            copies: Copies::starting_at(config.seed >> 1),
             commands: Vec::new(),
             control: config.control,
             quorum: config.quorum,
@@ -195,6 +199,11 @@ impl Member {
         if !matches!(change, Change::Joined(node, _) if node == self.engine.node.config().node) {
             self.notify(Notice::Attendance(change));
         }
+    }
+
+    /// Tells the user that this node has put the station on air from its disk.
+    pub(crate) fn report_resumed(&mut self) {
+        self.note("continuing the queue that this computer has stored");
     }
 
     /// The work of each second.

@@ -185,6 +185,7 @@ impl Participant {
             (Role::Listen { .. } | Role::Send, Phase::Running)
         ) && now < self.next_tick
             && are_sources_idle
+            && self.song_cache_timeout().is_none()
             && self.member.handle_short_turn(now)
     }
 
@@ -210,6 +211,36 @@ impl Participant {
         self.leave();
     }
 
+    /// Leaves the station in order to move to another one. The driver then calls [`Participant::restart`].
+    pub(crate) fn handle_move(&mut self, now: Instant) {
+        if matches!(self.phase, Phase::Running | Phase::StationEnded) {
+            self.sources.music.handle_leave(&mut self.member);
+            self.member.engine.node.handle_leave(now);
+            self.phase = Phase::Leaving {
+                was_follower: false,
+                reminded_at: now,
+            };
+        }
+    }
+
+    /// Starts a listener afresh, with nothing of its previous station.
+    pub(crate) fn restart(&mut self, member: Member, now: Instant) {
+        let once = matches!(self.role, Role::Listen { once: true, .. });
+        let timeout = self
+            .timeout()
+            .map(|timeout| timeout.saturating_sub(now.since(self.started)));
+        let sources = Sources::new(
+            self.sources.music.encoding,
+            self.sources.music.workers.clone(),
+        );
+        *self = Participant::new(member, Role::Listen { once, timeout }, sources, now, now);
+    }
+
+    /// Whether the command has ended with an error.
+    pub(crate) fn has_failed(&self) -> bool {
+        matches!(self.phase, Phase::Done(Err(_)))
+    }
+
     /// The next thing to do, in order.
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
         // Housekeeping comes after the frames, which have deadlines.
@@ -228,6 +259,7 @@ impl Participant {
         let deadlines = [
             self.member.engine.poll_timeout(),
             self.sources.poll_timeout(now),
+            self.song_cache_timeout(),
             self.timeout().map(|timeout| self.started + timeout),
             bridge,
         ];
@@ -390,6 +422,10 @@ impl Participant {
                 false => self.end(Ok(())),
             }
         }
+    }
+
+    fn song_cache_timeout(&self) -> Option<Instant> {
+        self.member.song_cache.as_ref()?.poll_timeout()
     }
 
     /// The listener's `--timeout`, as long as it applies.

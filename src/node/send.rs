@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::driver::{Driver, NodeConfig};
+use super::driver::{Driver, NodeConfig, SiteOptions, SpeakerOptions};
 pub use super::participant::Place;
 use super::participant::{Role, Sources};
 use super::session::{CommonConfig, Session};
@@ -32,6 +32,7 @@ use lanradio_core::playout::player;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::{host, random, system};
 use lanradio_wire::TrackId;
+use lanradio_wire::room::MAX_VOLUME;
 
 /// The remedy for a missing device. A sender knows only the default one.
 const NO_DEVICE: &str = "to send without playing here, omit --listen; to use another device, also run `lanradio listen --output NAME`";
@@ -95,6 +96,8 @@ pub(crate) struct Extras {
     pub(crate) live_idle: Duration,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
+    /// Its part in the site. The limit of [`Options::room`] applies if this has none.
+    pub(crate) site: SiteOptions,
 }
 
 impl Default for Extras {
@@ -106,6 +109,7 @@ impl Default for Extras {
             live_format: SampleFormat::default(),
             live_idle: DEFAULT_IDLE,
             is_unicast_only: false,
+            site: SiteOptions::default(),
         }
     }
 }
@@ -250,6 +254,15 @@ fn start(
             output_latency: speaker.output.output_latency(),
             batches: speaker.output.takes_early(),
             ..player::Config::default()
+        }),
+        site: SiteOptions {
+            max_volume: (extras.site.max_volume).or((room.most < MAX_VOLUME).then_some(room.most)),
+            ..extras.site
+        },
+        speaker: speaker.as_ref().map(|_| SpeakerOptions {
+            output: device.name().unwrap_or_default().into(),
+            volume,
+            is_volume_fixed: room.begins_anew,
         }),
     };
     let mut driver = Driver::start(session, node, role, sources, console)?;

@@ -5,6 +5,7 @@
 
 mod datagrams;
 mod searching;
+mod site;
 mod starting;
 mod strangers;
 mod tuning;
@@ -35,6 +36,7 @@ use lanradio_sys::{host, random};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 use searching::Searching;
+use site::SiteInbox;
 use starting::{Network, Start};
 #[cfg(test)]
 pub(crate) use strangers::Mismatch;
@@ -104,6 +106,8 @@ pub struct Session {
     pub strangers: Strangers,
     /// The stations of this network.
     pub directory: Directory,
+    /// The messages of the site.
+    pub(crate) site: SiteInbox,
     /// Finds stations without multicast.
     pub(crate) search: Search,
     searching: Searching,
@@ -255,6 +259,7 @@ impl Session {
             gate,
             strangers: Strangers::default(),
             directory: Directory::new(config.group),
+            site: SiteInbox::new(config.group),
             search: Search::new(group, random::seed()?),
             searching: Searching::default(),
             has_listings: false,

@@ -1,6 +1,7 @@
-//! Volume gain, ramped over 50 ms so that a change does not click.
+//! A speaker's channel and volume. The gain is ramped over 50 ms so that a change does not click.
 
 use lanradio_wire::room::Volume;
+use lanradio_wire::site::Channel;
 
 /// Samples of one channel, at 48 kHz, from silence to full volume.
 const RAMP: f32 = 2_400.0;
@@ -11,6 +12,7 @@ pub(crate) struct Gain {
     now: f32,
     to: f32,
     step: f32,
+    pub(crate) channel: Channel,
 }
 
 impl Gain {
@@ -21,6 +23,7 @@ impl Gain {
             now: gain,
             to: gain,
             step: 0.0,
+            channel: Channel::Stereo,
         }
     }
 
@@ -33,8 +36,17 @@ impl Gain {
         self.step = (self.to - self.now).abs() / RAMP;
     }
 
-    /// Brings interleaved stereo samples to their volume.
+    /// Brings interleaved stereo samples to their channel and volume.
     pub(crate) fn apply(&mut self, samples: &mut [f32]) {
+        let pairs = samples.as_chunks_mut().0.iter_mut();
+        match self.channel {
+            Channel::Stereo => {}
+            Channel::Mono => {
+                pairs.for_each(|pair: &mut [f32; 2]| *pair = [(pair[0] + pair[1]) / 2.0; 2])
+            }
+            Channel::Left => pairs.for_each(|pair| pair[1] = pair[0]),
+            Channel::Right => pairs.for_each(|pair| pair[0] = pair[1]),
+        }
         if self.now == self.to {
             // Nearly always; here no sample waits for the one before it.
             return samples.iter_mut().for_each(|sample| *sample *= self.to);
@@ -53,6 +65,24 @@ impl Gain {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_channel_or_their_mean_plays_on_both_sides() {
+        for (channel, expected) in [
+            (Channel::Stereo, [0.5, -0.25]),
+            (Channel::Mono, [0.125; 2]),
+            (Channel::Left, [0.5; 2]),
+            (Channel::Right, [-0.25; 2]),
+        ] {
+            let mut samples = [0.5, -0.25];
+            Gain {
+                channel,
+                ..Gain::new(100)
+            }
+            .apply(&mut samples);
+            assert_eq!(samples, expected);
+        }
+    }
 
     #[test]
     fn a_change_takes_50_ms_and_has_no_step() {

@@ -122,6 +122,22 @@ impl Loudspeaker {
         selector.handle_output_latency(self.output.output_latency());
     }
 
+    /// The room's delay has changed: a sound device jumps to the new time, instead of drifting there.
+    pub(crate) fn realign(&mut self) {
+        self.output.realign();
+    }
+
+    /// Gets ready for another station, after [`Loudspeaker::leave`].
+    ///
+    /// # Errors
+    /// If the decoders cannot be made.
+    pub(crate) fn restart(&mut self) -> Result<(), AppError> {
+        (self.decoder, self.external) = (FrameDecoder::new()?, ExternalDecoder::new()?);
+        self.hushed_from = None;
+        self.output.pause();
+        Ok(())
+    }
+
     /// What is played from now on is the last block.
     pub(crate) fn leave(&mut self) {
         self.decoder.leave();

@@ -1,5 +1,6 @@
 //! Playback: decodes what the jitter buffer releases and writes it to a sound device, a WAV file or a pipe.
 
+pub(crate) mod clip_mixer;
 pub mod device;
 pub(crate) mod external_rtp;
 pub(crate) mod frame_decoder;

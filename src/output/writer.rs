@@ -9,6 +9,8 @@
 //! a pipe gets no filler silence while sound is queued for it: after an outage all missed blocks arrive at once, already overdue, and would
 //! delay the reader permanently.
 
+mod clips;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -82,6 +84,7 @@ enum Sink {
 pub struct Output {
     sink: Sink,
     reports: Receiver<Report>,
+    clips: clips::Clips,
     gain: Gain,
     closed: bool,
     failed: bool,
@@ -173,6 +176,7 @@ impl Output {
         Ok(Output {
             sink,
             reports,
+            clips: clips::Clips::new(),
             gain: Gain::new(volume),
             closed: false,
             failed: false,
@@ -199,13 +203,21 @@ impl Output {
         }
     }
 
+    /// Plays this part of the stereo signal from now on.
+    pub(crate) fn set_channel(&mut self, channel: lanradio_wire::site::Channel) {
+        self.gain.channel = channel;
+    }
+
     /// It is to be heard at this volume from now on.
     pub fn set_volume(&mut self, volume: Volume) {
         self.gain.set(volume);
     }
 
-    /// Nothing follows for a while.
+    /// No music follows for a while.
     pub fn pause(&mut self) {
+        if !self.clips.handle_music_end() {
+            return;
+        }
         self.in_step = None;
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.pause();
@@ -214,14 +226,18 @@ impl Output {
 
     /// What follows comes later than the device has sound for: it ends without a click.
     pub fn interrupt(&mut self) {
-        if let Sink::Device(speaker) = &mut self.sink {
+        if self.clips.handle_music_end()
+            && let Sink::Device(speaker) = &mut self.sink
+        {
             speaker.interrupt();
         }
     }
 
-    /// What a sound device has got for `at` and later is not to be heard.
+    /// Silences what a sound device has been given for `at` and later, unless a clip is mixed into it.
     pub(crate) fn hush(&self, at: lanradio_wire::time::Instant) {
-        if let Sink::Device(speaker) = &self.sink {
+        if !self.clips.is_sounding()
+            && let Sink::Device(speaker) = &self.sink
+        {
             speaker.hush(at);
         }
     }
@@ -277,6 +293,11 @@ impl Output {
         self.failed || matches!(&self.sink, Sink::Device(speaker) if speaker.is_missing)
     }
 
+    /// Whether a sound device cannot play yet, although nothing is known to be wrong with it.
+    pub(crate) fn is_opening(&self) -> bool {
+        matches!(&self.sink, Sink::Device(speaker) if speaker.is_opening())
+    }
+
     /// Whether blocks may come before their time: what reads a pipe, or a file as it grows, plays each of them when it comes.
     pub fn takes_early(&self) -> bool {
         matches!(self.sink, Sink::Device(_) | Sink::Null)
@@ -301,13 +322,20 @@ impl Output {
     /// Plays one block of silence in place of a frame that is missing.
     pub(crate) fn write_silence(&mut self, due: Due) {
         match &self.sink {
-            Sink::Pipe(queue) if queue.len() > PIPE_BACKLOG => {}
+            Sink::Pipe(queue) if queue.len() > PIPE_BACKLOG && self.clips.is_empty() => {}
             _ => self.write(&mut [0.0; FRAME_VALUES], due),
         }
     }
 
-    /// Plays one block; it is scratch space afterwards.
+    /// Plays one block of music; it is scratch space afterwards.
     pub(crate) fn write(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) {
+        if self.mix_clips(samples, due) {
+            self.emit(samples, due);
+        }
+    }
+
+    /// Applies the room's settings to a block, and passes it to the sink.
+    fn emit(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) {
         // What is written before its time is heard in time.
         let error_us = due.now.micros_after(due.at).max(0) as f64;
         let before_us = self.in_step.map_or(error_us, |in_step| in_step.error_us);
@@ -423,11 +451,12 @@ mod tests {
     }
 
     /// An output whose writer takes only what the test takes.
-    fn output(sink: Kind) -> (Output, Receiver<Block>) {
+    pub(super) fn output(sink: Kind) -> (Output, Receiver<Block>) {
         let (sender, blocks) = bounded(QUEUE_BLOCKS);
         let output = Output {
             sink: sink(sender),
             reports: bounded(1).1,
+            clips: clips::Clips::new(),
             gain: Gain::new(100),
             closed: false,
             failed: false,

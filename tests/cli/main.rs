@@ -11,6 +11,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod cancelling;
+mod clips;
 mod covers;
 mod encoding;
 mod environment;

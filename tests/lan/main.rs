@@ -22,6 +22,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod apps;
+mod clips;
 mod friends;
 mod insync;
 mod interop;

@@ -9,12 +9,15 @@ use clap::Args;
 use super::{CommonArgs, EncoderArgs};
 use crate::cli::values;
 use crate::sources::live::sample_format::SampleFormat;
+use lanradio_core::clips::Address;
 
 pub(super) const ANNOUNCE_EXAMPLES: &str = "\
 Examples:
   lanradio announce --chime closing.mp3    a recording of up to a minute
   lanradio announce --input                speak, then press Ctrl-C
   espeak-ng --stdout 'Lunch!' | lanradio announce -
+  lanradio announce --room Kitchen --room Hall bell.mp3
+  lanradio announce --everywhere bell.mp3  in the rooms of all stations
   lanradio announce --cancel               stop a wrong announcement
 ";
 
@@ -66,6 +69,12 @@ pub struct AnnounceArgs {
     /// Play a chime first.
     #[arg(long, env = "LANRADIO_CHIME", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub chime: bool,
+    /// Play it only in this room, whatever station that is on (see `lanradio rooms`). Repeat the flag for more rooms.
+    #[arg(long, env = "LANRADIO_ROOM", value_name = "NAME")]
+    pub room: Vec<String>,
+    /// Play it in the rooms of all stations, except those that are off.
+    #[arg(long, env = "LANRADIO_EVERYWHERE", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub everywhere: bool,
     /// Stop the announcement that is playing, and drop those that are waiting.
     #[arg(long, env = "LANRADIO_CANCEL", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub cancel: bool,
@@ -75,6 +84,17 @@ pub struct AnnounceArgs {
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
+}
+
+impl AnnounceArgs {
+    /// The chosen rooms; `None` for an announcement in the station's stream. `prefers_everywhere` decides if both flags are set.
+    pub(crate) fn address(&self, prefers_everywhere: bool) -> Option<Address> {
+        match (self.everywhere, self.room.is_empty()) {
+            (true, is_alone) if is_alone || prefers_everywhere => Some(Address::Everywhere),
+            (_, false) => Some(Address::Rooms(self.room.clone())),
+            (_, true) => None,
+        }
+    }
 }
 
 /// `lanradio relay`.

@@ -47,7 +47,11 @@ impl View {
     pub(super) fn new(started: Instant, started_s: u64) -> View {
         let (queue, rooms) = Default::default();
         View {
-            news: News { queue, rooms },
+            news: News {
+                queue,
+                rooms,
+                site: Arc::default(),
+            },
             entries: Vec::new(),
             version: 0,
             // As MPD counts.
@@ -272,6 +276,7 @@ pub(super) mod tests {
 
     pub(in crate::control::mpd) fn news(queue: Queue, rooms: Vec<Room>) -> News {
         News {
+            site: Arc::default(),
             queue: Arc::new(queue),
             rooms: Arc::new(Rooms { rooms }),
         }

@@ -11,6 +11,7 @@ use serde_json::json;
 use super::body::{Unread, read};
 use super::guard::is_form;
 use super::{Client, JSON, RequestKind, content, failed, refused, track_id};
+use crate::control::announce::cancel_both;
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -18,11 +19,11 @@ use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
 /// Bytes of a body.
-const MAX_BYTES: usize = 1_024;
+pub(super) const MAX_BYTES: usize = 1_024;
 /// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 /// What can be asked for.
-const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
+pub(super) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
 
 /// What a command is about.
 #[derive(Debug, Default, Deserialize)]
@@ -91,10 +92,7 @@ pub(super) async fn cancel(
         client.shared.node.for_client(client.has_key),
         client.shared.limits.command,
     );
-    match node
-        .cancel_announcements(number, only, client.from, timeout)
-        .await
-    {
+    match cancel_both(&node, number, only, client.from, timeout).await {
         Ok(count) => content(
             JSON,
             json!({ "done": true, "cancelled": count }).to_string(),
@@ -104,18 +102,30 @@ pub(super) async fn cancel(
 }
 
 /// Reads a command's JSON body, which may be empty. An error is an HTTP status and its reason.
-async fn arguments<T: Default + DeserializeOwned>(
+pub(super) async fn arguments<T: Default + DeserializeOwned>(
     client: &Client,
     headers: &HeaderMap,
     body: Body,
 ) -> Result<T, (u16, String)> {
+    match json_body(client, headers, body, MAX_BYTES).await? {
+        bytes if bytes.is_empty() => Ok(T::default()),
+        bytes => serde_json::from_slice(&bytes).map_err(|error| (400, error.to_string())),
+    }
+}
+
+/// Reads a body of up to `limit_bytes` that no plain form can have sent.
+pub(super) async fn json_body(
+    client: &Client,
+    headers: &HeaderMap,
+    body: Body,
+    limit_bytes: usize,
+) -> Result<Vec<u8>, (u16, String)> {
     if is_form(headers) {
         let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
         return Err((415, why.into()));
     }
-    match tokio::time::timeout(client.shared.limits.idle, read(body, MAX_BYTES)).await {
-        Ok(Ok(bytes)) if bytes.is_empty() => Ok(T::default()),
-        Ok(Ok(bytes)) => serde_json::from_slice(&bytes).map_err(|error| (400, error.to_string())),
+    match tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await {
+        Ok(Ok(bytes)) => Ok(bytes),
         Ok(Err(Unread::TooLong)) => Err((413, "the request body is too long for a command".into())),
         Ok(Err(Unread::Broken)) | Err(_) => {
             Err((400, "the request body is incomplete; send it again".into()))
@@ -126,7 +136,7 @@ async fn arguments<T: Default + DeserializeOwned>(
 fn asked(name: &str, about: About) -> Result<RequestKind, String> {
     let number = number(about.id.as_deref())?;
     if name == "volume" {
-        let change = volume(&about)?;
+        let change = volume(about.percent, about.by, about.muted)?;
         return match (about.all, about.room) {
             (false, room) => Ok(RequestKind::Volume {
                 number,
@@ -140,9 +150,14 @@ fn asked(name: &str, about: About) -> Result<RequestKind, String> {
     change(name, &about).map(|change| RequestKind::Change { number, change })
 }
 
-fn volume(about: &About) -> Result<VolumeChange, String> {
+/// The change that a volume command's arguments ask for.
+pub(super) fn volume(
+    percent: Option<u16>,
+    by: Option<i16>,
+    muted: Option<bool>,
+) -> Result<VolumeChange, String> {
     let most = MAX_VOLUME;
-    match (about.percent, about.by, about.muted) {
+    match (percent, by, muted) {
         (Some(percent), None, Some(true)) if percent <= most => Ok(VolumeChange::MutedAt(percent)),
         (Some(percent), None, _) if percent <= most => Ok(VolumeChange::To(percent)),
         (None, Some(by), None) if by.unsigned_abs() <= most => Ok(VolumeChange::By(by)),
@@ -153,7 +168,8 @@ fn volume(about: &About) -> Result<VolumeChange, String> {
     }
 }
 
-fn number(id: Option<&str>) -> Result<u64, String> {
+/// The number of a command with this `id`, or else a random one.
+pub(super) fn number(id: Option<&str>) -> Result<u64, String> {
     match id {
         Some(id) => u64::from_str_radix(id, 16)
             .map_err(|_| "id must be a random number of up to 16 hexadecimal digits".into()),

@@ -22,15 +22,23 @@ const ALIVE: &str = "event: alive\ndata: {}\n\n";
 /// How often.
 const ALIVE_EVERY: Duration = Duration::from_secs(5);
 
+/// The events that a client gets only if it asks for them.
+#[derive(serde::Deserialize)]
+pub(super) struct Topics {
+    site: Option<String>,
+}
+
 /// `GET /api/v1/events`.
 pub(super) async fn events(
     State(client): State<Client>,
     Query(selection): Query<Selection>,
+    Query(topics): Query<Topics>,
 ) -> Response {
     let reader = Reader {
         watcher: client.shared.node.news.watch(),
         client,
         selection,
+        wants_site: topics.site.is_some(),
         known: None,
         clock: Clock::new(),
         unsent: Box::new(once(RETRY.into())),
@@ -53,6 +61,7 @@ struct Reader {
     client: Client,
     watcher: Watcher,
     selection: Selection,
+    wants_site: bool,
     known: Option<News>,
     clock: Clock,
     unsent: Pieces,
@@ -94,11 +103,19 @@ impl Reader {
                 once(serde_json::to_vec(&*news.rooms).unwrap_or_default()),
             )
         });
+        let has_site = known.is_some_and(|known| Arc::ptr_eq(&known.site, &news.site));
+        let site = (self.wants_site && !has_site).then(|| {
+            event(
+                "site",
+                once(serde_json::to_vec(&*news.site).unwrap_or_default()),
+            )
+        });
         Box::new(
             queue
                 .into_iter()
                 .flatten()
-                .chain(rooms.into_iter().flatten()),
+                .chain(rooms.into_iter().flatten())
+                .chain(site.into_iter().flatten()),
         )
     }
 }

@@ -14,8 +14,8 @@ use axum::routing::{get, post, put};
 
 use super::body::{self, Unread};
 use super::{
-    Client, JSON, RequestKind, commands, cover, events, guard, listening, page, refused, track_id,
-    upload,
+    Client, JSON, RequestKind, commands, cover, events, guard, listening, page, refused, site,
+    track_id, upload,
 };
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
@@ -64,6 +64,12 @@ pub(super) fn router(client: Client) -> Router {
         .route("/api/v1/songs/{name}", put(upload::upload))
         .route("/{name}", put(upload::upload).fallback(no_such_path))
         .route("/api/v1/songs/{id}/cover", get(cover::cover))
+        .route("/api/v1/site", get(site::show))
+        .route("/api/v1/site/export", get(site::export))
+        .route("/api/v1/site/import", post(site::import))
+        .route("/api/v1/site/{command}", post(site::command))
+        .route("/api/v1/stations/{station}/queue", get(site::queue))
+        .route("/api/v1/stations/{station}/{command}", post(site::station_command))
         .route("/api/v1/{command}", post(commands::command))
         .route("/plan/{digest}", get(plan))
         .route("/tracks/{id}", get(track))

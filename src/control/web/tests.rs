@@ -705,6 +705,7 @@ fn who_watches_is_told_what_changes() {
     assert!(begun.contains("content-type: text/event-stream"), "{begun}");
     let (queue, rooms) = (Arc::new(Queue::default()), Arc::new(Rooms::default()));
     node.news.write(News {
+        site: Arc::default(),
         queue: Arc::clone(&queue),
         rooms,
     });
@@ -727,6 +728,7 @@ fn who_watches_is_told_what_changes() {
     };
     let rooms = Rooms { rooms: vec![room] };
     node.news.write(News {
+        site: Arc::default(),
         queue,
         rooms: Arc::new(rooms),
     });

@@ -19,6 +19,7 @@ use super::guard::is_form;
 use super::{Answer, Client, JSON, Limits, RequestKind, content, refused, track_id};
 use crate::sources::upload::spool::{Spool, SpoolError};
 use crate::sources::upload::uploads::{Place, Progress, Upload};
+use lanradio_core::clips::Address;
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
@@ -46,6 +47,7 @@ pub(super) struct Wanted {
     next: Option<String>,
     before: Option<String>,
     chime: Option<String>,
+    everywhere: Option<String>,
 }
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
@@ -59,7 +61,11 @@ pub(super) async fn upload(
     let name = name.map_or_else(|| wanted.name.clone(), |Path(name)| name);
     let mut pieces = body.into_data_stream();
     let told = match place_of(&wanted) {
-        Ok(place) => client.take(&name, place, &headers, &mut pieces).await,
+        Ok(place) => {
+            client
+                .take(&name, (place, None), &headers, &mut pieces)
+                .await
+        }
         Err(refusal) => Err(refusal),
     };
     match told {
@@ -68,26 +74,27 @@ pub(super) async fn upload(
     }
 }
 
-/// `POST /api/v1/announce`, or `PUT`: answered as soon as the station has it.
+/// `POST /api/v1/announce`, or `PUT`: answered as soon as the station has it, or the chosen rooms have.
 pub(super) async fn announce(
     State(client): State<Client>,
     Query(wanted): Query<Wanted>,
+    Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let chimes = wanted
-        .chime
-        .is_some_and(|said| !["0", "false", "no", "off"].contains(&&*said.to_lowercase()));
+    let place = Place::Over {
+        chimes: is_on(wanted.chime.as_deref()),
+    };
     let mut pieces = body.into_data_stream();
-    match client
-        .take(
-            "the announcement",
-            Place::Over { chimes },
-            &headers,
-            &mut pieces,
-        )
-        .await
-    {
+    let told = match address_of(&wanted, parameters) {
+        Ok(address) => {
+            client
+                .take("the announcement", (place, address), &headers, &mut pieces)
+                .await
+        }
+        Err(refusal) => Err(refusal),
+    };
+    match told {
         Ok(mut told) => match told.recv().await {
             Some(Progress::Failed { error }) => refused(422, &error),
             Some(taken) => content(JSON, serde_json::to_string(&taken).unwrap_or_default()),
@@ -119,6 +126,26 @@ async fn read_on(pieces: &mut BodyDataStream) {
     }
 }
 
+/// Whether a switch is present, and not set to a word for off.
+fn is_on(value: Option<&str>) -> bool {
+    value.is_some_and(|value| !["0", "false", "no", "off"].contains(&&*value.to_lowercase()))
+}
+
+/// The chosen rooms; `None` for an announcement in the stream. `room` may be repeated, so it is read from all `parameters`.
+fn address_of(
+    wanted: &Wanted,
+    parameters: Vec<(String, String)>,
+) -> Result<Option<Address>, Refusal> {
+    let rooms = parameters.into_iter().filter(|(key, _)| key == "room");
+    let rooms: Vec<String> = rooms.map(|(_, name)| name).collect();
+    match (rooms.is_empty(), is_on(wanted.everywhere.as_deref())) {
+        (true, false) => Ok(None),
+        (true, true) => Ok(Some(Address::Everywhere)),
+        (false, false) => Ok(Some(Address::Rooms(rooms))),
+        (false, true) => Err((400, "give either room or everywhere, not both".into())),
+    }
+}
+
 fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
     let before = wanted.before.as_deref().map(track_id);
     match (&wanted.next, before) {
@@ -144,7 +171,7 @@ impl Client {
     async fn take(
         &self,
         name: &str,
-        place: Place,
+        (place, address): (Place, Option<Address>),
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
     ) -> Result<Receiver<Progress>, Refusal> {
@@ -174,7 +201,11 @@ impl Client {
         let file =
             file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
         let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
-        match self.ask(RequestKind::Upload(upload.into())).await {
+        let kind = match address {
+            Some(address) => RequestKind::Clip(upload.into(), address),
+            None => RequestKind::Upload(upload.into()),
+        };
+        match self.ask(kind).await {
             Answer::Refused(error) => Err((error.http_status(), error.to_string())),
             _ => Ok(told),
         }
@@ -276,12 +307,10 @@ mod tests {
     fn a_song_has_one_place() {
         let some = |text: &str| Some(text.to_owned());
         let place = |next, before| {
-            let name = String::new();
             place_of(&Wanted {
-                name,
                 next,
                 before,
-                chime: None,
+                ..Wanted::default()
             })
         };
         let song = "ab".repeat(16);

@@ -34,7 +34,25 @@ pub(super) struct Publicity {
     responder: Option<((u32, IpAddr), Option<Responder>)>,
 }
 
+impl Publicity {
+    /// The node has moved on. Its station is the successor's to list, or has been taken off already.
+    pub(super) fn forget_station(&mut self) {
+        self.listed = None;
+    }
+}
+
 impl Driver<'_> {
+    /// Once a second: a leader lists a new song at once, because the web pages of other stations show it.
+    pub(super) fn check_listing(&mut self) {
+        if let Some((listed, _)) = &self.publicity.listed {
+            let playing = self.participant.member.engine.node.playing();
+            let title = playing
+                .as_ref()
+                .map_or("", |song| clip(&song.title, MAX_TEXT_BYTES));
+            self.session.is_queried |= listed.title != title;
+        }
+    }
+
     /// Lists and announces the station if this node leads it and that is due, and takes it off when it is over.
     pub(super) fn advertise(&mut self) {
         let (node, now) = (&self.participant.member.engine.node, self.now());

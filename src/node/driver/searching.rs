@@ -40,7 +40,22 @@ impl Driver<'_> {
         let roster = self.participant.member.engine.node.roster();
         let members = roster.peers().map(|(_, peer)| peer.addr.ip()).collect();
         self.session.update_hosts(members, self.console);
-        self.session.search.handle_tick(self.session.clock.now());
+        let now = self.now();
+        if self
+            .participant
+            .member
+            .engine
+            .node
+            .followed_term()
+            .is_none()
+        {
+            let heard = self
+                .site
+                .neighbours()
+                .filter(|node| node.is_heard_on_group(now));
+            self.session.search.hosts.waiting_with = heard.map(|node| node.addr.ip()).collect();
+        }
+        self.session.search.handle_tick(now);
         self.session.flush_search();
     }
 
@@ -63,6 +78,7 @@ impl Driver<'_> {
             Some((id, at)) => {
                 Activity::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
             }
+            None if self.tuner.is_off() => Activity::Following(None),
             None => Activity::Waiting,
         }
     }

@@ -7,7 +7,7 @@ use crossbeam_channel::Receiver;
 
 use super::Driver;
 use crate::control::mpd::MpdServer;
-use crate::control::publisher;
+use crate::control::page_url;
 use crate::control::remotes::{Control, Remotes, ServerAt};
 use crate::control::request::{NodeHandle, Request};
 use crate::control::web::{HttpError, HttpServer, Limits};
@@ -157,7 +157,7 @@ impl Driver<'_> {
             )));
         }
         if let Some(page) =
-            publisher::page(self.servers.page_at(own)).filter(|_| self.servers.wants_page)
+            page_url::page(self.servers.page_at(own)).filter(|_| self.servers.wants_page)
         {
             (self.console).note(&format!(
                 "to control the music: {}",

@@ -1,30 +1,140 @@
-//! Retuning of a listener to another multicast group.
+//! The choice of a listener's station, and its move to another one.
 //!
-//! A listener moves when its chosen station is on that group, or when it has chosen none and only one station is on air.
+//! The site or `--station` may name a station. Otherwise a listener plays the unnamed one, and borrows a named one only while that is the
+//! only one on air. To move, a node leaves its station as it would at exit, and a new node takes its place in the same process.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Driver;
+use super::config::new_member;
+use crate::error::AppError;
 use crate::node::target::Station;
-use lanradio_wire::directory::{Notice, is_same_name};
+use crate::notice::Notice;
+use lanradio_core::site::Tuning;
+use lanradio_sys::random;
+use lanradio_wire::NodeId;
+use lanradio_wire::directory::{self, groups_of, is_same_name};
+use lanradio_wire::time::Instant;
 
 /// By then all stations have answered, and that of the default group would have been heard.
 const ALL_KNOWN: Duration = Duration::from_millis(1_500);
+/// A handover takes about 450 ms. A leader that has found no successor by this time goes anyway, and its heirs take over as after a crash.
+const LEAVE_WITHIN: Duration = Duration::from_millis(550);
+/// A room that is off waits on a group of this name, which no station can have.
+const NO_STATION: &str = "\0off";
 
-impl Driver<'_> {
-    /// Asks what is on air, if the choice depends on it: after the station of the group has had its chance.
-    pub(super) fn ask_for_stations(&mut self) {
-        let is_early = self.session.clock.now().since(self.session.started) < 2 * ALL_KNOWN;
-        if self.session.target.station == Station::Any && is_early && self.participant.may_retune()
-        {
-            self.session.send_notice(&Notice::Query);
+/// Which station a node wants.
+#[derive(Debug)]
+pub(super) struct Tuner {
+    /// What the command line says.
+    default: Station,
+    /// What the site says.
+    tuning: Tuning,
+    /// The station is only borrowed, until the unnamed one is on air.
+    is_borrowed: bool,
+    /// The node is leaving its station, until then at most.
+    moves_at: Option<Instant>,
+    /// How many stations the user was last asked to choose from.
+    reported_choices: usize,
+}
+
+impl Tuner {
+    pub(super) fn new(default: Station) -> Tuner {
+        Tuner {
+            default,
+            tuning: Tuning::Automatic,
+            is_borrowed: false,
+            moves_at: None,
+            reported_choices: 0,
         }
     }
 
-    /// Looks whether another group is the right one now.
+    pub(super) fn is_off(&self) -> bool {
+        self.tuning == Tuning::Off
+    }
+
+    pub(super) fn is_moving(&self) -> bool {
+        self.moves_at.is_some()
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.moves_at
+    }
+}
+
+impl Driver<'_> {
+    /// Follows the site's choice of a station.
+    pub(super) fn tune(&mut self, tuning: Tuning) {
+        let is_fixed = self
+            .site
+            .presence()
+            .speaker
+            .is_none_or(|speaker| speaker.fixed.station);
+        if is_fixed || tuning == self.tuner.tuning {
+            return;
+        }
+        let station = match &tuning {
+            Tuning::Automatic => self.tuner.default.clone(),
+            Tuning::Station(name) if !name.is_empty() => Station::Named(name.clone()),
+            Tuning::Station(_) | Tuning::Off => Station::OfGroup,
+        };
+        self.tuner.tuning = tuning;
+        self.move_to(station);
+    }
+
+    /// Replaces the node once it has left its station.
+    ///
+    /// # Errors
+    /// If the system has no random numbers.
+    pub(super) fn complete_move(&mut self) -> Result<(), AppError> {
+        let (now, has_left) = (self.now(), self.participant.is_done());
+        let is_due = self
+            .tuner
+            .moves_at
+            .take_if(|at| has_left || now >= *at)
+            .is_some();
+        if !is_due || self.is_asked_to_stop() || self.participant.has_failed() {
+            return Ok(());
+        }
+        self.leave_station(false);
+        self.relays.clear();
+        self.publicity.forget_station();
+        let group = self.wanted_group();
+        self.session.node = NodeId::current(random::node_id()?);
+        self.session.tune(group);
+        self.session.send_notice(&directory::Notice::Query);
+
+        let mut config = self.config.clone();
+        config.player.take_if(|_| self.tuner.is_off());
+        let member = new_member(&self.session, &self.servers, &config, false)?;
+        self.participant.restart(member, self.session.clock.now());
+        if let Some(speaker) = &mut self.speaker {
+            speaker.restart()?;
+        }
+        self.refresh();
+        if let Some(settings) = self.link.settings.clone() {
+            self.apply(settings);
+        }
+        self.update_activity();
+        Ok(())
+    }
+
+    /// Asks what is on air, if the choice depends on it: after the station of the group has had its chance.
+    pub(super) fn ask_for_stations(&mut self) {
+        let is_early = self.now().since(self.session.started) < 2 * ALL_KNOWN;
+        if self.session.target.station == Station::Any && is_early && self.participant.may_retune()
+        {
+            self.session.send_notice(&directory::Notice::Query);
+        }
+    }
+
+    /// Checks whether the stations that are on air make another group the right one.
     pub(super) fn retune(&mut self) {
-        if !self.participant.may_retune() {
+        if self.tuner.is_borrowed && self.session.directory.listing_of("").is_some() {
+            return self.move_to(Station::Any);
+        }
+        if self.tuner.is_moving() || !self.participant.may_retune() {
             return;
         }
         let wanted = match &self.session.target.station {
@@ -32,6 +142,7 @@ impl Driver<'_> {
             Station::Named(name) => self.group_of(name).map(|group| (group, name.clone())),
             Station::Any => self.choose(),
         };
+        // The node has heard nothing that it wants on its group, so it has nothing to hand over.
         if let Some((group, name)) = wanted.filter(|(group, _)| *group != self.session.group) {
             self.console
                 .note(&format!("tuning to {name} (group {group})"));
@@ -40,20 +151,31 @@ impl Driver<'_> {
         }
     }
 
+    fn move_to(&mut self, station: Station) {
+        (self.session.target.station, self.tuner.is_borrowed) = (station, false);
+        let name = self.session.target.station.name().unwrap_or_default();
+        self.report(&Notice::Tuned((!self.tuner.is_off()).then(|| name.into())));
+        if !self.tuner.is_moving() && self.wanted_group() != self.session.group {
+            let now = self.now();
+            self.tuner.moves_at = Some(now + LEAVE_WITHIN);
+            self.participant.handle_move(now);
+        }
+    }
+
+    fn wanted_group(&self) -> SocketAddr {
+        let home = self.session.config.group;
+        match self.session.target.station.name() {
+            _ if self.tuner.is_off() => groups_of(NO_STATION, home).next().unwrap_or(home),
+            Some(name) => self.session.directory.group_for(name),
+            None => home,
+        }
+    }
+
     /// What the station that is heard is listed as, if it is; none if nothing is heard.
     fn heard_name(&self) -> Option<Option<&str>> {
-        let player = self
-            .participant
-            .member
-            .engine
-            .selector
-            .player()
-            .filter(|player| !player.is_off_air())?;
-        Some(
-            self.session
-                .directory
-                .name_of(self.session.group, player.station()),
-        )
+        let player = self.participant.member.engine.selector.player();
+        let player = player.filter(|player| !player.is_off_air())?;
+        Some((self.session.directory).name_of(self.session.group, player.station()))
     }
 
     /// Where to wait for `name`; none while that is what plays, for all that is known.
@@ -75,17 +197,18 @@ impl Driver<'_> {
                 .filter(|_| self.session.group != home);
             self.session.target.station =
                 name.map_or(Station::OfGroup, |name| Station::Named(name.into()));
+            self.tuner.is_borrowed = self.session.group != home;
             return None;
         }
-        if self.session.clock.now().since(self.session.started) < ALL_KNOWN {
+        if self.now().since(self.session.started) < ALL_KNOWN || self.residence.is_resuming() {
             return None;
         }
         let directory = &self.session.directory;
         match directory.choices()[..] {
             [] => {}
             [only] => return Some((directory.group_for(only), only.into())),
-            ref several if several.len() > self.reported_choices => {
-                self.reported_choices = several.len();
+            ref several if several.len() > self.tuner.reported_choices => {
+                self.tuner.reported_choices = several.len();
                 let text = self.session.other_stations()?;
                 self.session.warn(self.console, &text);
             }

@@ -6,7 +6,7 @@ use super::{Member, Output};
 use crate::control::answers::{self, content};
 use crate::control::error::RequestError;
 use crate::control::remotes::Control;
-use crate::control::request::{Answer, Request, RequestKind};
+use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::control::view::NodeView;
 use crate::monitor::metrics;
 use crate::sources::upload::uploads::Place;
@@ -22,16 +22,10 @@ impl Member {
         is_neighbour: impl FnOnce() -> bool,
         now: Instant,
     ) {
-        let is_member = match self.network.has_passphrase {
-            true => request.has_key,
-            false => self
-                .engine
-                .may_add(request.from.ip(), self.network.addr.ip()),
-        };
-        let is_guest = self.control == Control::Guests && !is_member;
-        if !is_member && let Some(why) = self.objection(&request, is_guest, is_neighbour, now) {
-            return request.answer(Answer::Refused(RequestError::Forbidden(why)));
+        if let Some(error) = self.refusal(&request, is_neighbour, now) {
+            return request.answer(Answer::Refused(error));
         }
+        let is_guest = self.control == Control::Guests && !self.is_from_member(&request);
         let node = &mut self.engine.node;
         let answer = match &request.kind {
             RequestKind::Change { .. } if node.followed_term().is_none() => {
@@ -84,6 +78,19 @@ impl Member {
         request.answer(answer);
     }
 
+    /// Why the client may not make this request, if it may not.
+    pub(crate) fn refusal(
+        &self,
+        request: &Request,
+        is_neighbour: impl FnOnce() -> bool,
+        now: Instant,
+    ) -> Option<RequestError> {
+        let is_guest = self.control == Control::Guests;
+        let why = (!self.is_from_member(request))
+            .then(|| self.objection(request, is_guest, is_neighbour, now))?;
+        why.map(RequestError::Forbidden)
+    }
+
     /// The state that requests and notifications read.
     pub(crate) fn view(&mut self, now: Instant) -> NodeView<'_> {
         NodeView {
@@ -114,6 +121,12 @@ impl Member {
         }
     }
 
+    fn is_from_member(&self, request: &Request) -> bool {
+        let own = self.network.addr.ip();
+        request.has_key
+            || !self.network.has_passphrase && self.engine.may_add(request.from.ip(), own)
+    }
+
     /// Why a client that is not a member may not make this request. Its address is all there is to go by.
     fn objection(
         &self,
@@ -130,6 +143,8 @@ impl Member {
             | RequestKind::Stop
             | RequestKind::Dismiss(_)
             | RequestKind::MayAnnounce
+            | RequestKind::CancelClips(_)
+            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Forward { body: Some(_), .. })
                 if is_guest =>
             {
                 Some("guests can only add songs; do this on a computer that sends or listens")
@@ -138,6 +153,8 @@ impl Member {
             | RequestKind::Volume { .. }
             | RequestKind::MayUpload
             | RequestKind::MayAnnounce
+            | RequestKind::CancelClips(_)
+            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Forward { body: Some(_), .. })
             | RequestKind::Dismiss(_) => (!may_stop() && !is_neighbour()).then_some(
                 "only computers on the station's network can change the queue; run lanradio on one of them",
             ),

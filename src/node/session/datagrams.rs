@@ -6,6 +6,8 @@ use std::io;
 use std::net::SocketAddr;
 
 use super::Session;
+use super::site::is_of_site;
+use super::strangers::Mismatch;
 use crate::node::target::Station;
 use lanradio_core::engine::Datagram;
 use lanradio_core::engine::gate::{Admitted, Refusal};
@@ -56,11 +58,17 @@ impl Session {
             } else {
                 match self.admit(&datagram) {
                     Ok(Some(admitted)) if admitted.channel == Channel::Directory => {
-                        self.hear_listing(&admitted.datagram())
+                        if let Err(reason) = self.hear_directory(&admitted.datagram()) {
+                            take(Err(reason));
+                        }
                     }
                     Ok(Some(admitted)) => take(Ok(admitted.datagram())),
                     // Other stations have every right to be listed.
                     Err(refusal) if channel != Channel::Directory => take(Err(refusal.reason())),
+                    Err(Refusal::NoTag) => self.site.handle_mismatch(&datagram, Mismatch::HasNoKey),
+                    Err(Refusal::WrongTag) => {
+                        self.site.handle_mismatch(&datagram, Mismatch::HasOtherKey)
+                    }
                     _ => {}
                 }
             }
@@ -141,6 +149,17 @@ impl Session {
         }
     }
 
+    /// Handles a listing, or a message of the site. The error is the reason for rejecting it.
+    fn hear_directory(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
+        // The gate may have held it until a greeting came.
+        self.has_news = true;
+        if is_of_site(datagram.bytes) {
+            return self.site.handle_datagram(datagram);
+        }
+        self.hear_listing(datagram);
+        Ok(())
+    }
+
     /// Drops the error of a multicast send on an interface that lacks multicast.
     fn unless_expected(&self, sent: io::Result<()>) -> io::Result<()> {
         match self.sockets.interface().lacks_multicast() {
@@ -196,8 +215,8 @@ impl Session {
     }
 }
 
-/// Whether a datagram at the node's own socket answers a query of the search.
+/// Whether a datagram at the node's own socket belongs to the search or to the site.
 fn is_for_directory(bytes: &[u8]) -> bool {
     let notice = Notice::parse(seal::unchecked(bytes).unwrap_or(bytes));
-    SearchMessage::is_one(bytes) || matches!(notice, Ok(Notice::Listing(_)))
+    SearchMessage::is_one(bytes) || is_of_site(bytes) || matches!(notice, Ok(Notice::Listing(_)))
 }

@@ -95,6 +95,7 @@ impl Session {
             peers,
             remembered: remembered.unwrap_or_default(),
             members,
+            waiting_with: BTreeSet::new(),
         };
     }
 

@@ -245,6 +245,11 @@ impl DeviceFeed {
         }
     }
 
+    /// Places the next block exactly, even if that takes a cut.
+    pub(crate) fn realign(&mut self) {
+        self.servo.handle_realign();
+    }
+
     /// Nothing follows for a while: what is left in the resampler is played, unless it is late for that.
     pub(crate) fn pause(&mut self) {
         if self.has_run_dry() && self.servo.is_playing() {
@@ -490,6 +495,20 @@ mod tests {
 
         fn is_loud(&self, from: usize) -> bool {
             self.played[from..].iter().any(|x| *x > 0.99 * VOLUME)
+        }
+    }
+
+    #[test]
+    fn changed_delay_is_heard_at_once_after_realigning() {
+        for change_us in [-25_000, -1_000, 500, 12_000, 28_000] {
+            let mut device = Device::new(48_000);
+            device.play(50);
+            device.due = device.due.offset_by(change_us);
+            device.feed.realign();
+            device.play(5);
+            device.assert_smooth(0);
+            let sounds_at = device.play_a_click();
+            device.assert_clicks_at(sounds_at, 1.0);
         }
     }
 

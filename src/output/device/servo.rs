@@ -23,6 +23,8 @@ const MAX_STEP_PPM: f64 = 2.0;
 const TOLD_BLOCKS: f64 = 50.0;
 /// If the device has moved, what follows is placed exactly from this error on.
 const MOVED_US: f64 = 1_500.0;
+/// The same if the blocks' times were changed on purpose.
+const REALIGNED_US: f64 = 200.0;
 /// What is played of a block that is cut off: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 
@@ -55,7 +57,8 @@ pub struct Servo {
     /// The smoothed error in µs; none while nothing plays.
     told_us: Option<f64>,
     state: State,
-    has_moved: bool,
+    /// The error from which the next block is placed exactly, if that is less than usual.
+    tolerance_us: Option<f64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,8 +76,7 @@ impl Servo {
     /// a device that is slower than nominal by `slow_ppm`.
     pub fn handle_block(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
         if self.state == State::Playing {
-            let has_moved = std::mem::take(&mut self.has_moved) && error_us.abs() > MOVED_US;
-            if error_us.abs() <= micros(JUMP) && !has_moved {
+            if error_us.abs() <= self.tolerance_us.take().unwrap_or(micros(JUMP)) {
                 return self.track(error_us, slow_ppm);
             }
             // What fades out takes its time: if there is not as much, the next block is the first at its place.
@@ -87,7 +89,7 @@ impl Servo {
             return Placement::Skip { fade_out: false };
         }
         let fade_out = std::mem::replace(&mut self.state, State::Playing) == State::Playing;
-        (self.ppm, self.told_us, self.has_moved) = (slow_ppm, Some(0.0), false);
+        (self.ppm, self.told_us, self.tolerance_us) = (slow_ppm, Some(0.0), None);
         Placement::Play {
             pad: Duration::from_nanos((-error_us * 1e3) as u64),
             fade_out,
@@ -103,7 +105,12 @@ impl Servo {
 
     /// The device has moved: what was placed is at a wrong place.
     pub fn handle_move(&mut self) {
-        self.has_moved = true;
+        self.tolerance_us.get_or_insert(MOVED_US);
+    }
+
+    /// The blocks are due at other times from now on, as after a change of the room's delay.
+    pub fn handle_realign(&mut self) {
+        self.tolerance_us = Some(REALIGNED_US);
     }
 
     /// Nothing more is written for a while: the queue runs dry, and that is no error.

@@ -214,6 +214,23 @@ impl Speaker {
         }
     }
 
+    /// Places the next block exactly, even if that takes a cut.
+    pub(crate) fn realign(&mut self) {
+        if let Some(open) = &mut self.open {
+            open.realign();
+        }
+    }
+
+    /// Whether the device is closed or its clock is not known yet, although it is not missing.
+    pub(crate) fn is_opening(&self) -> bool {
+        !self.is_missing
+            && self
+                .open
+                .as_ref()
+                .and_then(DeviceFeed::output_latency)
+                .is_none()
+    }
+
     /// How long before it is heard a block is to be written.
     pub fn output_latency(&self) -> Duration {
         let output_latency = self.open.as_ref().and_then(DeviceFeed::output_latency);

@@ -53,6 +53,22 @@ pub enum Progress {
         /// Its length, if that is known.
         duration_ms: Option<u64>,
     },
+    /// The chosen rooms have received an announcement.
+    Addressed {
+        /// The id for cancelling it.
+        #[serde(serialize_with = "as_text")]
+        id: TrackId,
+        /// As for an announcement in the stream.
+        title: String,
+        /// Empty, as for an announcement in the stream.
+        artist: String,
+        /// Its length.
+        duration_ms: u64,
+        /// The rooms that will play it.
+        rooms: Vec<String>,
+        /// A sentence for each addressed speaker that will not.
+        warnings: Vec<String>,
+    },
     /// The last line for a song.
     Safe {
         /// How many other nodes hold all of it, and can play it if this one drops out.

@@ -1,0 +1,94 @@
+//! Dispatch of the commands `rooms` and `site`, whose last word means something different for each action.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::args::{RoomsArgs, RoomsWhat, SiteArgs, SiteWhat};
+use super::values;
+use crate::console::Console;
+use crate::control::site::{commands, local};
+use crate::error::AppError;
+use crate::node::session::Session;
+use lanradio_wire::room::MAX_VOLUME;
+use lanradio_wire::site::Channel;
+
+/// A command of the site's API, and its arguments.
+type Edit = (&'static str, Value);
+
+/// The edit that `rooms` asks for; `None` if it only lists the rooms. The error is a mistake in the command line.
+pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
+    let (Some(what), room) = (args.what, &args.room) else {
+        return Ok(None);
+    };
+    let value = |example: &str| {
+        (args.value.as_deref())
+            .ok_or_else(|| format!("give a value after the room, such as {example}"))
+    };
+    Ok(Some(match what {
+        RoomsWhat::Rename => (
+            "rename",
+            json!({ "room": room, "name": optional_name(value("Kitchen")?)? }),
+        ),
+        RoomsWhat::Delay => {
+            let delay_ms = values::delay_us(value("30ms")?)? as f64 / 1e3;
+            ("delay", json!({ "room": room, "delay_ms": delay_ms }))
+        }
+        RoomsWhat::Channel => (
+            "channel",
+            json!({ "room": room, "channel": value("left")?.parse::<Channel>()? }),
+        ),
+        RoomsWhat::Remove if args.value.is_some() => {
+            return Err("remove takes one room; put a name with spaces in quotes".into());
+        }
+        RoomsWhat::Remove => ("remove", json!({ "room": room })),
+    }))
+}
+
+/// The edit that `site` asks for; `None` for the actions that deal with files. The error is a mistake in the command line.
+pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
+    let text = args.value.as_ref().map(|value| value.to_string_lossy());
+    let value =
+        |example: &str| (text.as_deref()).ok_or_else(|| format!("give a value, such as {example}"));
+    Ok(Some(match args.what {
+        SiteWhat::Reset if text.is_some() => return Err("reset takes no value".into()),
+        SiteWhat::Export | SiteWhat::Import | SiteWhat::Reset => return Ok(None),
+        SiteWhat::Name => (
+            "name",
+            json!({ "name": optional_name(value("\"Café Nord\"")?)? }),
+        ),
+        SiteWhat::MaxVolume => {
+            let percent = values::volume(value("80")?)?;
+            (
+                "max-volume",
+                json!({ "percent": (percent < MAX_VOLUME).then_some(percent) }),
+            )
+        }
+        SiteWhat::RemoveStation => (
+            "remove-station",
+            json!({ "station": values::station(value("jazz")?)? }),
+        ),
+    }))
+}
+
+/// Runs `site`, and returns what it prints. `connect` is not called for `reset`, which needs no network.
+pub(super) fn run(
+    args: &SiteArgs,
+    connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let file = args.value.as_ref().map(Path::new);
+    match (site_edit(args).map_err(AppError::Refused)?, args.what) {
+        (Some((command, arguments)), _) => {
+            commands::edit(&mut connect(console)?, command, arguments, console)?
+        }
+        (None, SiteWhat::Export) => return commands::export(&mut connect(console)?, file, console),
+        (None, SiteWhat::Import) => commands::import(&mut connect(console)?, file, console)?,
+        (None, _) => local::reset(console)?,
+    }
+    Ok(String::new())
+}
+
+fn optional_name(text: &str) -> Result<Option<String>, String> {
+    (!text.is_empty()).then(|| values::name(text)).transpose()
+}

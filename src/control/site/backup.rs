@@ -1,0 +1,146 @@
+//! The readable backup of a site: JSON, with one object for each table and each row.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use lanradio_core::site::{self, Document};
+use lanradio_wire::site::{Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Value};
+
+const FORMAT: u32 = 3;
+
+type Table = BTreeMap<String, BTreeMap<String, Scalar>>;
+
+#[derive(Serialize, Deserialize)]
+struct Backup {
+    lanradio_site: u32,
+    #[serde(flatten)]
+    tables: BTreeMap<String, Table>,
+}
+
+/// A backup's version alone, whatever else it holds.
+#[derive(Deserialize)]
+struct Version {
+    lanradio_site: u32,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected a text, a whole number, true or false")]
+enum Scalar {
+    Flag(bool),
+    Number(i64),
+    Text(String),
+}
+
+/// Why a backup cannot be restored.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum BackupError {
+    #[error("this is not a backup of a site: {0}; use a file from lanradio site export")]
+    Malformed(#[from] serde_json::Error),
+    #[error("this backup comes from a newer lanradio; update this computer")]
+    Newer,
+    #[error(
+        "a name or value in the table {0} is too long; compare it with the output of lanradio site export"
+    )]
+    TooLong(String),
+}
+
+/// The backup of a document.
+pub(crate) fn write(document: &Document) -> String {
+    let mut tables: BTreeMap<String, Table> = BTreeMap::new();
+    for (key, value) in site::backup(document) {
+        let row = tables
+            .entry(key.table.clone())
+            .or_default()
+            .entry(key.row.clone());
+        let scalar = match value.clone() {
+            Value::Flag(flag) => Scalar::Flag(flag),
+            Value::Number(number) => Scalar::Number(number),
+            Value::Text(text) => Scalar::Text(text),
+        };
+        row.or_default().insert(key.column.clone(), scalar);
+    }
+    let backup = Backup {
+        lanradio_site: FORMAT,
+        tables,
+    };
+    serde_json::to_string_pretty(&backup).unwrap_or_default() + "\n"
+}
+
+/// The values in a backup.
+pub(crate) fn parse(text: &[u8]) -> Result<Vec<(Key, Value)>, BackupError> {
+    if serde_json::from_slice::<Version>(text)?.lanradio_site > FORMAT {
+        return Err(BackupError::Newer);
+    }
+    let mut values = Vec::new();
+    for (table, rows) in serde_json::from_slice::<Backup>(text)?.tables {
+        for (row, columns) in rows {
+            for (column, scalar) in columns {
+                let is_too_long =
+                    matches!(&scalar, Scalar::Text(text) if text.len() > MAX_VALUE_BYTES);
+                if is_too_long || table.len() + row.len() + column.len() > MAX_KEY_BYTES {
+                    return Err(BackupError::TooLong(
+                        lanradio_wire::clip(&table, MAX_KEY_BYTES).into(),
+                    ));
+                }
+                let value = match scalar {
+                    Scalar::Flag(flag) => Value::Flag(flag),
+                    Scalar::Number(number) => Value::Number(number),
+                    Scalar::Text(text) => Value::Text(text),
+                };
+                values.push((Key::new(&table, &row, &column), value));
+            }
+        }
+    }
+    Ok(values)
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_wire::NodeId;
+
+    use super::*;
+
+    const BACKUP: &str = r#"{
+  "lanradio_site": 3,
+  "speakers": {
+    "00000000000000ab": {
+      "name": "Café \"Nord\"",
+      "resident": true,
+      "volume": 40
+    }
+  }
+}
+"#;
+
+    #[test]
+    fn backup_is_read_and_written_back_the_same() {
+        let changes = parse(BACKUP.as_bytes())
+            .unwrap()
+            .into_iter()
+            .map(|(key, value)| (key, Some(value)));
+        let mut document = Document::default();
+        for (key, field) in document.stamp(changes.collect(), NodeId(1)).unwrap() {
+            document.merge(&key, &field);
+        }
+        assert_eq!(write(&document), BACKUP);
+    }
+
+    #[test]
+    fn other_files_are_refused_with_a_reason() {
+        for (text, reason) in [
+            (String::new(), "not a backup"),
+            ("{}".into(), "not a backup"),
+            (BACKUP[..60].into(), "line 4"),
+            (BACKUP.replace("40", "4.5"), "whole number"),
+            (
+                BACKUP.replace("Nord", &"x".repeat(MAX_VALUE_BYTES)),
+                "too long",
+            ),
+            (r#"{"lanradio_site": 4, "speakers": []}"#.into(), "newer"),
+        ] {
+            let error = parse(text.as_bytes()).unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! A short command's requests to the site, through whichever node answers.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::control::json_list::MAX_LIST_BYTES;
+use crate::error::AppError;
+use crate::node::http_client::{FetchError, Job};
+use crate::node::session::Session;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::at_port;
+use lanradio_wire::site::Body;
+
+/// The query is sent this often, because datagrams get lost.
+const QUERIES: u32 = 6;
+const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// After the first answer, the others have this long.
+const OTHERS_WITHIN: Duration = Duration::from_millis(20);
+/// A node that has been running this long knows all the others, and its document is up to date.
+const SETTLED_MS: u64 = 2_000;
+/// Nodes that are tried.
+const MAX_TRIED: usize = 4;
+/// An edit may wait 1.5 s for other nodes.
+const ANSWER_WITHIN: Duration = Duration::from_secs(4);
+
+/// The HTTP addresses of some running nodes of the site, the best first.
+pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
+    let own = session.sockets.local_addr().ip();
+    let mut found = BTreeMap::new();
+    for _ in 0..QUERIES {
+        session.query_site();
+        let mut until = session.clock.now() + ASK_AGAIN;
+        while session.clock.now() < until && !session.signals.stop_asked() {
+            session.sockets.wait(&session.waiter, Some(until));
+            session.drain(|_| {});
+            while let Some(message) = session.site.poll() {
+                // Beacons that came before the query may be of nodes that have exited since.
+                if let Body::Beacon(beacon) = message.body
+                    && beacon.presence.http_port != 0
+                    && message.arrived + ASK_AGAIN >= until
+                {
+                    let (presence, at) = (beacon.presence, message.from);
+                    // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
+                    let rank = (
+                        beacon.age_ms >= SETTLED_MS,
+                        at.ip() == own,
+                        presence.speaker.is_some(),
+                        beacon.age_ms,
+                    );
+                    found.insert(at_port(at, presence.http_port), rank);
+                    until = until.min(message.arrived + OTHERS_WITHIN);
+                }
+            }
+        }
+        if !found.is_empty() || session.signals.stop_asked() {
+            break;
+        }
+    }
+    let mut nodes: Vec<_> = found.into_iter().collect();
+    nodes.sort_by_key(|(_, rank)| Reverse(*rank));
+    nodes
+        .into_iter()
+        .map(|(addr, _)| addr)
+        .take(MAX_TRIED)
+        .collect()
+}
+
+/// Sends a GET request, or a POST request with this body, to a node of the site. `None` if no node is running.
+///
+/// # Errors
+/// If the request is refused, or none of the nodes answers it.
+pub(crate) fn ask(
+    session: &mut Session,
+    path: &str,
+    body: Option<Value>,
+) -> Result<Option<Vec<u8>>, AppError> {
+    let mut failure = None;
+    for addr in find_nodes(session) {
+        let job = Job {
+            key: 0,
+            addr,
+            path: path.into(),
+            body: body.as_ref().map(|body| body.to_string().into_bytes()),
+            limit_bytes: MAX_LIST_BYTES,
+            patience: ANSWER_WITHIN,
+        };
+        match session.fetch(&job) {
+            Ok(bytes) => return Ok(Some(bytes)),
+            Err(FetchError::Refused { why, .. }) => return Err(AppError::Refused(sanitize(&why))),
+            Err(error) => {
+                failure = Some(format!(
+                    "{error} (does a firewall there block TCP port {}?)",
+                    addr.port()
+                ))
+            }
+        }
+    }
+    failure.map_or(Ok(None), |text| Err(AppError::Refused(sanitize(&text))))
+}

@@ -1,0 +1,293 @@
+//! The commands `rooms`, `tune` and `site`.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::Path;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::client::ask;
+use super::report::{Report, Room, Speaker};
+use super::table::{UNNAMED, table};
+use super::{backup, local};
+use crate::console::Console;
+use crate::control::leader::{Unanswered, ask_leader, parse};
+use crate::error::AppError;
+use crate::monitor::status::StationStatus;
+use crate::node::session::Session;
+use lanradio_core::site::OFF;
+use lanradio_sys::random;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::directory::is_same_name;
+
+const SITE: &str = "/api/v1/site";
+/// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
+const MAX_BACKUP_BYTES: u64 = 8 << 20;
+
+/// A node's answer to an edit.
+#[derive(Deserialize)]
+struct Done {
+    applied: bool,
+    stored: bool,
+}
+
+/// What `rooms` prints, and whether at least `expected` rooms are online.
+///
+/// # Errors
+/// If a node was found but does not answer.
+pub(crate) fn rooms(
+    session: &mut Session,
+    as_json: bool,
+    expected: usize,
+    console: &mut dyn Console,
+) -> Result<(String, Result<(), AppError>), AppError> {
+    let report = match fetch(session)? {
+        Some(report) => report,
+        None => of_released_station(session, console)?,
+    };
+    warn_of_strangers(session, console);
+    let text = match as_json {
+        true => format!("{}\n", json!(report)),
+        false => table(&report),
+    };
+    let online = report.rooms.iter().filter(|room| room.online).count();
+    let mut said = vec![format!("rooms online: {online} of {expected} expected")];
+    let offline = report.rooms.iter().filter(|room| !room.online);
+    said.extend(offline.map(|room| format!("{} is offline", sanitize(&room.name))));
+    Ok((
+        text,
+        (online >= expected)
+            .then_some(())
+            .ok_or(AppError::TooFew(said.join("; "))),
+    ))
+}
+
+/// The table of rooms that `status` prints while nothing is on air; empty if there are none.
+pub(crate) fn idle_rooms(session: &mut Session) -> String {
+    let report = fetch(session)
+        .ok()
+        .flatten()
+        .filter(|report| !report.rooms.is_empty());
+    report.as_ref().map(table).unwrap_or_default()
+}
+
+/// Moves a room to the station that `word` names, or turns it off.
+///
+/// # Errors
+/// As for [`edit`].
+pub(crate) fn tune(
+    session: &mut Session,
+    room: &str,
+    word: &str,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    if is_same_name(word, OFF) {
+        return edit(
+            session,
+            "tune",
+            json!({ "room": room, "off": true }),
+            console,
+        );
+    }
+    // `lanradio stations` shows an en dash.
+    let name = if [UNNAMED, "–"].contains(&word) {
+        ""
+    } else {
+        word.trim()
+    };
+    edit(
+        session,
+        "tune",
+        json!({ "room": room, "station": name }),
+        console,
+    )?;
+    let stations = fetch(session).ok().flatten().unwrap_or_default().stations;
+    let on_air = stations.iter().filter(|station| station.on_air);
+    let on_air: Vec<_> = on_air
+        .map(|station| station.name.as_deref().unwrap_or_default())
+        .collect();
+    if !on_air.iter().any(|known| is_same_name(known, name)) {
+        let names: Vec<_> = on_air
+            .iter()
+            .map(|name| {
+                if name.is_empty() {
+                    "- (the unnamed one)"
+                } else {
+                    name
+                }
+            })
+            .collect();
+        let others = match names[..] {
+            [] => String::new(),
+            _ => format!("; on air: {}", names.join(", ")),
+        };
+        console.note(&sanitize(&format!(
+            "that station is not on air, so {room} is silent until it starts{others}"
+        )));
+    }
+    Ok(())
+}
+
+/// Sends one command of `POST /api/v1/site/{command}`.
+///
+/// # Errors
+/// If no node is running, or the edit is refused.
+pub(crate) fn edit(
+    session: &mut Session,
+    command: &str,
+    mut arguments: Value,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    arguments["id"] = json!(format!("{:016x}", random::node_id()?));
+    post(session, command, arguments, console).map(drop)
+}
+
+/// The site as a running node sees it; `None` if there is none.
+///
+/// # Errors
+/// If a node was found but does not answer.
+pub(crate) fn fetch(session: &mut Session) -> Result<Option<Report>, AppError> {
+    ask(session, SITE, None)?
+        .map(|body| parse(&body))
+        .transpose()
+}
+
+/// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.
+///
+/// # Errors
+/// If there is no site to back up, or the file cannot be written.
+pub(crate) fn export(
+    session: &mut Session,
+    file: Option<&Path>,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let text = match ask(session, &format!("{SITE}/export"), None)? {
+        Some(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        None => {
+            let document = local::read(console).ok_or_else(|| no_node(session))?;
+            console
+                .note("no lanradio is running, so this is the copy that this computer has stored");
+            backup::write(&document)
+        }
+    };
+    let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
+        return Ok(text);
+    };
+    let cannot = |error| {
+        AppError::Files(format!(
+            "cannot write {}: {error}; choose another file",
+            file.display()
+        ))
+    };
+    fs::write(file, text)
+        .map(|()| String::new())
+        .map_err(cannot)
+}
+
+/// Restores a backup from `file`, or from standard input.
+///
+/// # Errors
+/// If it is not a valid backup, or no node is running. Nothing has changed then.
+pub(crate) fn import(
+    session: &mut Session,
+    file: Option<&Path>,
+    console: &mut dyn Console,
+) -> Result<(), AppError> {
+    let file = file.filter(|file| file.as_os_str() != "-");
+    let name = file.map_or("standard input".into(), |file| file.display().to_string());
+    let failed = |error: &dyn std::fmt::Display| {
+        AppError::Files(sanitize(&format!("cannot import {name}: {error}")))
+    };
+    let mut bytes = Vec::new();
+    let read = match file {
+        Some(file) => {
+            File::open(file).and_then(|file| file.take(MAX_BACKUP_BYTES).read_to_end(&mut bytes))
+        }
+        None => std::io::stdin()
+            .take(MAX_BACKUP_BYTES)
+            .read_to_end(&mut bytes),
+    };
+    read.map_err(|error| failed(&error))?;
+    // PowerShell's `>` writes UTF-16, and Notepad may add a byte order mark.
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
+    let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
+    if !post(session, "import", backup, console)?.stored {
+        console.warn("no resident computer has stored the site, so it lasts only while lanradio is running somewhere (see --resident)");
+    }
+    Ok(())
+}
+
+fn post(
+    session: &mut Session,
+    command: &str,
+    body: Value,
+    console: &mut dyn Console,
+) -> Result<Done, AppError> {
+    let answer = ask(session, &format!("{SITE}/{command}"), Some(body))?;
+    let done: Done = parse(&answer.ok_or_else(|| no_node(session))?)?;
+    if !done.applied {
+        console.warn(
+            "a room has not confirmed the change; a resident room applies it when it is back",
+        );
+    }
+    Ok(done)
+}
+
+/// The rooms of a station in which all nodes run an earlier release.
+fn of_released_station(
+    session: &mut Session,
+    console: &mut dyn Console,
+) -> Result<Report, AppError> {
+    let status: StationStatus = match ask_leader(session, "/status?limit=0", None, console) {
+        Ok(Some(body)) => parse(&body)?,
+        Ok(None) | Err(Unanswered::For(AppError::NoStation { .. })) => return Ok(Report::default()),
+        Err(error) => return Err(error.into()),
+    };
+    let listeners = status
+        .nodes
+        .into_iter()
+        .filter(|node| node.volume_percent.is_some() || node.health.listens == Some(true));
+    let rooms = listeners.map(|node| {
+        let (volume_percent, muted) = (node.volume_percent, node.muted == Some(true));
+        let speaker = Speaker {
+            id: node.id.clone(),
+            online: true,
+            outdated: true,
+            volume_percent,
+            muted,
+            ..Speaker::default()
+        };
+        Room {
+            id: node.id,
+            name: sanitize(&node.name),
+            online: true,
+            station: session.target.station.name().map(Into::into),
+            volume_percent,
+            muted,
+            speakers: vec![speaker],
+            ..Room::default()
+        }
+    });
+    Ok(Report {
+        rooms: rooms.collect(),
+        ..Report::default()
+    })
+}
+
+fn warn_of_strangers(session: &Session, console: &mut dyn Console) {
+    for stranger in session.site.strangers.keys() {
+        console.warn(&stranger.sentence());
+    }
+}
+
+fn no_node(session: &Session) -> AppError {
+    match session.site.strangers.keys().next() {
+        Some(stranger) => AppError::Refused(stranger.sentence()),
+        None => AppError::Refused(format!(
+            "no lanradio answers on {}; run lanradio listen in a room, or update the computers that run it (see --interface)",
+            session.interface()
+        )),
+    }
+}

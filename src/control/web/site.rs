@@ -1,0 +1,228 @@
+//! The routes of the site, and those that reach another station through this node.
+
+use axum::body::Body;
+use axum::extract::{Path, RawQuery, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use serde::Deserialize;
+
+use super::commands::{self, MAX_BYTES, arguments, json_body};
+use super::{Client, RequestKind, refused};
+use crate::control::request::SiteRequest;
+use crate::control::site::backup;
+use lanradio_core::site::Edit;
+use lanradio_wire::site::Channel;
+
+/// What stands for the unnamed station in a path.
+const UNNAMED: &str = "-";
+const COMMANDS: &str =
+    "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, import";
+
+/// The arguments of all commands.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Arguments {
+    id: Option<String>,
+    room: Option<String>,
+    /// Empty for the unnamed one.
+    station: Option<String>,
+    off: bool,
+    all: bool,
+    name: Option<String>,
+    percent: Option<u16>,
+    by: Option<i16>,
+    muted: Option<bool>,
+    delay_ms: Option<f64>,
+    channel: Option<Channel>,
+}
+
+/// `GET /api/v1/site`.
+pub(super) async fn show(State(client): State<Client>) -> Response {
+    client.content(RequestKind::Site(SiteRequest::Show)).await
+}
+
+/// `GET /api/v1/site/export`.
+pub(super) async fn export(State(client): State<Client>) -> Response {
+    client.content(RequestKind::Site(SiteRequest::Export)).await
+}
+
+/// `POST /api/v1/site/import`.
+pub(super) async fn import(
+    State(client): State<Client>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    let bytes = match json_body(&client, &headers, body, client.shared.limits.body_bytes).await {
+        Ok(bytes) => bytes,
+        Err((status, why)) => return refused(status, &why),
+    };
+    let edit = backup::parse(&bytes).map(Edit::Import);
+    carry_out(&client, None, edit.map_err(|error| error.to_string())).await
+}
+
+/// `POST /api/v1/site/{command}`.
+pub(super) async fn command(
+    State(client): State<Client>,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    match arguments::<Arguments>(&client, &headers, body).await {
+        Ok(mut arguments) => carry_out(&client, arguments.id.take(), edit(&name, arguments)).await,
+        Err((status, why)) => refused(status, &why),
+    }
+}
+
+/// `GET /api/v1/stations/{station}/queue`.
+pub(super) async fn queue(
+    State(client): State<Client>,
+    Path(station): Path<String>,
+    RawQuery(query): RawQuery,
+) -> Response {
+    let path = format!("/api/v1/queue?{}", query.unwrap_or_default());
+    forward(&client, station, path, None).await
+}
+
+/// `POST /api/v1/stations/{station}/{command}`.
+pub(super) async fn station_command(
+    State(client): State<Client>,
+    Path((station, name)): Path<(String, String)>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    // The other node takes this one for a member, so nothing but these commands may get through.
+    if !commands::COMMANDS.split(", ").any(|known| known == name) {
+        return refused(
+            400,
+            &format!("unknown command; the commands are {}", commands::COMMANDS),
+        );
+    }
+    match json_body(&client, &headers, body, MAX_BYTES).await {
+        Ok(bytes) => forward(&client, station, format!("/api/v1/{name}"), Some(bytes)).await,
+        Err((status, why)) => refused(status, &why),
+    }
+}
+
+async fn forward(
+    client: &Client,
+    station: String,
+    path: String,
+    body: Option<Vec<u8>>,
+) -> Response {
+    let station = if station == UNNAMED {
+        String::new()
+    } else {
+        station
+    };
+    (client.content(RequestKind::Site(SiteRequest::Forward {
+        station,
+        path,
+        body,
+    })))
+    .await
+}
+
+async fn carry_out(client: &Client, id: Option<String>, edit: Result<Edit, String>) -> Response {
+    match edit.and_then(|edit| Ok((commands::number(id.as_deref())?, edit))) {
+        Ok((number, edit)) => {
+            client
+                .content(RequestKind::Site(SiteRequest::Edit { number, edit }))
+                .await
+        }
+        Err(why) => refused(400, &why),
+    }
+}
+
+fn edit(command: &str, given: Arguments) -> Result<Edit, String> {
+    let needs = |what: &str| format!("{command} needs {what}");
+    let room = || {
+        (given.room.clone()).ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
+    };
+    Ok(match command {
+        "tune" if given.station.is_some() == given.off => {
+            return Err(needs("either station (\"\" for the unnamed one) or off"));
+        }
+        "tune" => Edit::Tune(room()?, given.station),
+        "volume" => {
+            let change = commands::volume(given.percent, given.by, given.muted)?;
+            match (given.room, given.station, given.all) {
+                (Some(room), None, false) => Edit::Volume(room, change),
+                (None, station @ Some(_), false) | (None, station @ None, true) => {
+                    Edit::Volumes(station, change)
+                }
+                _ => return Err(needs("one of room, station and all")),
+            }
+        }
+        "rename" => Edit::Rename(room()?, given.name),
+        "delay" => {
+            let delay_ms = given.delay_ms.ok_or_else(|| needs("delay_ms"))?;
+            Edit::Delay(room()?, (delay_ms * 1e3).round() as i64)
+        }
+        "channel" => Edit::Channel(
+            room()?,
+            given
+                .channel
+                .ok_or_else(|| needs("a channel: stereo, mono, left or right"))?,
+        ),
+        "remove" => Edit::Remove(room()?),
+        "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
+        "name" => Edit::SiteName(given.name),
+        "max-volume" => Edit::MaxVolume(given.percent),
+        _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_wire::room::VolumeChange::{By, To};
+
+    use super::*;
+
+    #[test]
+    fn commands_need_their_arguments() {
+        let bar = || "bar".to_owned();
+        let table = [
+            (
+                "tune",
+                r#"{"room":"bar","station":""}"#,
+                Ok(Edit::Tune(bar(), Some(String::new()))),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","off":true}"#,
+                Ok(Edit::Tune(bar(), None)),
+            ),
+            ("tune", r#"{"room":"bar"}"#, Err("either station")),
+            ("tune", r#"{"station":"jazz"}"#, Err("needs a room")),
+            (
+                "volume",
+                r#"{"room":"bar","by":-5}"#,
+                Ok(Edit::Volume(bar(), By(-5))),
+            ),
+            (
+                "volume",
+                r#"{"all":true,"percent":5}"#,
+                Ok(Edit::Volumes(None, To(5))),
+            ),
+            ("volume", r#"{"percent":5}"#, Err("one of room")),
+            (
+                "delay",
+                r#"{"room":"bar","delay_ms":-20.5}"#,
+                Ok(Edit::Delay(bar(), -20_500)),
+            ),
+            (
+                "channel",
+                r#"{"room":"bar","channel":"left"}"#,
+                Ok(Edit::Channel(bar(), Channel::Left)),
+            ),
+            ("paint", "{}", Err("commands are tune")),
+        ];
+        for (command, body, expected) in table {
+            let edit = edit(command, serde_json::from_str(body).unwrap());
+            match expected {
+                Ok(expected) => assert_eq!(edit, Ok(expected)),
+                Err(why) => assert!(edit.unwrap_err().contains(why), "{command} {body}"),
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! The settings of a running command, and the member that follows from them.
+
+use std::time::Duration;
+
+use super::servers::Servers;
+use crate::control::remotes::Remotes;
+use crate::error::AppError;
+use crate::node::member::{Member, MemberConfig, Network};
+use crate::node::session::Session;
+use crate::node::target::Station;
+use lanradio_core::engine;
+use lanradio_core::playout::player;
+use lanradio_core::station::node;
+use lanradio_sys::{host, random};
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::Channel;
+
+/// The buffer of a station that a node without `--buffer` founds for an upload.
+pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
+
+/// The settings in which the commands' nodes differ.
+#[derive(Clone)]
+pub(crate) struct NodeConfig {
+    /// The node keeps a copy of the music, and takes over if it has to.
+    pub(crate) standby: bool,
+    /// Its rank among equally good heirs; higher goes first.
+    pub(crate) priority: i16,
+    /// Memory for encoded frames.
+    pub(crate) cache_bytes: u64,
+    pub(crate) remotes: Remotes,
+    /// The station's buffer, if this node founds it.
+    pub(crate) buffer: Duration,
+    /// `None` if the node does not receive the stream.
+    pub(crate) player: Option<player::Config>,
+    pub(crate) site: SiteOptions,
+    /// `None` if the node plays no sound.
+    pub(crate) speaker: Option<SpeakerOptions>,
+}
+
+impl NodeConfig {
+    /// A node that receives and repairs the stream in order to pass it on.
+    pub(crate) fn passing_on(standby: bool) -> NodeConfig {
+        NodeConfig {
+            standby,
+            priority: 0,
+            cache_bytes: host::cache_mib() << 20,
+            remotes: Remotes::default(),
+            buffer: DEFAULT_BUFFER,
+            player: Some(player::Config::default()),
+            site: SiteOptions::default(),
+            speaker: None,
+        }
+    }
+}
+
+/// How a command takes part in its site.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SiteOptions {
+    /// `--resident`.
+    pub(crate) is_resident: bool,
+    /// `--disk-cache`.
+    pub(crate) disk_cache_bytes: Option<u64>,
+    /// `--max-volume`, if it was given.
+    pub(crate) max_volume: Option<u16>,
+    /// `--delay`.
+    pub(crate) delay_us: Option<i64>,
+    /// `--channel`.
+    pub(crate) channel: Option<Channel>,
+}
+
+/// A command's loudspeaker, as the site has to know it.
+#[derive(Clone, Debug)]
+pub(crate) struct SpeakerOptions {
+    /// Tells it from the other outputs of this computer.
+    pub(crate) output: String,
+    pub(crate) volume: Volume,
+    /// `--volume` was given.
+    pub(crate) is_volume_fixed: bool,
+}
+
+/// A member that has yet to find its station. It `sends` if the command came to send something.
+pub(super) fn new_member(
+    session: &Session,
+    servers: &Servers,
+    config: &NodeConfig,
+    sends: bool,
+) -> Result<Member, AppError> {
+    let (station, first_frame) = crate::debug::found()?;
+    let node = node::Config {
+        node: session.node,
+        name: session.name.clone(),
+        station,
+        sends,
+        standby: config.standby,
+        priority: config.priority,
+        quorum: session.config.quorum.unwrap_or(1),
+        http_port: servers.api_port(session.sockets.local_addr().ip()),
+        seed: random::seed()?,
+        buffer: config.buffer,
+        first_frame,
+    };
+    let member = MemberConfig {
+        engine: engine::Config {
+            node,
+            player: config.player,
+            seed: random::seed()?,
+            is_down: session.began_down,
+        },
+        cache_bytes: config.cache_bytes,
+        control: config.remotes.control,
+        quorum: session.config.quorum,
+        seed: random::seed()?,
+    };
+    let mut member = Member::new(member, network(session, servers), session.clock.now());
+    if let Some(every) = crate::debug::renewal() {
+        member.engine.multicast.set_renewal(every);
+    }
+    Ok(member)
+}
+
+/// This node's place in the network.
+pub(super) fn network(session: &Session, servers: &Servers) -> Network {
+    let (addr, interface) = (session.sockets.local_addr(), session.sockets.interface());
+    Network {
+        group: session.group,
+        addr,
+        page: servers.page_at(addr),
+        interface: interface.name.clone(),
+        is_wireless: interface.wireless,
+        is_loopback: interface.loopback,
+        is_cut_off: session.is_cut_off(),
+        has_passphrase: session.target.passphrase.is_some(),
+        stranger: session.strangers.on_air,
+        must_choose: session.target.station == Station::Any
+            && session.directory.choices().len() > 1,
+        refusals: servers.refusals(),
+    }
+}

@@ -1,0 +1,3 @@
+//! Announcements to chosen rooms, on a real sound server.
+
+mod figures;
