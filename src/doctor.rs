@@ -2,6 +2,7 @@
 //!
 //! * `computer`: interfaces, buffers, sound device, clock and disk
 //! * `rooms`: how each room gets its sound, according to the leader
+//! * `site`: passphrases, and rooms that are offline
 //! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
 //! * `stream`: loss and bursts of the music
 //! * `network`: what those results imply about firewalls, switches and the other computers
@@ -13,6 +14,7 @@ pub mod devices;
 mod finding;
 mod network;
 mod rooms;
+mod site;
 mod sounding;
 mod stream;
 
@@ -56,6 +58,7 @@ pub fn run(
             is_playing_here = sounding.has_listener_at(session.sockets.local_addr().ip());
             rooms.report(&mut findings);
             network::judge(&sounding, &rooms, &session, &mut findings);
+            site::judge(&mut session, &mut findings);
         }
         Err(AppError::Interface(_)) => {} // found above
         Err(AppError::Sockets(error)) => findings.problem(

@@ -9,4 +9,4 @@ pub(crate) mod local;
 pub mod report;
 mod table;
 
-pub(crate) use client::{ask, find_nodes};
+

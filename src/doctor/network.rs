@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::finding::Findings;
 use super::rooms::Rooms;
+use super::site;
 use super::sounding::{Node, Sounding};
 use super::stream::Stream;
 use crate::control::neighbours::is_neighbour;
@@ -54,10 +55,8 @@ pub(super) fn judge(
             &let_in("udp", session),
         );
     }
-    for stranger in &session.strangers.untold {
-        findings.problem("key", stranger.trouble(), stranger.remedy());
-    }
-    if sounding.nodes.is_empty() && session.strangers.untold.is_empty() {
+    let has_strangers = site::strangers(session, findings);
+    if sounding.nodes.is_empty() && !has_strangers {
         let start = format!(
             "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH}"
         );

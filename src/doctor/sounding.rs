@@ -99,6 +99,7 @@ pub(super) fn take(
             session.search.ask(session.clock.now());
             session.search.ask_everyone();
             session.flush_search();
+            session.query_site();
         }
         (session.responders().iter()).for_each(|at| sounding.add_candidate(*at));
         let each = sounding.nodes.keys().chain(sounding.candidates.keys());
