@@ -17,7 +17,7 @@ use lanradio_core::clips::{self, Address, Audience, Output, Peer, Playback, Rece
 use lanradio_core::station::mix::MAX_VOICES;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::site::Body;
-use lanradio_wire::site::clip::{Message, Outcome};
+use lanradio_wire::site::clip::{Message, Outcome, Sound};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, NodeId, TrackId};
 
@@ -140,8 +140,11 @@ impl Driver<'_> {
                     .presence()
                     .speaker
                     .map_or(0, |speaker| speaker.delay_us),
-                is_opening: speaker.output.is_opening(),
-                is_silent: speaker.output.is_silent(),
+                sound: match &speaker.output {
+                    output if output.is_silent() => Sound::Missing,
+                    output if output.is_opening() => Sound::Opening,
+                    _ => Sound::Ready,
+                },
             });
         }
         protocol
@@ -269,13 +272,22 @@ impl Driver<'_> {
             && let Some((_, reply)) = one.upload.take()
         {
             let audience = &one.outgoing.audience;
+            let rooms = sanitized(&audience.reached(failed));
+            let warnings = sanitized(&audience.warnings(failed));
+            if rooms.is_empty() {
+                reply.fail(format!(
+                    "no room can play the announcement; {}",
+                    warnings.join("; ")
+                ));
+                return;
+            }
             reply.send(Progress::Addressed {
                 id,
                 title: "Announcement".into(),
                 artist: String::new(),
                 duration_ms: ms_of(one.outgoing.frames()),
-                rooms: sanitized(&audience.reached(failed)),
-                warnings: sanitized(&audience.warnings(failed)),
+                rooms,
+                warnings,
             });
         }
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::output::{Output, Peer};
 use super::pace::Pace;
 use super::recipient::Recipient;
-use lanradio_wire::site::clip::{MAX_FRAMES, Message, Offer, Outcome, Plan, Status, WINDOW};
+use lanradio_wire::site::clip::{MAX_FRAMES, Message, Offer, Outcome, Plan, Sound, Status, WINDOW};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, NodeId, TrackId};
 
@@ -173,10 +173,10 @@ impl Clip {
             return true;
         }
         if !std::mem::replace(&mut self.is_accepted, true) {
-            let failed = self.recipients.iter().filter(|one| !one.is_present(now));
+            let failed = self.recipients.iter().filter_map(|one| one.failure(now));
             outputs.push_back(Output::Accepted {
                 clip: self.id,
-                failed: failed.map(Recipient::receipt).collect(),
+                failed: failed.collect(),
             });
         }
         let latest = |start: Instant, one: &Recipient| Some(start.max(one.earliest_start(now)?));
@@ -197,8 +197,9 @@ impl Clip {
         };
         let is_overdue = now.since(self.created) >= PREPARE_TIMEOUT;
         let is_prepared = |one: &Recipient| {
-            (one.progress())
-                .is_some_and(|known| is_overdue || known.is_ready && known.held >= needed)
+            (one.progress()).is_some_and(|known| {
+                is_overdue || known.sound != Sound::Opening && known.held >= needed
+            })
         };
         self.present(now).next().is_some() && self.present(now).all(is_prepared)
     }

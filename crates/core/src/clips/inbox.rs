@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::output::RoomEvent;
 use crate::station::mix::{ATTACK, HOLD, MAX_VOICES};
 use lanradio_wire::ids::FRAME_MICROS;
-use lanradio_wire::site::clip::{MAX_FRAMES, Offer, Outcome, Plan, Progress, State, WINDOW};
+use lanradio_wire::site::clip::{MAX_FRAMES, Offer, Outcome, Plan, Progress, Sound, State, WINDOW};
 use lanradio_wire::time::{ClockMap, Instant};
 use lanradio_wire::{FRAME, NodeId, TrackId};
 
@@ -39,10 +39,8 @@ pub struct Playback {
     pub lead: Duration,
     /// The room plays this much later than the others.
     pub delay_us: i64,
-    /// The sound device is still being opened.
-    pub is_opening: bool,
-    /// The output does not work.
-    pub is_silent: bool,
+    /// Whether the output can play.
+    pub sound: Sound,
 }
 
 /// The clips for this room.
@@ -226,7 +224,7 @@ impl Inbox {
             ticket: clip.ticket,
             held: clip.held,
             ahead: clip.ahead.keys().map(|k| 1 << (k - clip.held)).sum(),
-            is_ready: !self.playback.is_opening,
+            sound: self.playback.sound,
             earliest_us: earliest.map(Instant::as_micros),
             is_scheduled: matches!(clip.phase, Phase::Scheduled { .. }),
         })
@@ -357,10 +355,10 @@ impl Clip {
         let is_whole = self.frames.is_some_and(|frames| {
             self.missed + frames.saturating_sub(self.held) <= MAX_MISSED_FRAMES.min(frames / 2)
         });
-        match (playback.is_silent, is_whole) {
-            (true, _) => Outcome::NoSound,
-            (false, true) => Outcome::Played,
-            (false, false) => Outcome::Incomplete,
+        match (playback.sound, is_whole) {
+            (Sound::Missing, _) => Outcome::NoSound,
+            (_, true) => Outcome::Played,
+            (_, false) => Outcome::Incomplete,
         }
     }
 }

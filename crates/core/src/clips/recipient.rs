@@ -10,7 +10,7 @@ use super::output::{Peer, Receipt};
 use crate::station::clock::{ClockFilter, Sample};
 use lanradio_wire::TrackId;
 use lanradio_wire::site::clip::{
-    MAX_SKEW_PPB, Message, Outcome, Plan, Progress, State, Status, WINDOW,
+    MAX_SKEW_PPB, Message, Outcome, Plan, Progress, Sound, State, Status, WINDOW,
 };
 use lanradio_wire::time::Instant;
 
@@ -168,6 +168,17 @@ impl Recipient {
     /// How long an answer has been outstanding.
     pub(super) fn silence(&self, now: Instant) -> Duration {
         self.asked_at.map_or(Duration::ZERO, |at| now.since(at))
+    }
+
+    /// The receipt to expect, if it is already known that the speaker will not play the clip.
+    pub(super) fn failure(&self, now: Instant) -> Option<Receipt> {
+        if !self.is_present(now) {
+            return Some(self.receipt());
+        }
+        (self.progress()?.sound == Sound::Missing).then_some(Receipt {
+            process: self.peer.process,
+            outcome: Some(Outcome::NoSound),
+        })
     }
 
     pub(super) fn receipt(&self) -> Receipt {

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::station::mix::MAX_VOICES;
 use crate::station::random::Random;
-use lanradio_wire::site::clip::{MAX_FRAMES, Outcome, Plan, Progress, State, WINDOW};
+use lanradio_wire::site::clip::{MAX_FRAMES, Outcome, Plan, Progress, Sound, State, WINDOW};
 use lanradio_wire::site::{Body, Packet, SiteId};
 use lanradio_wire::time::ClockMap;
 
@@ -398,11 +398,16 @@ fn a_room_that_returns_too_late_or_has_no_sound_reports_it() {
     let mut world = World::new(4, 0, 5);
     world.hosts[2].is_up = false;
     world.hosts[3].clips.set_playback(Playback {
-        is_silent: true,
+        sound: Sound::Missing,
         ..Playback::default()
     });
     world.announce(0, A, &[1, 2, 3], 250, true);
     world.run_until_begun(1, A);
+    let [Output::Accepted { failed, .. }] = &world.hosts[0].reports[..] else {
+        panic!("{:?}", world.hosts[0].reports);
+    };
+    let expected = failed.iter().map(|one| (one.process.0, one.outcome));
+    assert!(expected.eq([(2, None), (3, Some(Outcome::NoSound))]));
     world.run(2 * SECOND);
     world.hosts[2].is_up = true;
     world.run(5 * SECOND);
@@ -547,7 +552,7 @@ fn any_message() -> impl Strategy<Value = Message> {
                         ticket: u32::MAX,
                         held,
                         ahead,
-                        is_ready: true,
+                        sound: Sound::Ready,
                         earliest_us: Some(earliest_us),
                         is_scheduled: false,
                     }),

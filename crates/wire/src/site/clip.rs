@@ -120,12 +120,24 @@ pub struct Progress {
     pub held: u32,
     /// Bit `n` is set if it also holds frame `held + n`.
     pub ahead: u64,
-    /// Its sound device is open.
-    pub is_ready: bool,
+    /// The state of its output.
+    pub sound: Sound,
     /// The earliest start, on the room's clock; `None` while it is another clip's turn.
     pub earliest_us: Option<u64>,
     /// The room knows when the clip starts.
     pub is_scheduled: bool,
+}
+
+/// Whether a room's output can play.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Sound {
+    /// It can.
+    #[default]
+    Ready,
+    /// Its sound device is being opened, which is worth waiting for.
+    Opening,
+    /// It does not work. The room still takes part, in case it recovers.
+    Missing,
 }
 
 /// How a clip ended in a room.
