@@ -203,7 +203,9 @@ impl Member {
 
     /// Tells the user that this node has put the station on air from its disk.
     pub(crate) fn report_resumed(&mut self) {
-        self.note("continuing the queue that this computer has stored");
+        let queue = self.engine.node.plan().queue();
+        let (songs, is_paused) = (queue.len(), queue.is_paused());
+        self.notify(Notice::Restored { songs, is_paused });
     }
 
     /// The work of each second.

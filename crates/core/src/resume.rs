@@ -6,10 +6,11 @@
 //!
 //! * `history`: the station's row in the document
 //! * `airing`: the broadcast that is on air
-//! * `recorder`: when to write; [`journal`], [`stored_song`], `sections`: the files
+//! * `recorder`: when to write; `jobs`: the disk work; [`journal`], [`stored_song`], `sections`: the files
 
 mod airing;
 mod history;
+mod jobs;
 pub mod journal;
 mod recorder;
 mod sections;
@@ -19,10 +20,10 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::station::Node;
-use crate::station::queue::Snapshot;
 use airing::{Airing, Circumstances};
 pub use history::{Broadcast, Ending, History, station_key};
-use journal::{Edits, Position, Record, Saved};
+pub use jobs::{Done, Job};
+use journal::Saved;
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::resume::{Message, Version};
@@ -66,41 +67,6 @@ pub enum Output {
     Disk(Job),
     /// Tell the user that this node has put the stored station on air.
     Resumed,
-}
-
-/// Work on the station's file.
-#[derive(Debug)]
-pub enum Job {
-    /// Read it.
-    Load,
-    /// Replace it. If it `merges`, first find the edits of the same lineage that only the file has.
-    Replace {
-        /// The queue.
-        snapshot: Box<Snapshot>,
-        /// The position.
-        position: Position,
-        /// The file may hold edits that were never on air here.
-        merges: bool,
-    },
-    /// Append to it.
-    Append(Box<Record>),
-    /// Delete it.
-    Remove,
-    /// Free this memory, which takes long for a long queue.
-    Discard(Box<Saved>),
-}
-
-/// The result of a [`Job`].
-#[derive(Debug)]
-pub enum Done {
-    /// The file's contents.
-    Loaded(Box<Saved>),
-    /// The edits that the replaced file had.
-    Merged(Edits),
-    /// The job has succeeded, and has nothing to report.
-    Nothing,
-    /// The job has failed.
-    Failed,
 }
 
 /// One node's part in resuming one station name.

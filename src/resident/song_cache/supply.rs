@@ -23,9 +23,10 @@ pub(super) fn window_bytes(library: &Library) -> u64 {
 /// Whether some song lacks its supplier, or has this node in its place. Otherwise there is nothing to lend.
 pub(super) fn is_needed(node: &Node) -> bool {
     let queue = node.plan().queue();
+    let next = queue.next().map(|(entry, _)| entry);
     !queue.state().gone.is_empty()
         || node.loans().next().is_some()
-        || queue.encoded().any(|entry| node.is_unsupplied(entry))
+        || (queue.encoded().chain(next)).any(|entry| node.is_unsupplied(entry))
 }
 
 /// Supplies the songs of the window that are in memory, up to the first that has to be read. Returns that one with its file.

@@ -47,6 +47,8 @@ pub struct Planner {
     has_lost_music: bool,
     /// Until when a sender is known to be waiting to leave.
     awaited_until: Option<Instant>,
+    /// Until when a resident may read a chosen song from its disk. No owner is recorded as gone meanwhile.
+    awaits_loan_until: Instant,
     /// The node whose songs are to replace those of senders that are gone.
     replaced_by: Option<NodeId>,
     notices: VecDeque<Notice>,
@@ -110,6 +112,7 @@ impl Planner {
             proposals: VecDeque::new(),
             has_lost_music: false,
             awaited_until: None,
+            awaits_loan_until: Instant::default(),
             replaced_by: None,
             notices: VecDeque::new(),
         }

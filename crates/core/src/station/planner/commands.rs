@@ -270,7 +270,8 @@ impl Planning<'_> {
                 .get(entry.owner)
                 .is_some_and(|owner| owner.fell_silent),
         };
-        if !is_held && (is_out_of_reach || !self.may_arrive(entry, Asset::Audio(entry.encoding))) {
+        let may_arrive = !is_out_of_reach && self.may_arrive(entry, Asset::Audio(entry.encoding));
+        if !is_held && !may_arrive && !self.await_loan(entry) {
             return Err(Refusal::NotHeld);
         }
         self.stop_song();

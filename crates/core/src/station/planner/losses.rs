@@ -4,13 +4,18 @@
 //! Packets are given up only when the horizon forces it, because a node may still turn up with them. If a sender is waiting to leave, they
 //! are given up at once: they would hold back every watermark, and the sender would never learn that its own songs are safe.
 
+use std::time::Duration;
+
 use super::schedule::is_held;
 use super::{CUSHION_FRAMES, Notice, PLANNED_FRAMES, Planning, known_end};
 use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry, Turn};
 use crate::station::replication::ELIGIBLE_FRAMES;
 use crate::station::timeline::Span;
-use lanradio_wire::FrameIndex;
 use lanradio_wire::asset::Asset;
+use lanradio_wire::{FrameIndex, NodeId};
+
+/// A resident reads and verifies a song within this time, even from an SD card.
+const LENDS_WITHIN: Duration = Duration::from_secs(3);
 
 impl Planning<'_> {
     /// Restores the songs whose packets have returned, and gives up on lost ones if a sender is waiting to leave.
@@ -55,7 +60,8 @@ impl Planning<'_> {
         let gone = queue
             .awaited_owners()
             .find(|owner| !peers.is_present(*owner))
-            .filter(|_| !peers.roster.is_incomplete(peers.now));
+            .filter(|_| !peers.roster.is_incomplete(peers.now))
+            .filter(|_| peers.now >= self.planner.awaits_loan_until);
         if let Some(owner) = back {
             self.apply(Op::Owner(owner, Presence::Present));
         }
@@ -72,11 +78,9 @@ impl Planning<'_> {
             .sender_gone
             .saturating_sub(before.sender_gone);
         self.planner.has_lost_music |= was_adding;
-        let is_lent =
-            |entry: &SharedEntry| entry.owner == owner && peers.is_present(entry.supplier());
         let what = match count {
             // A resident has taken back a song that it will lend again in time.
-            _ if self.plan.queue().encoded().any(is_lent) => return,
+            _ if self.has_lender(owner) => return,
             0 => return,
             1 => {
                 "1 song is unavailable until its sender returns: nobody has a copy of it".to_owned()
@@ -86,6 +90,24 @@ impl Planning<'_> {
             ),
         };
         self.planner.notices.push_back(Notice::Warning(what));
+    }
+
+    /// If a resident may have this song of an absent owner on its disk, makes the queue wait for it a moment, and returns true.
+    pub(super) fn await_loan(&mut self, entry: &Entry) -> bool {
+        let may_be_lent = entry.packets.is_none()
+            && !self.peers.is_present(entry.owner)
+            && self.has_lender(entry.owner);
+        if may_be_lent {
+            self.planner.awaits_loan_until = self.peers.now + LENDS_WITHIN;
+            self.apply(Op::Owner(entry.owner, Presence::Present));
+        }
+        may_be_lent
+    }
+
+    /// Whether a present node supplies songs of this absent owner.
+    fn has_lender(&self, owner: NodeId) -> bool {
+        let mut encoded = self.plan.queue().encoded();
+        encoded.any(|entry| entry.owner == owner && self.peers.is_present(entry.supplier()))
     }
 
     /// Passes over the `next` song of the queue or the fallback if its frames will never be here. Returns whether the queue has changed.

@@ -1,0 +1,39 @@
+//! The work that a resumer hands to its owner's disk, and the results.
+
+use super::journal::{Edits, Position, Record, Saved};
+use crate::station::queue::Snapshot;
+
+/// Work on the station's file.
+#[derive(Debug)]
+pub enum Job {
+    /// Read it.
+    Load,
+    /// Replace it. If it `merges`, first find the edits of the same lineage that only the file has.
+    Replace {
+        /// The queue.
+        snapshot: Box<Snapshot>,
+        /// The position.
+        position: Position,
+        /// The file may hold edits that were never on air here.
+        merges: bool,
+    },
+    /// Append to it.
+    Append(Box<Record>),
+    /// Delete it.
+    Remove,
+    /// Free this memory, which takes long for a long queue.
+    Discard(Box<Saved>),
+}
+
+/// The result of a [`Job`].
+#[derive(Debug)]
+pub enum Done {
+    /// The file's contents.
+    Loaded(Box<Saved>),
+    /// The edits that the replaced file had.
+    Merged(Edits),
+    /// The job has succeeded, and has nothing to report.
+    Nothing,
+    /// The job has failed.
+    Failed,
+}
