@@ -1,13 +1,12 @@
 //! Figures of the offset between rooms that mix the same announcement.
 
-use std::process::Command;
-
 use testkit::figure::{Figure, Goal, Topic, record_all};
 use testkit::measure::find;
 use testkit::recording::programme;
 use testkit::sound_server::RATE;
 use testkit::{Lan, Process, wav};
 
+use super::devices::room;
 use crate::insync::bus::{Bus, PLAYERS};
 
 /// The station of each room. Nothing is on air on the last one.
@@ -31,9 +30,11 @@ fn offset_between_addressed_rooms() {
     programme::of(CLIP_S).save(&lan.dir.join("clip.wav"), &[]);
     let bus = Bus::start();
     let recorder = bus.record();
-    let rooms: Vec<Process> = (0..PLAYERS).map(|n| room(&lan, &bus, n)).collect();
+    let rooms: Vec<Process> = (0..PLAYERS)
+        .map(|n| room(&lan, &bus, n, &["--station", STATIONS[n]]))
+        .collect();
     let music = lan.path("music.wav");
-    let _senders = [1, 2].map(|n| {
+    let senders = [1, 2].map(|n| {
         let arguments = ["send", &music, "--station", STATIONS[n]];
         lan.start(PLAYERS + n, &format!("S{n}"), &arguments)
     });
@@ -43,7 +44,10 @@ fn offset_between_addressed_rooms() {
     // The manual promises the millisecond from 20 s after the start.
     std::thread::sleep(std::time::Duration::from_secs(20));
     let arguments = ["announce", &lan.path("clip.wav"), "--everywhere"];
-    lan.start(PLAYERS, "A", &arguments).wait_for_code(0);
+    let announcer = lan.start(PLAYERS, "A", &arguments);
+    rooms[2].wait_event("clip");
+    senders[1].kill();
+    announcer.wait_for_code(0);
     let recording = recorder.stop();
 
     let sides: Vec<&[f32]> = (0..PLAYERS).map(|n| recording.side(n, 0)).collect();
@@ -66,7 +70,8 @@ fn offset_between_addressed_rooms() {
             goal: Some(Goal::AtMost(most_us)),
             method: format!(
                 "Four listeners with their own networks and clocks play on one PulseAudio null sink: two on one station, one on \
-                 another, and one with nothing on air. They are compared four times a second during an announcement of {CLIP_S} s."
+                 another whose leader is killed, and one with nothing on air. They are compared four times a second during an \
+                 announcement of {CLIP_S} s."
             ),
         }
     };
@@ -74,21 +79,6 @@ fn offset_between_addressed_rooms() {
         figure("on one station", 2, 1_000.0),
         figure("across stations", PLAYERS, 10_000.0),
     ]);
-}
-
-fn room(lan: &Lan, bus: &Bus, n: usize) -> Process {
-    let program = testkit::binary();
-    let arguments = [
-        "-n",
-        "-10",
-        program,
-        "listen",
-        "--no-standby",
-        "--station",
-        STATIONS[n],
-    ];
-    let on_bus = |command: &mut Command| bus.play_as(n, command);
-    lan.start_program("nice", n, &format!("N{n}"), &arguments, on_bus)
 }
 
 /// How much later each room plays what the first one plays at sample `at`. Panics if a room plays something else.

@@ -1,3 +1,5 @@
-//! Announcements to chosen rooms, on a real sound server.
+//! Announcements to chosen rooms, between network namespaces and on a real sound server.
 
+mod devices;
 mod figures;
+mod rooms;
