@@ -3,7 +3,7 @@
 //! It has two parts. The [`Document`] lasts: it holds rooms, stations and settings, and every node can edit it without a leader. Presence
 //! is soft state: each running node says in its beacons what it is doing. [`View`] joins the two. `docs/site-protocol.md` has the rules.
 //!
-//! * `document`, `schema`, `edits`: the replicated data, its meaning, and the changes that people make
+//! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
 //! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`: the copy on disk
 
@@ -19,6 +19,7 @@ mod refusal;
 mod schema;
 mod speaker;
 mod view;
+mod visitors;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -190,9 +191,10 @@ impl Site {
             return Err(Refusal::Busy);
         }
         let mut effect = edits::effect(edit, &self.document, &self.view())?;
-        self.write(effect.changes)?;
+        let fields = self.stamp(effect.changes)?;
+        self.publish(&fields);
         effect.targets.remove(&self.process);
-        self.pending.push(ticket, effect.targets, self.now);
+        self.pending.push(ticket, fields, effect.targets, self.now);
         Ok(())
     }
 
@@ -201,14 +203,8 @@ impl Site {
     /// # Errors
     /// If the document is full.
     pub fn write(&mut self, changes: Changes) -> Result<(), Refusal> {
-        let fields = self
-            .document
-            .stamp(changes, self.process)
-            .ok_or(Refusal::Full)?;
-        self.merge(fields.iter().map(|(key, field)| (key, field)));
-        for body in exchange::broadcast(&fields) {
-            self.send(Destination::All, body);
-        }
+        let fields = self.stamp(changes)?;
+        self.publish(&fields);
         Ok(())
     }
 
@@ -236,7 +232,9 @@ impl Site {
 
     /// The speaker's volume was changed by other means than the site.
     pub fn handle_volume(&mut self, volume: Volume) {
-        if let (Some(speaker), Some(settings)) = (&mut self.speaker, &mut self.settings) {
+        if let (Some(speaker), Some(settings)) = (&mut self.speaker, &mut self.settings)
+            && settings.speaker.volume != volume
+        {
             speaker.handle_volume(volume);
             settings.speaker.volume = volume;
             self.handle_change();
@@ -271,6 +269,8 @@ impl Site {
         if self.record_at.take_if(|at| *at <= now).is_some() {
             self.record();
         }
+        let repeated = self.pending.poll_repeats(&self.document, self.process);
+        self.publish(&repeated);
         self.store();
         let done = self
             .pending
@@ -371,6 +371,18 @@ impl Site {
         )
     }
 
+    fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {
+        (self.document.stamp(changes, self.process)).ok_or(Refusal::Full)
+    }
+
+    /// Merges this node's own fields, and broadcasts them.
+    fn publish(&mut self, fields: &[(Key, Field)]) {
+        self.merge(fields.iter().map(|(key, field)| (key, field)));
+        for body in exchange::broadcast(fields) {
+            self.send(Destination::All, body);
+        }
+    }
+
     /// Returns whether any field is news.
     fn merge<'a>(&mut self, fields: impl Iterator<Item = (&'a Key, &'a Field)>) -> bool {
         let mut has_news = false;
@@ -426,7 +438,7 @@ impl Site {
             self.beacons.handle_news();
         }
         if self.journal.is_some() && self.record_at.is_none() {
-            self.record_at = Some((self.now + RECORD_EVERY).max(self.started + SETTLES_AFTER));
+            self.record_at = Some(self.now + RECORD_EVERY);
         }
     }
 
@@ -434,11 +446,19 @@ impl Site {
     fn record(&mut self) {
         let station = self.flags.station.as_deref().unwrap_or_default();
         let mut changes = schema::record_station(&self.document, station);
+        let mut defaults = Vec::new();
         if let Some(speaker) = &mut self.speaker {
             changes.extend(speaker.record(&self.document, &self.flags));
+            defaults = speaker.defaults(&self.document);
         }
         // In a full document, the speaker is listed only while it runs.
         let _full = self.write(changes);
+        let mut defaults = self.stamp(defaults).unwrap_or_default();
+        // They lose to whatever anybody has set, even if this node has not heard of it yet.
+        for (_, field) in &mut defaults {
+            field.stamp.counter = 0;
+        }
+        self.publish(&defaults);
     }
 
     fn store(&mut self) {

@@ -10,15 +10,20 @@ use serde::Serialize;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 
-/// The most fields, including tombstones. Beyond it, the last keys are dropped, which keeps the merge associative.
+/// The most fields, including tombstones. Beyond it, keys are dropped in a fixed order, which keeps the merge associative.
 pub const MAX_FIELDS: usize = 20_000;
 /// Edits add no fields beyond this. The rest is room for edits that were made at the same time elsewhere.
 pub const FULL_AT: usize = 16_000;
 /// No honest counter gets this high. A forged one above it affects only its own field.
 const MAX_CLOCK: u64 = 1 << 48;
+/// The tables that describe the building. When the document overflows, they are dropped last.
+pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
 
 /// New values for some fields; `None` deletes one.
 pub type Changes = Vec<(Key, Option<Value>)>;
+
+/// A position in the order in which fields are exchanged: a bucket, and a key in it.
+pub(super) type Place = (u8, Key);
 
 /// One node's copy of the document.
 #[derive(Clone, Debug)]
@@ -56,7 +61,8 @@ impl Document {
             self.toggle(key, &old, bucket);
         }
         if self.fields.len() > MAX_FIELDS
-            && let Some((last, (field, bucket))) = self.fields.pop_last()
+            && let Some(last) = self.least_needed().cloned()
+            && let Some((field, bucket)) = self.fields.remove(&last)
         {
             self.toggle(&last, &field, bucket);
             return last != *key;
@@ -64,17 +70,17 @@ impl Document {
         true
     }
 
-    /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit.
+    /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit, or a counter is exhausted.
     ///
-    /// They share one stamp, so two conflicting edits of the same fields are never mixed.
+    /// They share one stamp, so two conflicting edits of the same fields are never mixed. A forged counter does not spread that way.
     pub fn stamp(&self, changes: Changes, author: NodeId) -> Option<Vec<(Key, Field)>> {
-        let known = changes.iter().filter_map(|(key, _)| self.field(key));
-        let counters = known.map(|field| field.stamp.counter);
-        let counter = counters.fold(self.clock, u64::max).saturating_add(1);
-        let stamp = Stamp { counter, author };
-        let fields: Vec<_> = (changes.into_iter())
-            .map(|(key, value)| (key, Field { stamp, value }))
-            .collect();
+        let fields = changes.into_iter().map(|(key, value)| {
+            let known = self.field(&key).map_or(0, |field| field.stamp.counter);
+            let counter = self.clock.max(known).checked_add(1)?;
+            let stamp = Stamp { counter, author };
+            Some((key, Field { stamp, value }))
+        });
+        let fields: Vec<_> = fields.collect::<Option<_>>()?;
         let new = fields.iter().filter(|(key, _)| self.field(key).is_none());
         let has_room = match new.count() {
             0 => true,
@@ -117,6 +123,18 @@ impl Document {
         rows
     }
 
+    /// The rows of a table that have a value in `column`, each with that field.
+    pub(super) fn column<'a>(
+        &'a self,
+        table: &'a str,
+        column: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a Field)> {
+        (self.fields.range(Key::new(table, "", "")..))
+            .take_while(move |(key, _)| key.table == table)
+            .filter(move |(key, (field, _))| key.column == column && field.value.is_some())
+            .map(|(key, (field, _))| (key.row.as_str(), field))
+    }
+
     /// A checksum of everything.
     pub fn digest(&self) -> u64 {
         self.sums.iter().fold(0, |digest, sum| digest ^ sum)
@@ -127,16 +145,32 @@ impl Document {
         &self.sums
     }
 
-    /// The fields in the buckets whose checksums differ from `sums`, bucket by bucket.
-    pub(super) fn differing(&self, sums: &[u64]) -> Vec<(&Key, &Field)> {
+    /// The fields in the buckets whose checksums differ from `sums`, in the order of their places, beginning after `after` and wrapping.
+    pub(super) fn differing(&self, sums: &[u64], after: &Place) -> Vec<(u8, &Key, &Field)> {
         let differs = |bucket: usize| sums.get(bucket) != self.sums.get(bucket);
         let mut fields: Vec<_> = (self.fields.iter())
             .filter(|(_, (_, bucket))| differs(usize::from(*bucket)))
+            .map(|(key, (field, bucket))| (*bucket, key, field))
             .collect();
-        fields.sort_by_key(|(_, (_, bucket))| *bucket);
-        (fields.into_iter())
-            .map(|(key, (field, _))| (key, field))
-            .collect()
+        fields.sort_by_key(|(bucket, ..)| *bucket);
+        let start =
+            fields.partition_point(|(bucket, key, _)| (*bucket, *key) <= (after.0, &after.1));
+        fields.rotate_left(start);
+        fields
+    }
+
+    /// The last key outside the [`ESSENTIAL`] tables, or else the last of all.
+    fn least_needed(&self) -> Option<&Key> {
+        let (last, _) = self.fields.last_key_value()?;
+        let mut key = last;
+        while ESSENTIAL.contains(&key.table.as_str()) {
+            let mut before = self.fields.range(..Key::new(&key.table, "", ""));
+            let Some((previous, _)) = before.next_back() else {
+                return Some(last);
+            };
+            key = previous;
+        }
+        Some(key)
     }
 
     fn values_from(&self, first: Key) -> impl Iterator<Item = (&Key, &Value)> {
@@ -226,11 +260,17 @@ mod tests {
     fn merge_keeps_its_laws_and_its_limit_when_it_overflows() {
         let [a, b, c] = [0, 1, 2].map(|third| {
             let rows = (0..FULL_AT * 3 / 2).filter(|row| row % 3 != third);
+            let tables = ["playlists", "speakers", "speeches", "stations", "timetable"];
+            let key = |row: usize| Key::new(tables[row % 5], &row.to_string(), "c");
             of(rows.map(|row| (key(row), field(third as u64, 0, Some(1)))))
         });
         let all = join(&join(&a, &b), &c);
         assert_eq!(all.fields.len(), MAX_FIELDS);
         assert_same(&all, &join(&c, &join(&b, &a)));
+        assert_same(&all, &join(&all, &a));
+        for table in ["speakers", "stations"] {
+            assert_eq!(all.rows(table).len(), FULL_AT * 3 / 2 / 5);
+        }
     }
 
     #[test]
@@ -254,6 +294,14 @@ mod tests {
         let mut document = of((0..FULL_AT).map(|row| (key(row), field(1, 0, Some(1)))));
         assert!(!edit(&mut document, 1, &[(FULL_AT, Some(1))]));
         assert!(edit(&mut document, 1, &[(0, Some(2))]));
+    }
+
+    #[test]
+    fn forged_counter_does_not_spread_to_the_other_fields_of_an_edit() {
+        let mut document = of([(key(0), field(u64::MAX - 1, 9, None))]);
+        assert!(edit(&mut document, 1, &[(0, Some(1)), (1, Some(1))]));
+        assert!(edit(&mut document, 1, &[(1, Some(0))]));
+        assert_eq!(document.stamp(vec![(key(0), None)], NodeId(1)), None);
     }
 
     #[test]

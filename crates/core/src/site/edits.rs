@@ -1,20 +1,18 @@
 //! The edits that people make, and their translation into changes of the document.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::document::{Changes, Document};
+use super::document::{Changes, Document, ESSENTIAL};
 use super::refusal::Refusal;
-use super::schema::{self, OFF, Row, number, speaker_key, text};
-use super::view::{Kind, Member, View};
+use super::schema::{self, OFF, RoomTunings, Row, Tuning, is_name, number, text};
+use super::view::{Kind, Member, Room, View};
+use super::visitors::Vacancies;
 use crate::station::room::{self, balance::Weights};
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
-use lanradio_wire::site::{Channel, Key, MAX_DELAY_US, Value, is_name};
-
-/// The tables of a backup.
-const BACKED_UP: [&str; 3] = [schema::SETTINGS, schema::SPEAKERS, schema::STATIONS];
+use lanradio_wire::site::{Channel, Key, MAX_DELAY_US, Playback, Value};
 
 /// A change of the site. Rooms are given by name or id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,8 +55,11 @@ pub fn backup(document: &Document) -> Vec<(&Key, &Value)> {
         .map(|row| row.id().to_string())
         .collect();
     let is_kept = |key: &Key| match key.table.as_str() {
-        schema::SPEAKERS => residents.contains(&key.row) && key.column != schema::WEIGHT,
-        table => BACKED_UP.contains(&table),
+        schema::SPEAKERS => {
+            residents.contains(&key.row)
+                && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
+        }
+        table => ESSENTIAL.contains(&table),
     };
     (document.fields().filter(|(key, _)| is_kept(key)))
         .filter_map(|(key, field)| Some((key, field.value.as_ref()?)))
@@ -70,6 +71,8 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
     let mut editor = Editor {
         document,
         view,
+        tunings: RoomTunings::of(document),
+        vacancies: Vacancies::of(document, view),
         effect: Effect::default(),
     };
     match edit {
@@ -96,9 +99,14 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
     Ok(editor.effect)
 }
 
+/// New values for some columns of one speaker.
+type Columns = Vec<(&'static str, Option<Value>)>;
+
 struct Editor<'a> {
     document: &'a Document,
     view: &'a View,
+    tunings: RoomTunings,
+    vacancies: Vacancies<'a>,
     effect: Effect,
 }
 
@@ -114,9 +122,13 @@ impl<'a> Editor<'a> {
             }
             Some(name) => {
                 let name = checked_name(name)?;
-                let name = self.view.station(name).map_or(name, |known| &known.name);
-                (self.effect.changes).extend(schema::record_station(self.document, name));
-                name
+                let known = self.view.station(name);
+                // Any other name may be mistyped, so it is listed only while a room is tuned to it.
+                if let Some(on_air) = known.filter(|known| known.playback != Playback::Waiting) {
+                    let changes = schema::record_station(self.document, &on_air.name);
+                    self.effect.changes.extend(changes);
+                }
+                known.map_or(name, |known| &known.name)
             }
         };
         for member in &self.view.find_room(room)?.members {
@@ -136,7 +148,7 @@ impl<'a> Editor<'a> {
             .iter()
             .flat_map(|room| &room.members)
         {
-            self.set(member, schema::volume_columns(changed(member, change)))?;
+            self.set(member, self.volume_columns(member, change))?;
         }
         Ok(())
     }
@@ -160,17 +172,32 @@ impl<'a> Editor<'a> {
             rooms.push((id, volume));
         }
         for (member, command) in members.into_iter().zip(weights.plan(0, &rooms, change)) {
-            let weight = match change {
-                VolumeChange::Mute(_) => self.row(member).weight(),
-                _ => Weight::from_number(command.number).map(|weight| weight.0),
-            };
-            let [volume, muted] = schema::volume_columns(changed(member, command.change));
-            self.set(
-                member,
-                [volume, muted, (schema::WEIGHT, weight.map(number))],
-            )?;
+            let mut columns = self.volume_columns(member, command.change);
+            if !matches!(change, VolumeChange::Mute(_)) {
+                let weight = Weight::from_number(command.number).map(|weight| number(weight.0));
+                columns.push((schema::WEIGHT, weight));
+            }
+            self.set(member, columns)?;
         }
         Ok(())
+    }
+
+    /// Only the columns that `change` concerns, so that it survives a simultaneous change of the other one.
+    fn volume_columns(&self, member: &Member, change: VolumeChange) -> Columns {
+        let (before, after) = (member.speaker.volume, changed(member, change));
+        let was_muted = [before, self.row(member).volume(before)].map(|volume| volume.is_muted);
+        let [percent, muted] = schema::volume_columns(after);
+        let mut columns = match change {
+            VolumeChange::Mute(_) => vec![muted],
+            VolumeChange::By(_) => vec![percent],
+            VolumeChange::To(_) if was_muted == [false; 2] => vec![percent],
+            VolumeChange::To(_) | VolumeChange::MutedAt(_) => vec![percent, muted],
+        };
+        if let Some(node) = member.node.filter(|_| member.kind == Kind::Resident) {
+            let process = schema::process_value(node.process);
+            columns.push((schema::VOLUME_FOR, Some(process)));
+        }
+        columns
     }
 
     fn rename(&mut self, room: &str, name: Option<&str>) -> Result<(), Refusal> {
@@ -179,18 +206,51 @@ impl<'a> Editor<'a> {
             let mut others = self.view.rooms.iter().map(|room| room.main());
             others.find(|other| other.speaker.is_named && is_same_name(&other.name, name))
         });
-        for member in self.view.find(room)? {
+        let members = self.view.find(room)?;
+        self.keep_station(self.view.find_room(room)?, &members)?;
+        for member in members {
             check_free(member, member.speaker.fixed.name, "--name")?;
             let mut columns = vec![(schema::NAME, name.map(text))];
-            if let Some(other) = joined.filter(|other| !is_same_name(&other.name, &member.name)) {
-                columns.push((
-                    schema::STATION,
-                    Some(text(other.station.as_deref().unwrap_or(OFF))),
-                ));
+            // It takes the station of the room that it joins, or else keeps the one that it has from its old room.
+            let station = self.chosen_station(joined.unwrap_or(member));
+            let joins = joined.is_some_and(|other| !is_same_name(&other.name, &member.name));
+            if joins || !member.speaker.fixed.station && !self.has_station(member, &station) {
+                columns.push((schema::STATION, station));
             }
             self.set(member, columns)?;
         }
         Ok(())
+    }
+
+    /// The speakers that stay in `room` keep its station, even if they have only had it from those that are `leaving`.
+    fn keep_station(&mut self, room: &Room, leaving: &[&Member]) -> Result<(), Refusal> {
+        for member in &room.members {
+            let station = self.chosen_station(member);
+            if !(leaving.contains(&member)
+                || member.speaker.fixed.station
+                || self.has_station(member, &station))
+            {
+                self.set(member, [(schema::STATION, station)])?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The station that somebody has chosen for a speaker. One that it has picked by itself is never stored.
+    fn chosen_station(&self, member: &Member) -> Option<Value> {
+        if member.speaker.fixed.station {
+            return member.station.as_deref().map(text);
+        }
+        let room = member.speaker.is_named.then_some(member.name.as_str());
+        match self.row(member).tuning(room, &self.tunings)? {
+            Tuning::Station(name) => Some(text(&name)),
+            Tuning::Off => Some(text(OFF)),
+            Tuning::Automatic => None,
+        }
+    }
+
+    fn has_station(&self, member: &Member, station: &Option<Value>) -> bool {
+        self.row(member).value(schema::STATION) == station.as_ref()
     }
 
     fn set_delay(&mut self, room: &str, delay_us: i64) -> Result<(), Refusal> {
@@ -233,13 +293,16 @@ impl<'a> Editor<'a> {
             members => members?,
         };
         let offline: Vec<_> = members
-            .iter()
+            .into_iter()
             .filter(|member| !member.is_online())
             .collect();
         match offline[..] {
             [] => return Err(Refusal::Online(room.into())),
             [_, _, ..] => drop(self.view.find_room(room)?),
             [_] => {}
+        }
+        if let Ok(room) = self.view.find_room(room) {
+            self.keep_station(room, &offline)?;
         }
         for member in offline {
             self.effect.changes.extend(self.row(member).clear());
@@ -265,7 +328,7 @@ impl<'a> Editor<'a> {
 
     fn import(&mut self, values: Vec<(Key, Value)>) -> Result<(), Refusal> {
         let is_invalid = |(key, value): &&(Key, Value)| {
-            !BACKED_UP.contains(&key.table.as_str()) || !schema::is_valid(key, value)
+            !ESSENTIAL.contains(&key.table.as_str()) || !schema::is_valid(key, value)
         };
         if let Some((Key { table, row, column }, _)) = values.iter().find(is_invalid) {
             return Err(Refusal::Invalid(format!(
@@ -297,20 +360,15 @@ impl<'a> Editor<'a> {
         if member.is_released() {
             return Err(Refusal::Released(member.name.clone()));
         }
-        let id = member.speaker.id;
-        let mut changes: Changes = (columns.into_iter())
-            .map(|(column, value)| (speaker_key(id, column), value))
-            .collect();
-        let row = self.row(member);
-        if let Some(node) = member.node.filter(|_| !row.is_current()) {
-            changes.push((
-                speaker_key(id, schema::PROCESS),
-                Some(text(&node.process.to_string())),
-            ));
-            let mut outdated = row.clear();
-            outdated.retain(|(old, _)| changes.iter().all(|(key, _)| key != old));
-            changes.extend(outdated);
+        let (mut row, mut changes) = (self.row(member), BTreeMap::new());
+        let mut columns = Columns::from_iter(columns);
+        if let Some(node) = member.node.filter(|_| row.key(schema::PROCESS).is_none()) {
+            row = self.vacancies.take(member.speaker.id, node.process);
+            changes.extend(row.clear());
+            columns.push((schema::PROCESS, Some(schema::process_value(node.process))));
         }
+        let columns = columns.into_iter();
+        changes.extend(columns.filter_map(|(column, value)| Some((row.key(column)?, value))));
         self.effect.changes.extend(changes);
         self.effect
             .targets
@@ -327,7 +385,7 @@ impl<'a> Editor<'a> {
         let id = member.speaker.id;
         match member.node {
             Some(node) if member.kind == Kind::Visitor => {
-                Row::of_visitor(self.document, id, &node.process.to_string())
+                Row::of_visitor(self.document, id, node.process)
             }
             _ => Row::of_resident(self.document, id),
         }
@@ -349,7 +407,7 @@ fn changed(member: &Member, change: VolumeChange) -> Volume {
 
 fn checked_name(name: &str) -> Result<&str, Refusal> {
     let name = name.trim();
-    match is_name(name) && !name.is_empty() && !name.contains(char::is_control) {
+    match is_name(name) && !name.is_empty() {
         true => Ok(name),
         false => Err(Refusal::Invalid(format!(
             "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"

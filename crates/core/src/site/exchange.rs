@@ -3,13 +3,14 @@
 //! This repairs whatever the broadcast of an edit has missed. Nothing is acknowledged or repeated, because the next beacon shows any
 //! remaining difference.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::document::Document;
+use super::document::{Document, Place};
 use crate::station::budget::Budget;
 use crate::station::random::Random;
-use lanradio_wire::site::{Body, Field, Key};
+use lanradio_wire::site::{BUCKETS, Body, Field, Key};
 use lanradio_wire::time::Instant;
 
 /// The fields in one datagram take at most this much, so that it fits an IPv6 packet with its seal.
@@ -22,14 +23,18 @@ const ROUND_EVERY: Duration = Duration::from_millis(100);
 const MAX_SUMMARIES_PER_SECOND: usize = 16;
 /// Fields that come from the other node within this time belong to the round.
 const ROUND_LASTS: Duration = Duration::from_secs(1);
+/// Nodes whose progress is remembered.
+const MAX_CURSORS: usize = 128;
 
 /// One node's side of all comparisons.
 #[derive(Debug)]
 pub(super) struct Exchange {
     planned: Option<Round>,
-    /// The other node of the latest round, and when that began.
-    partner: Option<(SocketAddr, Instant)>,
+    /// The other nodes of the latest rounds, and when those began.
+    partners: BTreeMap<SocketAddr, Instant>,
     responses: Budget,
+    /// For each node that needs several rounds, the last field that it was sent.
+    cursors: BTreeMap<SocketAddr, Place>,
 }
 
 #[derive(Debug)]
@@ -44,24 +49,28 @@ impl Exchange {
     pub(super) fn new() -> Exchange {
         Exchange {
             planned: None,
-            partner: None,
+            partners: BTreeMap::new(),
             responses: Budget::of(MAX_SUMMARIES_PER_SECOND),
+            cursors: BTreeMap::new(),
         }
     }
 
     /// Plans a round with the node at `with`, not before `at`. It replaces a planned round, but does not delay it.
     pub(super) fn plan(&mut self, with: SocketAddr, digest: Option<u64>, at: Instant) {
         let at = self.planned.as_ref().map_or(at, |round| round.at.min(at));
-        let at = self
-            .partner
-            .map_or(at, |(_, began)| at.max(began + ROUND_EVERY));
+        let at = (self.partners.values()).fold(at, |at, began| at.max(*began + ROUND_EVERY));
         self.planned = Some(Round { at, with, digest });
+    }
+
+    /// The node at `from` has the same document as this one, so a round with it is needless.
+    pub(super) fn handle_agreement(&mut self, from: SocketAddr) {
+        self.planned.take_if(|round| round.with == from);
     }
 
     /// New fields have come. If they belong to a round, there may be more, so another round is planned and the result is true.
     pub(super) fn handle_news(&mut self, from: SocketAddr, now: Instant) -> bool {
-        let is_of_round = (self.partner)
-            .is_some_and(|(with, began)| with == from && now.since(began) < ROUND_LASTS);
+        let began = self.partners.get(&from);
+        let is_of_round = began.is_some_and(|began| now.since(*began) < ROUND_LASTS);
         if is_of_round {
             self.plan(from, None, now);
         }
@@ -79,13 +88,25 @@ impl Exchange {
         if !self.responses.spend(now) {
             return None;
         }
-        let mut fields = document.differing(sums);
-        // A random start lets successive rounds cover everything.
-        let start = random.within(0..=fields.len().saturating_sub(1) as u64);
-        fields.rotate_left(start as usize);
-        let mut bodies: Vec<Body> = datagrams(fields).take(ROUND_DATAGRAMS).collect();
+        // A random start lets rounds with different nodes cover different parts.
+        let after = self.cursors.remove(&from).unwrap_or_else(|| {
+            let bucket = random.within(0..=BUCKETS as u64 - 1);
+            (bucket as u8, Key::new("", "", ""))
+        });
+        let fields = document.differing(sums, &after);
+        let sent: Vec<_> = datagrams(fields.iter().map(|(_, key, field)| (*key, *field)))
+            .take(ROUND_DATAGRAMS)
+            .collect();
+        let count: usize = sent.iter().map(Vec::len).sum();
+        if let Some((bucket, key, _)) = fields[..count].last().filter(|_| count < fields.len()) {
+            if self.cursors.len() >= MAX_CURSORS {
+                self.cursors.clear();
+            }
+            self.cursors.insert(from, (*bucket, (*key).clone()));
+        }
+        let mut bodies: Vec<Body> = sent.into_iter().map(Body::Fields).collect();
         if wants_reply && sums != document.sums() {
-            self.partner = Some((from, now));
+            self.begin(from, now);
             bodies.push(summary(document, false));
         }
         Some(bodies)
@@ -101,18 +122,24 @@ impl Exchange {
         if round.digest == Some(document.digest()) {
             return None;
         }
-        self.partner = Some((round.with, now));
+        self.begin(round.with, now);
         Some((round.with, summary(document, true)))
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         self.planned.as_ref().map(|round| round.at)
     }
+
+    fn begin(&mut self, with: SocketAddr, now: Instant) {
+        (self.partners).retain(|_, began| now.since(*began) < ROUND_LASTS);
+        self.partners.insert(with, now);
+    }
 }
 
 /// The datagrams that broadcast an edit. The rest of a very large one is left to anti-entropy.
 pub(super) fn broadcast(fields: &[(Key, Field)]) -> impl Iterator<Item = Body> {
-    datagrams(fields.iter().map(|(key, field)| (key, field)).collect()).take(ROUND_DATAGRAMS)
+    let fields = fields.iter().map(|(key, field)| (key, field));
+    datagrams(fields).take(ROUND_DATAGRAMS).map(Body::Fields)
 }
 
 fn summary(document: &Document, wants_reply: bool) -> Body {
@@ -120,8 +147,11 @@ fn summary(document: &Document, wants_reply: bool) -> Body {
     Body::Summary { sums, wants_reply }
 }
 
-fn datagrams<'a>(fields: Vec<(&'a Key, &'a Field)>) -> impl Iterator<Item = Body> + 'a {
-    let mut fields = fields.into_iter().peekable();
+/// Splits fields into the contents of datagrams.
+fn datagrams<'a>(
+    fields: impl Iterator<Item = (&'a Key, &'a Field)>,
+) -> impl Iterator<Item = Vec<(Key, Field)>> {
+    let mut fields = fields.peekable();
     std::iter::from_fn(move || {
         let (mut taken, mut bytes) = (Vec::new(), 0);
         while let Some((key, field)) = fields.next_if(|next| {
@@ -130,6 +160,6 @@ fn datagrams<'a>(fields: Vec<(&'a Key, &'a Field)>) -> impl Iterator<Item = Body
         }) {
             taken.push((key.clone(), field.clone()));
         }
-        (!taken.is_empty()).then_some(Body::Fields(taken))
+        (!taken.is_empty()).then_some(taken)
     })
 }

@@ -34,7 +34,7 @@ impl Site {
             Body::Query => self.answer(from),
             Body::Beacon(beacon) => self.handle_beacon(from, process, &beacon),
             Body::Goodbye => {
-                self.neighbours.remove(process);
+                self.neighbours.remove(process, self.now);
                 self.revision += 1;
             }
             Body::Summary { sums, wants_reply } => {
@@ -72,7 +72,7 @@ impl Site {
     /// The node exits: it starts the write that is still owed, and tells the others.
     pub fn handle_exit(&mut self, now: Instant) {
         self.now = self.now.max(now);
-        if self.is_settled(now) && self.record_at.take().is_some() {
+        if self.record_at.take().is_some() {
             self.record();
         }
         self.store();
@@ -112,7 +112,10 @@ impl Site {
             self.answer(from);
         }
         // A newcomer starts the comparison itself, with one of those that answer.
-        if beacon.digest != self.document.digest() && !(is_to_group && beacon.wants_reply) {
+        let is_newcomer = is_to_group && beacon.wants_reply;
+        if beacon.digest == self.document.digest() {
+            self.exchange.handle_agreement(from);
+        } else if !is_newcomer {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
             } else {

@@ -38,7 +38,7 @@ pub enum Write {
 pub struct Contents {
     /// The fields of all intact records.
     pub document: Document,
-    /// A record other than the last is broken, which a power cut does not explain.
+    /// The first record is broken, or one before an intact record. A power cut explains neither.
     pub is_damaged: bool,
     /// Records can be appended.
     is_intact: bool,
@@ -54,6 +54,9 @@ impl Contents {
             ..Contents::default()
         };
         let mut has_gap = false;
+        // The first record is written atomically.
+        let first = bytes.split(|byte| *byte == 0).next();
+        contents.is_damaged = !bytes.is_empty() && first.and_then(parse_record).is_none();
         for frame in bytes
             .split(|byte| *byte == 0)
             .filter(|frame| !frame.is_empty())
@@ -80,6 +83,8 @@ pub(super) struct Journal {
     bytes: Option<usize>,
     /// When the blocks written so far would be due at the sustained rate.
     paid_until: Instant,
+    /// The running write's share of that.
+    last_cost: Duration,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -88,16 +93,18 @@ enum State {
     Reading,
     Idle,
     Writing,
-    /// The disk has failed or hangs. Without a time, an operation is still running.
-    Failing(Option<Instant>),
+    /// Nothing is written before this time, because the disk has failed or has to be spared. Without a time, an operation is running.
+    Stalled(Option<Instant>),
 }
 
 impl Journal {
     /// The file has been read. `document` already includes its fields.
     pub(super) fn handle_read(&mut self, stored: &Contents, document: &Document) {
         self.state = State::Idle;
-        self.bytes = stored.is_intact.then_some(stored.bytes);
-        let is_missing = |(key, field): &(&Key, &Field)| stored.document.field(key) != Some(field);
+        self.bytes = (stored.is_intact && !stored.is_damaged).then_some(stored.bytes);
+        let is_missing = |(key, field): &(&Key, &Field)| {
+            stored.is_damaged || stored.document.field(key) != Some(field)
+        };
         self.unwritten = (document.fields().filter(is_missing))
             .map(|(key, _)| key.clone())
             .collect();
@@ -114,32 +121,38 @@ impl Journal {
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
         self.state = State::Idle;
         if !has_succeeded {
-            (self.state, self.bytes) = (State::Failing(Some(now + RETRY_AFTER)), None);
+            self.paid_until = self.paid_until - self.last_cost;
+            (self.state, self.bytes) = (State::Stalled(Some(now + RETRY_AFTER)), None);
         }
     }
 
     /// The running read or write takes far too long, so edits should not wait for it.
     pub(super) fn handle_hang(&mut self) {
-        self.state = State::Failing(None);
+        self.state = State::Stalled(None);
     }
 
     /// The next write. It is not urgent after a failure or a flood of edits, so it has no deadline of its own.
     pub(super) fn poll_write(&mut self, document: &Document, now: Instant) -> Option<Write> {
         let is_due = match self.state {
             State::Idle => !self.unwritten.is_empty(),
-            State::Failing(Some(retry_at)) => now >= retry_at,
+            State::Stalled(Some(retry_at)) => now >= retry_at,
             _ => false,
         };
-        if !is_due || self.paid_until > now + PER_BLOCK * BURST_BLOCKS {
+        if !is_due {
+            return None;
+        }
+        if self.paid_until > now + PER_BLOCK * BURST_BLOCKS {
+            self.state = State::Stalled(Some(self.paid_until - PER_BLOCK * BURST_BLOCKS));
             return None;
         }
         let write = self.next_write(document);
         let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
         let blocks = u32::try_from(bytes.len().div_ceil(BLOCK_BYTES)).unwrap_or(u32::MAX);
-        self.paid_until = self.paid_until.max(now) + PER_BLOCK * blocks;
+        self.last_cost = PER_BLOCK * blocks;
+        self.paid_until = self.paid_until.max(now) + self.last_cost;
         self.state = match self.state {
             State::Idle => State::Writing,
-            _ => State::Failing(None),
+            _ => State::Stalled(None),
         };
         Some(write)
     }
@@ -147,7 +160,7 @@ impl Journal {
     pub(super) fn storage(&self) -> Storage {
         match self.state {
             State::Idle if self.unwritten.is_empty() => Storage::Stored,
-            State::Failing(_) => Storage::None,
+            State::Stalled(_) => Storage::None,
             _ => Storage::Pending,
         }
     }
@@ -251,7 +264,8 @@ mod tests {
     fn stored_format_keeps_opening() {
         let mut bench = Bench::new();
         bench.set(7, 50, Instant::default());
-        let stored = b"GOLDEN";
+        let stored =
+            b"\x16\x07\xa7\xb8\xbe\x10\x97\x1ds\x0c\x01\x01t\x017\x01c\x01\x01\x01\x01d\x00";
         assert_eq!(
             bench.file.escape_ascii().to_string(),
             stored.escape_ascii().to_string()
@@ -304,6 +318,42 @@ mod tests {
             "{}",
             bench.file.len()
         );
+    }
+
+    #[test]
+    fn file_without_an_intact_record_is_damaged_and_a_damaged_file_is_rewritten() {
+        for garbage in [&b"garbage"[..], &[0; 100], b"some\0more\0"] {
+            assert!(Contents::parse(garbage).is_damaged);
+        }
+        assert!(!Contents::parse(b"").is_damaged);
+        let (mut bench, now) = (Bench::new(), Instant::default());
+        bench.set(0, 1, now);
+        let contents = Contents::parse(&[b"garbage\0", &bench.file[..]].concat());
+        bench.journal.handle_read(&contents, &bench.document);
+        let write = bench.journal.poll_write(&bench.document, now);
+        assert_eq!(write, Some(Write::Replace(bench.file)));
+    }
+
+    #[test]
+    fn days_of_failed_writes_do_not_delay_the_first_that_works() {
+        let (mut bench, mut now) = (Bench::new(), Instant::default());
+        bench.set(0, 1, now);
+        for _ in 0..10 * BURST_BLOCKS {
+            bench.journal.handle_written(false, now);
+            now += RETRY_AFTER;
+            assert!(bench.journal.poll_write(&bench.document, now).is_some());
+        }
+    }
+
+    #[test]
+    fn edits_do_not_wait_for_a_disk_that_is_being_spared() {
+        let (mut bench, now) = (Bench::new(), Instant::default());
+        (0..2 * BURST_BLOCKS).for_each(|value| bench.set(0, value.into(), now));
+        assert_eq!(bench.journal.storage(), Storage::None);
+        bench.set(1, 1, now + PER_BLOCK);
+        assert_eq!(bench.journal.storage(), Storage::Stored);
+        let stored = Contents::parse(&bench.file).document;
+        assert_eq!(stored.digest(), bench.document.digest());
     }
 
     #[test]

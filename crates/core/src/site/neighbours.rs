@@ -21,6 +21,8 @@ const ALONE_EVERY: Duration = Duration::from_secs(10);
 pub(super) const SLACK: Duration = Duration::from_secs(1);
 /// The longest interval that is believed: that of the largest site.
 const MAX_INTERVAL_S: u16 = 260;
+/// A beacon that comes this soon after its sender's goodbye has been overtaken by it.
+const OVERTAKEN_WITHIN: Duration = Duration::from_secs(2);
 
 /// Another running node.
 #[derive(Clone, Debug)]
@@ -39,6 +41,8 @@ pub struct Neighbour {
     expires_at: Instant,
     /// Its next beacon to the group should have come by then.
     group_due_at: Instant,
+    /// The group has reached this node from there. A first beacon does not show that, because a search sends it by unicast too.
+    is_group_proven: bool,
     /// Until then it wants beacons by unicast.
     direct_until: Instant,
 }
@@ -58,6 +62,8 @@ pub(super) struct Neighbours {
     nodes: BTreeMap<NodeId, Neighbour>,
     /// Each with its station and its expiry.
     released: BTreeMap<NodeId, (ReleasedRoom, String, Instant)>,
+    /// The nodes that have just said goodbye, and until when their beacons are ignored.
+    departed: BTreeMap<NodeId, Instant>,
 }
 
 impl Neighbours {
@@ -72,7 +78,9 @@ impl Neighbours {
         let known = self.nodes.get(&process);
         match known {
             Some(known) if beacon.age_ms < known.age_ms => return None,
-            None if self.nodes.len() >= MAX_NODES => return None,
+            None if self.nodes.len() >= MAX_NODES || self.departed.contains_key(&process) => {
+                return None;
+            }
             _ => {}
         }
         let interval = Duration::from_secs(beacon.interval_s.clamp(1, MAX_INTERVAL_S).into());
@@ -96,6 +104,8 @@ impl Neighbours {
                 Some(known) if beacon.route != Route::Group => known.group_due_at,
                 _ => now + interval + SLACK,
             },
+            is_group_proven: known
+                .is_some_and(|known| known.is_group_proven || beacon.route == Route::Group),
             direct_until: if is_direct_only {
                 expires_at
             } else {
@@ -130,12 +140,16 @@ impl Neighbours {
     }
 
     /// Forgets a node that has said goodbye.
-    pub(super) fn remove(&mut self, process: NodeId) {
+    pub(super) fn remove(&mut self, process: NodeId, now: Instant) {
         self.nodes.remove(&process);
+        if self.departed.len() < MAX_NODES {
+            self.departed.insert(process, now + OVERTAKEN_WITHIN);
+        }
     }
 
     /// Forgets the nodes that have fallen silent. Returns whether there were any.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
+        self.departed.retain(|_, until| now < *until);
         let before = self.nodes.len() + self.released.len();
         self.nodes.retain(|_, node| now < node.expires_at);
         self.released
@@ -155,7 +169,9 @@ impl Neighbours {
     pub(super) fn direct(&self, now: Instant) -> impl Iterator<Item = (SocketAddr, Route)> {
         self.iter().filter_map(move |node| match node {
             _ if !node.is_heard_on_group(now) => Some((node.addr, Route::DirectOnly)),
-            _ if now < node.direct_until => Some((node.addr, Route::Direct)),
+            _ if now < node.direct_until || !node.is_group_proven => {
+                Some((node.addr, Route::Direct))
+            }
             _ => None,
         })
     }

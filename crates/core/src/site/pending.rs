@@ -1,14 +1,18 @@
 //! Edits that wait until the nodes concerned have applied them, and a resident node has stored them.
 //!
 //! No edit is acknowledged by itself. A beacon with this node's own digest proves that its sender has every edit made here.
+//!
+//! A node that has missed an earlier edit may stamp its own too low, and lose to the past. It finds that out while it waits for another
+//! node to agree, and then repeats the edit with a higher stamp.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::document::Document;
 use super::neighbours::{Neighbour, Neighbours};
 use lanradio_wire::NodeId;
-use lanradio_wire::site::Storage;
+use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
 /// Edits that may wait at a time.
@@ -16,8 +20,10 @@ const MAX_PENDING: usize = 64;
 /// How long an edit waits. It holds in any case, and reaches the other nodes when they return.
 const CONFIRM_WITHIN: Duration = Duration::from_millis(1_500);
 const ASK_EVERY: Duration = Duration::from_millis(40);
-/// Resident nodes that are asked whether they have stored an edit. One yes is enough.
-const ASKED_RESIDENTS: usize = 3;
+/// Nodes that are asked whether they have an edit, residents first. One yes is enough.
+const ASKED_NODES: usize = 3;
+/// How often an edit that has lost is repeated. Two simultaneous edits of one field would otherwise outbid each other for ever.
+const MAX_REPEATS: u8 = 2;
 
 /// How far an edit has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,15 +46,24 @@ pub(super) struct Own {
 pub(super) struct Pending {
     edits: Vec<Waiting>,
     ask_at: Instant,
+    /// The digest of the document that the edits were last compared with.
+    compared: u64,
 }
 
 #[derive(Debug)]
 struct Waiting {
     ticket: u64,
-    /// The neighbours that have not applied it yet.
+    /// Its fields, except those that a later edit of this node has replaced.
+    fields: Vec<(Key, Field)>,
+    repeats: u8,
+    /// The neighbours that it concerns.
+    targets: BTreeSet<NodeId>,
+    /// Those that have not applied it yet.
     unapplied: BTreeSet<NodeId>,
-    /// The neighbours that have not applied it, or are still writing it.
+    /// Those that have not applied it, or are still writing it.
     unfinished: BTreeSet<NodeId>,
+    /// Another node has had the same document as this one, or there is no other node.
+    is_shared: bool,
     is_stored: bool,
     until: Instant,
 }
@@ -58,15 +73,51 @@ impl Pending {
         self.edits.len() >= MAX_PENDING
     }
 
-    pub(super) fn push(&mut self, ticket: u64, targets: BTreeSet<NodeId>, now: Instant) {
+    pub(super) fn push(
+        &mut self,
+        ticket: u64,
+        fields: Vec<(Key, Field)>,
+        targets: BTreeSet<NodeId>,
+        now: Instant,
+    ) {
+        let keys: BTreeSet<&Key> = fields.iter().map(|(key, _)| key).collect();
+        for earlier in &mut self.edits {
+            earlier.fields.retain(|(key, _)| !keys.contains(key));
+        }
         self.ask_at = now;
-        self.edits.push(Waiting {
-            ticket,
-            unapplied: targets.clone(),
-            unfinished: targets,
-            is_stored: false,
-            until: now + CONFIRM_WITHIN,
-        });
+        (self.edits).push(Waiting::new(ticket, fields, targets, now + CONFIRM_WITHIN));
+    }
+
+    /// The fields, with new stamps, of the edits that have lost to another node than `process`.
+    pub(super) fn poll_repeats(
+        &mut self,
+        document: &Document,
+        process: NodeId,
+    ) -> Vec<(Key, Field)> {
+        if self.edits.is_empty()
+            || std::mem::replace(&mut self.compared, document.digest()) == document.digest()
+        {
+            return Vec::new();
+        }
+        let has_lost = |(key, own): &(Key, Field)| {
+            (document.field(key))
+                .is_some_and(|field| field.stamp.author != process && field.value != own.value)
+        };
+        let mut repeated = Vec::new();
+        for edit in &mut self.edits {
+            if edit.repeats == MAX_REPEATS || !edit.fields.iter().any(has_lost) {
+                continue;
+            }
+            let changes = edit.fields.drain(..).map(|(key, field)| (key, field.value));
+            if let Some(fields) = document.stamp(changes.collect(), process) {
+                repeated.extend(fields.iter().cloned());
+                *edit = Waiting {
+                    repeats: edit.repeats + 1,
+                    ..Waiting::new(edit.ticket, fields, edit.targets.clone(), edit.until)
+                };
+            }
+        }
+        repeated
     }
 
     /// Removes and returns the edits that are confirmed or have waited long enough.
@@ -86,7 +137,9 @@ impl Pending {
                 .any(|node| has_all(node) && node.storage == Storage::Stored);
         let can_store = own.storage != Storage::None
             || neighbours.iter().any(|node| node.storage != Storage::None);
+        let is_shared = neighbours.iter().next().is_none() || neighbours.iter().any(has_all);
         let done = self.edits.extract_if(.., |edit| {
+            edit.is_shared |= is_shared;
             edit.is_stored |= is_stored;
             edit.unapplied
                 .retain(|process| !neighbours.get(*process).is_some_and(has_all));
@@ -95,7 +148,7 @@ impl Pending {
                     .is_some_and(|node| !has_all(node) || node.storage == Storage::Pending)
             });
             let is_safe = (edit.is_stored || !can_store) && own.storage != Storage::Pending;
-            edit.unfinished.is_empty() && is_safe || now >= edit.until
+            edit.unfinished.is_empty() && edit.is_shared && is_safe || now >= edit.until
         });
         done.map(|edit| {
             let (is_applied, is_stored) = (edit.unapplied.is_empty(), edit.is_stored);
@@ -121,24 +174,45 @@ impl Pending {
         }
         self.ask_at = now + ASK_EVERY;
         let targets = self.edits.iter().flat_map(|edit| &edit.unfinished);
-        let wanted = if self.edits.iter().all(|edit| edit.is_stored) {
+        let is_safe = |edit: &Waiting| edit.is_shared && edit.is_stored;
+        let wanted = if self.edits.iter().all(is_safe) {
             0
         } else {
-            ASKED_RESIDENTS
+            ASKED_NODES
         };
-        let mut residents: Vec<_> = neighbours
-            .iter()
-            .filter(|node| node.storage != Storage::None)
-            .collect();
+        let mut others: Vec<_> = neighbours.iter().collect();
         // Those that were heard last are the most likely to be alive.
-        residents.sort_by_key(|node| std::cmp::Reverse(node.heard_at()));
+        others.sort_by_key(|node| {
+            std::cmp::Reverse((node.storage != Storage::None, node.heard_at()))
+        });
         let targets = targets.filter_map(|process| neighbours.get(*process));
-        (targets.chain(residents.into_iter().take(wanted)))
+        (targets.chain(others.into_iter().take(wanted)))
             .map(|node| node.addr)
             .collect()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         (!self.edits.is_empty()).then_some(self.ask_at)
+    }
+}
+
+impl Waiting {
+    fn new(
+        ticket: u64,
+        fields: Vec<(Key, Field)>,
+        targets: BTreeSet<NodeId>,
+        until: Instant,
+    ) -> Waiting {
+        Waiting {
+            ticket,
+            fields,
+            repeats: 0,
+            unapplied: targets.clone(),
+            unfinished: targets.clone(),
+            targets,
+            is_shared: false,
+            is_stored: false,
+            until,
+        }
     }
 }

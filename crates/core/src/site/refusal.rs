@@ -35,7 +35,7 @@ pub enum Refusal {
     #[error("{0}")]
     Invalid(String),
     #[error(
-        "the site is full; run lanradio site export, reset every resident computer, and import the file again"
+        "the site is full or holds a forged entry; run lanradio site export, reset every resident computer, and import the file again"
     )]
     Full,
     #[error("too many changes at once; try again")]

@@ -2,11 +2,13 @@
 //!
 //! Any node may have written a value, so one of the wrong type or out of range counts as not set.
 
+use std::collections::BTreeMap;
+
 use super::document::{Changes, Document};
-use lanradio_wire::directory::is_same_name;
+use lanradio_wire::NodeId;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{
-    Channel, Fixed, Key, MAX_DELAY_US, Speaker, SpeakerId, Stamp, Value, is_name,
+    self, Channel, Fixed, Key, MAX_DELAY_US, Speaker, SpeakerId, Stamp, Value,
 };
 
 /// One row for each speaker, by its id.
@@ -28,6 +30,8 @@ pub(super) const CHANNEL: &str = "channel";
 pub(super) const MAX: &str = "max_volume";
 /// The row of a speaker that is not resident holds only for this process, so that every plain `listen` starts afresh.
 pub(super) const PROCESS: &str = "process";
+/// The process of a resident speaker that was running when its volume was last set.
+pub(super) const VOLUME_FOR: &str = "volume_for";
 
 // A resident speaker writes these itself, so that it can be shown while it is offline.
 const RESIDENT: &str = "resident";
@@ -81,6 +85,24 @@ pub struct Settings {
     pub speaker: Speaker,
 }
 
+/// What each room of resident speakers was last tuned to, by its name in lower case.
+pub(super) struct RoomTunings(BTreeMap<String, (Stamp, Tuning)>);
+
+impl RoomTunings {
+    pub(super) fn of(document: &Document) -> RoomTunings {
+        let tuned = Row::having(document, STATION).filter(Row::is_resident);
+        let tuned = tuned.filter_map(|row| {
+            let name = row.name(FIXED_NAME).or(row.chosen_name())?;
+            Some((name.to_lowercase(), row.own_tuning()?))
+        });
+        let mut tuned: Vec<_> = tuned.collect();
+        tuned.sort_by_key(|(_, (stamp, _))| *stamp);
+        let mut rooms = BTreeMap::new();
+        rooms.extend(tuned);
+        RoomTunings(rooms)
+    }
+}
+
 /// A speaker's row. Without `row`, nothing is set.
 pub(super) struct Row<'a> {
     document: &'a Document,
@@ -96,41 +118,58 @@ impl<'a> Row<'a> {
     }
 
     /// The row of a speaker that is not resident, which runs as `process`.
-    pub(super) fn of_visitor(document: &'a Document, id: SpeakerId, process: &str) -> Row<'a> {
-        let mut row = Row::of_resident(document, id);
-        if row.text(PROCESS) != Some(process) {
-            row.row = None;
-        }
-        row
+    pub(super) fn of_visitor(document: &'a Document, id: SpeakerId, process: NodeId) -> Row<'a> {
+        let process = Some(process_value(process));
+        let mut rows = document.column(SPEAKERS, PROCESS);
+        let row = rows.find_map(|(row, field)| (field.value == process).then(|| row.into()));
+        Row { document, id, row }
     }
 
     /// The rows of all resident speakers.
     pub(super) fn residents(document: &'a Document) -> impl Iterator<Item = Row<'a>> {
-        let ids = document
-            .rows(SPEAKERS)
-            .into_iter()
-            .filter_map(|row| row.parse().ok());
-        (ids.map(|id| Row::of_resident(document, id)))
-            .filter(|row| row.flag(RESIDENT) == Some(true))
+        Row::having(document, RESIDENT).filter(Row::is_resident)
+    }
+
+    /// The rows that have a value in `column`.
+    pub(super) fn having(document: &'a Document, column: &'a str) -> impl Iterator<Item = Row<'a>> {
+        let rows = document.column(SPEAKERS, column);
+        rows.filter_map(|(row, _)| Some(Row::of_resident(document, row.parse().ok()?)))
     }
 
     pub(super) fn id(&self) -> SpeakerId {
         self.id
     }
 
-    /// Whether the row holds for the process that it was opened for.
-    pub(super) fn is_current(&self) -> bool {
-        self.row.is_some()
+    /// The key of a column; `None` for a visitor that has no row yet.
+    pub(super) fn key(&self, column: &str) -> Option<Key> {
+        Some(Key::new(SPEAKERS, self.row.as_ref()?, column))
+    }
+
+    /// Whether somebody has removed this resident speaker.
+    pub(super) fn is_removed(&self) -> bool {
+        self.stamp(RESIDENT).is_some() && !self.is_resident()
+    }
+
+    /// Whether the volume was last set while the speaker ran as `process`.
+    pub(super) fn has_volume_for(&self, process: NodeId) -> bool {
+        self.value(VOLUME_FOR) == Some(&process_value(process))
+    }
+
+    /// The latest tuning of this speaker, or of a resident one in its `room`. A speaker that joins a room plays what that room plays.
+    pub(super) fn tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuning> {
+        let of_room = room.and_then(|name| rooms.0.get(&name.to_lowercase()).cloned());
+        let tunings = self.own_tuning().into_iter().chain(of_room);
+        Some(tunings.max_by_key(|(stamp, _)| *stamp)?.1)
     }
 
     /// The settings of a speaker with these flags and this volume.
-    pub(super) fn settings(&self, flags: &Flags, volume: Volume) -> Settings {
+    pub(super) fn settings(&self, flags: &Flags, volume: Volume, rooms: &RoomTunings) -> Settings {
         let name = flags.name.as_deref().or(self.chosen_name());
         let max_volume =
             (flags.max_volume.or(site_max_volume(self.document))).unwrap_or(MAX_VOLUME);
         let tuning = match &flags.station {
             Some(station) => Some(Tuning::Station(station.clone())),
-            None => self.tuning().or_else(|| self.tuning_of_room(name?)),
+            None => self.tuning(name, rooms),
         };
         let speaker = Speaker {
             id: self.id,
@@ -170,8 +209,7 @@ impl<'a> Row<'a> {
     }
 
     pub(super) fn stamp(&self, column: &str) -> Option<Stamp> {
-        let key = Key::new(SPEAKERS, self.row.as_ref()?, column);
-        Some(self.document.field(&key)?.stamp)
+        Some(self.document.field(&self.key(column)?)?.stamp)
     }
 
     /// The flags that a resident speaker has recorded.
@@ -209,32 +247,27 @@ impl<'a> Row<'a> {
 
     /// The changes that delete all of the row.
     pub(super) fn clear(&self) -> Changes {
-        let row = self.id.to_string();
-        let values = self.document.row(SPEAKERS, &row);
+        let values = (self.row.iter()).flat_map(|row| self.document.row(SPEAKERS, row));
         values.map(|(key, _)| (key.clone(), None)).collect()
     }
 
     fn differences<const N: usize>(&self, wanted: [(&str, Option<Value>); N]) -> Changes {
         (wanted.into_iter())
             .filter(|(column, value)| self.value(column) != value.as_ref())
-            .map(|(column, value)| (speaker_key(self.id, column), value))
+            .filter_map(|(column, value)| Some((self.key(column)?, value)))
             .collect()
     }
 
-    fn tuning(&self) -> Option<Tuning> {
-        Some(match self.name(STATION)? {
-            OFF => Tuning::Off,
-            station => Tuning::Station(station.into()),
-        })
+    fn is_resident(&self) -> bool {
+        self.flag(RESIDENT) == Some(true)
     }
 
-    /// A speaker that joins a room plays what that room plays.
-    fn tuning_of_room(&self, room: &str) -> Option<Tuning> {
-        let is_in_room = |row: &Row<'_>| {
-            (row.name(FIXED_NAME).or(row.chosen_name()))
-                .is_some_and(|name| is_same_name(name, room))
+    fn own_tuning(&self) -> Option<(Stamp, Tuning)> {
+        let tuning = match self.name(STATION)? {
+            OFF => Tuning::Off,
+            station => Tuning::Station(station.into()),
         };
-        (Row::residents(self.document).filter(is_in_room)).find_map(|row| row.tuning())
+        Some((self.stamp(STATION)?, tuning))
     }
 
     fn chosen_name(&self) -> Option<&'a str> {
@@ -268,7 +301,7 @@ impl<'a> Row<'a> {
         as_text(self.value(column))
     }
 
-    fn value(&self, column: &str) -> Option<&'a Value> {
+    pub(super) fn value(&self, column: &str) -> Option<&'a Value> {
         self.document.get(SPEAKERS, self.row.as_ref()?, column)
     }
 }
@@ -296,7 +329,7 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
 }
 
 pub(super) fn site_name(document: &Document) -> Option<&str> {
-    as_text(document.get(SETTINGS, SITE, NAME))
+    as_text(document.get(SETTINGS, SITE, NAME)).filter(|name| is_name(name))
 }
 
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
@@ -324,8 +357,13 @@ pub(super) fn record_station(document: &Document, name: &str) -> Changes {
     Vec::from_iter((!is_known).then(|| (key, Some(text(name)))))
 }
 
-pub(super) fn speaker_key(id: SpeakerId, column: &str) -> Key {
-    Key::new(SPEAKERS, &id.to_string(), column)
+pub(super) fn process_value(process: NodeId) -> Value {
+    Value::Text(format!("{:016x}", process.0))
+}
+
+/// Whether `text` can be shown as a name.
+pub(super) fn is_name(text: &str) -> bool {
+    site::is_name(text) && !text.contains(char::is_control)
 }
 
 pub(super) fn volume_columns(volume: Volume) -> [(&'static str, Option<Value>); 2] {

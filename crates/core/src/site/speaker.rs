@@ -1,7 +1,7 @@
 //! This node's own speaker: it follows its row of the document, and a resident one keeps that row up to date.
 
 use super::document::{Changes, Document};
-use super::schema::{Flags, MUTED, Row, Settings, VOLUME};
+use super::schema::{Flags, MUTED, RoomTunings, Row, Settings, VOLUME};
 use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::{SpeakerId, Stamp};
@@ -21,13 +21,14 @@ pub struct SpeakerConfig {
 #[derive(Debug)]
 pub(super) struct OwnSpeaker {
     config: SpeakerConfig,
-    /// `None` if it is resident.
-    process: Option<String>,
+    process: NodeId,
+    is_resident: bool,
+    /// The volume that was asked for. A limit does not change it, so the order in which the two arrive does not matter.
     volume: Volume,
     /// The stamps of the volume and the mute switch that were last applied. Other ways of changing the volume bypass the document, so only
     /// a new stamp counts as a command.
     applied: [Option<Stamp>; 2],
-    /// The document may not have the current volume.
+    /// The volume was chosen here, and the document may not have it.
     owes_volume: bool,
 }
 
@@ -35,10 +36,11 @@ impl OwnSpeaker {
     pub(super) fn new(config: SpeakerConfig, process: NodeId, is_resident: bool) -> OwnSpeaker {
         OwnSpeaker {
             config,
-            process: (!is_resident).then(|| process.to_string()),
+            process,
+            is_resident,
             volume: config.volume,
             applied: [None; 2],
-            owes_volume: true,
+            owes_volume: config.is_volume_fixed,
         }
     }
 
@@ -47,15 +49,19 @@ impl OwnSpeaker {
     }
 
     pub(super) fn set_id(&mut self, id: SpeakerId) {
-        (self.config.id, self.applied, self.owes_volume) = (id, [None; 2], true);
+        self.config.id = id;
+        if self.is_resident {
+            self.applied = [None; 2];
+            self.owes_volume |= self.config.is_volume_fixed;
+        }
     }
 
     /// The volume was changed by a key, or by the station's protocol.
     pub(super) fn handle_volume(&mut self, volume: Volume) {
-        self.owes_volume |= std::mem::replace(&mut self.volume, volume) != volume;
+        (self.volume, self.owes_volume) = (volume, true);
     }
 
-    /// Follows the document. Until the site `is_settled`, changes of a resident's row are old ones that are only just arriving.
+    /// Follows the document. Until the site `is_settled`, a resident's volume is an old one unless it was set for this process.
     pub(super) fn follow(
         &mut self,
         document: &Document,
@@ -64,33 +70,53 @@ impl OwnSpeaker {
     ) -> Settings {
         let row = self.row(document);
         let stamps = [VOLUME, MUTED].map(|column| row.stamp(column));
-        let is_overruled = self.config.is_volume_fixed && self.process.is_none() && !is_settled;
-        if std::mem::replace(&mut self.applied, stamps) != stamps && !is_overruled {
-            self.volume = row.volume(self.volume);
+        let is_overruled = self.config.is_volume_fixed
+            && self.is_resident
+            && !is_settled
+            && !row.has_volume_for(self.process);
+        let applied = std::mem::replace(&mut self.applied, stamps);
+        if is_overruled {
+            self.owes_volume |= applied != stamps;
+        } else {
+            let wanted = row.volume(self.volume);
+            if applied[0] != stamps[0] {
+                self.volume.percent = wanted.percent;
+            }
+            if applied[1] != stamps[1] {
+                self.volume.is_muted = wanted.is_muted;
+            }
         }
-        let settings = row.settings(flags, self.volume);
-        self.volume = settings.speaker.volume;
-        settings
+        row.settings(flags, self.volume, &RoomTunings::of(document))
     }
 
     /// What a resident has to write to its row.
     pub(super) fn record(&mut self, document: &Document, flags: &Flags) -> Changes {
-        if self.process.is_some() {
+        if !self.is_resident {
             return Vec::new();
         }
         let row = self.row(document);
         let mut changes = row.record_flags(flags);
         // A row that was removed while this speaker was cut off has lost its volume too.
-        if std::mem::take(&mut self.owes_volume) || !changes.is_empty() {
+        if std::mem::take(&mut self.owes_volume) || row.is_removed() {
             changes.extend(row.record_volume(self.volume));
         }
         changes
     }
 
+    /// The values that a resident's row has never had.
+    pub(super) fn defaults(&self, document: &Document) -> Changes {
+        if !self.is_resident {
+            return Vec::new();
+        }
+        let mut changes = self.row(document).record_volume(self.volume);
+        changes.retain(|(key, _)| document.field(key).is_none());
+        changes
+    }
+
     fn row<'a>(&self, document: &'a Document) -> Row<'a> {
-        match &self.process {
-            Some(process) => Row::of_visitor(document, self.id(), process),
-            None => Row::of_resident(document, self.id()),
+        match self.is_resident {
+            false => Row::of_visitor(document, self.id(), self.process),
+            true => Row::of_resident(document, self.id()),
         }
     }
 }

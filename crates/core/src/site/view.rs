@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use super::document::Document;
 use super::refusal::Refusal;
-use super::schema::{self, Row, Tuning};
+use super::schema::{self, RoomTunings, Row, Tuning};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
@@ -98,7 +98,8 @@ impl View {
         nodes: &[(Running, &Presence)],
         released: impl Iterator<Item = (&'a ReleasedRoom, &'a str)>,
     ) -> View {
-        let offline = Row::residents(document).map(|row| Member::offline(&row));
+        let tunings = RoomTunings::of(document);
+        let offline = Row::residents(document).map(|row| Member::offline(&row, &tunings));
         let released = released.map(|(room, station)| Member::released(room, station));
         let running = nodes
             .iter()
@@ -227,8 +228,8 @@ impl Member {
         })
     }
 
-    fn offline(row: &Row<'_>) -> Member {
-        let settings = row.settings(&row.flags(), row.volume(FULL_VOLUME));
+    fn offline(row: &Row<'_>, tunings: &RoomTunings) -> Member {
+        let settings = row.settings(&row.flags(), row.volume(FULL_VOLUME), tunings);
         Member {
             name: settings.name,
             speaker: settings.speaker,
