@@ -192,7 +192,15 @@ impl Site {
         }
         let mut effect = edits::effect(edit, &self.document, &self.view())?;
         let fields = self.stamp(effect.changes)?;
-        self.publish(&fields);
+        let outdated = effect.outdated.into_iter();
+        let retractions = outdated.filter_map(|key| self.document.retraction(key));
+        self.publish(
+            &fields
+                .iter()
+                .cloned()
+                .chain(retractions)
+                .collect::<Vec<_>>(),
+        );
         effect.targets.remove(&self.process);
         self.pending.push(ticket, fields, effect.targets, self.now);
         Ok(())

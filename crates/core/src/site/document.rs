@@ -89,6 +89,14 @@ impl Document {
         (has_room && fields.iter().all(|(key, field)| field.fits(key))).then_some(fields)
     }
 
+    /// A tombstone that beats the current version of a field and nothing else, so a simultaneous edit of that field survives it.
+    pub(super) fn retraction(&self, key: Key) -> Option<(Key, Field)> {
+        let Stamp { counter, author } = self.field(&key)?.stamp;
+        let author = NodeId(author.0.checked_add(1)?);
+        let (stamp, value) = (Stamp { counter, author }, None);
+        Some((key, Field { stamp, value }))
+    }
+
     /// The current version of a field, which may be a tombstone.
     pub fn field(&self, key: &Key) -> Option<&Field> {
         self.fields.get(key).map(|(field, _)| field)

@@ -1,6 +1,6 @@
 //! The edits that people make, and their translation into changes of the document.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::document::{Changes, Document, ESSENTIAL};
 use super::refusal::Refusal;
@@ -45,6 +45,8 @@ pub enum Edit {
 #[derive(Debug, Default)]
 pub(super) struct Effect {
     pub(super) changes: Changes,
+    /// The fields that past visitors have left in the rows that are used again.
+    pub(super) outdated: Vec<Key>,
     /// The running processes that have to apply it.
     pub(super) targets: BTreeSet<NodeId>,
 }
@@ -360,15 +362,15 @@ impl<'a> Editor<'a> {
         if member.is_released() {
             return Err(Refusal::Released(member.name.clone()));
         }
-        let (mut row, mut changes) = (self.row(member), BTreeMap::new());
+        let mut row = self.row(member);
         let mut columns = Columns::from_iter(columns);
         if let Some(node) = member.node.filter(|_| row.key(schema::PROCESS).is_none()) {
             row = self.vacancies.take(member.speaker.id, node.process);
-            changes.extend(row.clear());
+            (self.effect.outdated).extend(row.clear().into_iter().map(|(key, _)| key));
             columns.push((schema::PROCESS, Some(schema::process_value(node.process))));
         }
         let columns = columns.into_iter();
-        changes.extend(columns.filter_map(|(column, value)| Some((row.key(column)?, value))));
+        let changes = columns.filter_map(|(column, value)| Some((row.key(column)?, value)));
         self.effect.changes.extend(changes);
         self.effect
             .targets

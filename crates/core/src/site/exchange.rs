@@ -1,7 +1,7 @@
 //! Anti-entropy: two nodes whose digests differ compare their buckets, and send each other the fields in those that differ.
 //!
-//! This repairs whatever the broadcast of an edit has missed. Nothing is acknowledged or repeated, because the next beacon shows any
-//! remaining difference.
+//! This repairs whatever the broadcast of an edit has missed. No datagram is acknowledged. A round is repeated a few times while the
+//! digests differ, and after that the next beacon shows any remaining difference.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,6 +19,10 @@ const DATAGRAM_BYTES: usize = 1_100;
 const ROUND_DATAGRAMS: usize = 32;
 /// The shortest interval between two rounds that this node starts.
 const ROUND_EVERY: Duration = Duration::from_millis(100);
+/// A round that brings nothing new is repeated after this time, because its summary may have been lost.
+const RETRY_AFTER: Duration = Duration::from_millis(300);
+/// How often it is repeated.
+const RETRIES: u8 = 3;
 /// Summaries that a node responds to in a second.
 const MAX_SUMMARIES_PER_SECOND: usize = 16;
 /// Fields that come from the other node within this time belong to the round.
@@ -41,8 +45,9 @@ pub(super) struct Exchange {
 struct Round {
     at: Instant,
     with: SocketAddr,
-    /// That node's digest, if known. The round is needless once this node has the same.
-    digest: Option<u64>,
+    /// That node's digest. The round is needless once this node has the same.
+    digest: u64,
+    retries: u8,
 }
 
 impl Exchange {
@@ -56,25 +61,25 @@ impl Exchange {
     }
 
     /// Plans a round with the node at `with`, not before `at`. It replaces a planned round, but does not delay it.
-    pub(super) fn plan(&mut self, with: SocketAddr, digest: Option<u64>, at: Instant) {
+    pub(super) fn plan(&mut self, with: SocketAddr, digest: u64, at: Instant) {
         let at = self.planned.as_ref().map_or(at, |round| round.at.min(at));
         let at = (self.partners.values()).fold(at, |at, began| at.max(*began + ROUND_EVERY));
-        self.planned = Some(Round { at, with, digest });
+        self.planned = Some(Round {
+            at,
+            with,
+            digest,
+            retries: RETRIES,
+        });
     }
 
-    /// The node at `from` has the same document as this one, so a round with it is needless.
-    pub(super) fn handle_agreement(&mut self, from: SocketAddr) {
-        self.planned.take_if(|round| round.with == from);
+    /// Drops a planned round with the node at `with`, which has the same document by now.
+    pub(super) fn cancel(&mut self, with: SocketAddr) {
+        self.planned.take_if(|round| round.with == with);
     }
 
-    /// New fields have come. If they belong to a round, there may be more, so another round is planned and the result is true.
-    pub(super) fn handle_news(&mut self, from: SocketAddr, now: Instant) -> bool {
-        let began = self.partners.get(&from);
-        let is_of_round = began.is_some_and(|began| now.since(*began) < ROUND_LASTS);
-        if is_of_round {
-            self.plan(from, None, now);
-        }
-        is_of_round
+    /// Whether fields that come from there now belong to a round.
+    pub(super) fn is_in_round(&self, with: SocketAddr, now: Instant) -> bool {
+        (self.partners.get(&with)).is_some_and(|began| now.since(*began) < ROUND_LASTS)
     }
 
     /// The response to a summary; `None` if there are too many.
@@ -119,10 +124,15 @@ impl Exchange {
         now: Instant,
     ) -> Option<(SocketAddr, Body)> {
         let round = self.planned.take_if(|round| round.at <= now)?;
-        if round.digest == Some(document.digest()) {
+        if round.digest == document.digest() {
             return None;
         }
         self.begin(round.with, now);
+        self.planned = round.retries.checked_sub(1).map(|retries| Round {
+            at: now + RETRY_AFTER,
+            retries,
+            ..round
+        });
         Some((round.with, summary(document, true)))
     }
 

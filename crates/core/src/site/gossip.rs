@@ -50,7 +50,7 @@ impl Site {
             }
             Body::Fields(fields) => {
                 if self.merge(fields.iter().map(|(key, field)| (key, field))) {
-                    self.pass_on(from);
+                    self.pass_on(from, process);
                 }
             }
             Body::Released(rooms) => {
@@ -114,7 +114,7 @@ impl Site {
         // A newcomer starts the comparison itself, with one of those that answer.
         let is_newcomer = is_to_group && beacon.wants_reply;
         if beacon.digest == self.document.digest() {
-            self.exchange.handle_agreement(from);
+            self.exchange.cancel(from);
         } else if !is_newcomer {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
@@ -122,8 +122,7 @@ impl Site {
                 0
             };
             let wait = self.random.wait_ms(0..=SPREAD_FOR_EACH_MS * others);
-            self.exchange
-                .plan(from, Some(beacon.digest), self.now + wait);
+            self.exchange.plan(from, beacon.digest, self.now + wait);
         }
     }
 
@@ -142,12 +141,17 @@ impl Site {
     }
 
     /// New fields have come from `from`. The nodes that it may not reach learn of them from this node's digest.
-    fn pass_on(&mut self, from: SocketAddr) {
+    fn pass_on(&mut self, from: SocketAddr, process: NodeId) {
+        let is_in_round = self.exchange.is_in_round(from, self.now);
+        // A round has a limit, so there may be more.
+        if let Some(partner) = self.neighbours.get(process).filter(|_| is_in_round) {
+            self.exchange.plan(from, partner.digest, self.now);
+        }
         let has_direct = self
             .neighbours
             .direct(self.now)
             .any(|(addr, _)| addr != from);
-        if self.exchange.handle_news(from, self.now) || has_direct {
+        if is_in_round || has_direct {
             self.beacons.handle_news();
         }
     }
