@@ -14,6 +14,7 @@
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
 //! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
 //! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
+//! * `site`: the site, with a simulator of its own that has disks
 //! * `flaws`: deliberately broken nodes, each caught by an invariant
 
 #![allow(
@@ -39,6 +40,7 @@ mod scale;
 mod scenarios;
 mod seeds;
 mod simulator;
+mod site;
 mod survivors;
 mod syncing;
 mod traffic;

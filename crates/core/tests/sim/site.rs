@@ -1,0 +1,15 @@
+//! The site: many [`lanradio_core::site::Site`]s on a virtual network, each with a virtual disk.
+//!
+//! * `world`: hosts and virtual time; `network`: what is between them; `disk`: torn writes, failures and hangs
+//! * `seeds`: random edits and faults, checked against the invariants D1 to D5, and planted flaws that those must catch
+//! * `rooms`: names, ids, flags and offline rooms; `edits`: partitions, stale editors and confirmations
+//! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
+
+mod costs;
+mod disk;
+mod edits;
+mod limits;
+mod network;
+mod rooms;
+mod seeds;
+mod world;

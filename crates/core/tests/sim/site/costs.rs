@@ -1,0 +1,102 @@
+//! What a site costs: traffic, wake-ups and disk wear. With `--nocapture`, the tests print the figures.
+
+use lanradio_core::site::Edit;
+use lanradio_wire::room::VolumeChange;
+
+use super::network::Reach;
+use super::world::{MS, SECOND, World};
+use crate::scale::size;
+
+const DAY_S: u64 = 24 * 3_600;
+
+/// A site whose nodes have started one after the other, and have come to rest.
+fn settled(nodes: usize, is_resident: bool, reach: Reach) -> World {
+    let mut world = World::new(1);
+    for number in 0..nodes {
+        let host = world.add(&format!("classroom {number}"), is_resident || number == 0);
+        world.hosts[host].reach = reach;
+    }
+    for host in 0..nodes {
+        world.start(host);
+        world.run(50 * MS);
+    }
+    world.run(60 * SECOND);
+    world
+}
+
+/// Returns the bytes per second of all nodes together, after checking that nothing but beacons is going on.
+fn idle_traffic(nodes: usize, reach: Reach) -> usize {
+    const SECONDS: usize = 104;
+    let mut world = settled(nodes, false, reach);
+    (world.network.sent_bytes, world.counts) = Default::default();
+    world.run(SECONDS as u64 * SECOND);
+    assert!((0..nodes).all(|host| world.site(host).neighbours().count() == nodes - 1));
+    let bytes = world.network.sent_bytes / SECONDS;
+    let arrivals = world.counts.remove("arrivals").unwrap_or(0) as f64 / (nodes * SECONDS) as f64;
+    println!("{nodes} nodes, {reach:?}: {bytes} B/s; each gets {arrivals:.1} datagrams a second");
+    assert!(world.counts.is_empty(), "{:?}", world.counts);
+    bytes
+}
+
+#[test]
+fn idle_site_sends_under_2_kb_a_second_and_needs_no_timer_of_its_own() {
+    for (nodes, reach) in [
+        (1, Reach::Multicast),
+        (10, Reach::Multicast),
+        (10, Reach::Broadcast),
+        (100, Reach::Broadcast),
+    ] {
+        assert!(idle_traffic(nodes, reach) < 2_000);
+    }
+    assert!(idle_traffic(size(20, 100), Reach::Multicast) < 2_000);
+}
+
+#[test]
+fn idle_traffic_without_broadcast_grows_with_the_number_of_nodes() {
+    for nodes in [10, size(20, 100)] {
+        assert!(idle_traffic(nodes, Reach::Unicast) < 500 * nodes);
+    }
+}
+
+#[test]
+fn node_that_has_missed_an_edit_is_not_flooded_with_offers() {
+    let mut world = settled(size(30, 100), false, Reach::Broadcast);
+    world.network.apart.insert(1);
+    world.edit(0, Edit::Delay("classroom 0".into(), 9));
+    world.network.apart.clear();
+    world.counts.clear();
+    // Its beacon with the old digest reaches all the others at once.
+    world.input(1, |site, now| {
+        site.handle_stranger(now + std::time::Duration::from_secs(1))
+    });
+    world.run(5 * SECOND);
+    assert!(world.has_converged());
+    assert!(world.counts["summaries"] < 20, "{:?}", world.counts);
+}
+
+#[test]
+fn power_cuts_and_idle_time_write_nothing() {
+    let mut world = settled(5, true, Reach::Multicast);
+    world.counts.clear();
+    for _ in 0..3 {
+        world.reboot(&[0, 1, 2, 3, 4]);
+        world.run(100 * SECOND);
+    }
+    assert_eq!(world.counts.get("writes"), None);
+}
+
+#[test]
+fn day_of_edits_writes_under_20_mb() {
+    for (every_s, limit_bytes) in [(432, 1_000_000), (size(20, 1), 8_200_000)] {
+        let mut world = World::of(&["bar"]);
+        world.hosts[0].disk.written_bytes = 0;
+        for number in 0..DAY_S / every_s {
+            let change = VolumeChange::To((number % 100) as u16);
+            world.submit(0, Edit::Volume("bar".into(), change)).unwrap();
+            world.run(every_s * SECOND);
+        }
+        let bytes = world.hosts[0].disk.written_bytes;
+        println!("an edit every {every_s} s: {bytes} bytes a day");
+        assert!(bytes < limit_bytes);
+    }
+}
