@@ -2,6 +2,8 @@
 //!
 //! Regenerate the corpus with `cargo test --test fuzz_corpus -- --ignored`, and the seeds of `upload` with `fuzz/upload-seeds.sh`.
 
+#[path = "../fuzz/fuzz_targets/site_node.rs"]
+mod site_node;
 #[path = "../fuzz/fuzz_targets/station.rs"]
 mod station;
 #[path = "../fuzz/fuzz_targets/uploaded_file.rs"]
@@ -602,6 +604,7 @@ fn write_the_corpus() {
         ("http", http_seeds()),
         ("plan", plan_seeds()),
         ("mpd", mpd_seeds()),
+        ("site", site_node::seeds()),
     ] {
         fs::create_dir_all(corpus(target)).expect("a folder");
         for (number, seed) in seeds.iter().enumerate() {
@@ -832,6 +835,31 @@ fn mpd_corpus_reaches_every_command_and_those_who_are_hung_up_on() {
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
     assert_eq!(rude.len(), 3, "{rude:?}");
+}
+
+#[test]
+fn site_corpus_reaches_every_message_and_every_kind_of_file() {
+    let reached = read("site")
+        .into_iter()
+        .flat_map(|input| site_node::run(&input));
+    let all = [
+        "beacon",
+        "clip",
+        "control_malformed",
+        "control_range",
+        "damaged file",
+        "edit",
+        "fields",
+        "goodbye",
+        "query",
+        "refused edit",
+        "released",
+        "resume",
+        "site_flood",
+        "stored fields",
+        "summary",
+    ];
+    assert_eq!(BTreeSet::from_iter(reached), BTreeSet::from(all));
 }
 
 #[test]

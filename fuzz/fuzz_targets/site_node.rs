@@ -1,0 +1,255 @@
+//! A resident node of a site that is driven by fuzz input, and the seeds for that input.
+//!
+//! The input is a series of chunks, each with a byte for its kind and one for its length. The first is the node's file.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lanradio_core::site::{
+    Config, Contents, Edit, Flags, Output, Site, SpeakerConfig, Write, backup,
+};
+use lanradio_wire::room::{Volume, VolumeChange};
+use lanradio_wire::site::{
+    BUCKETS, Beacon, Body, Channel, Field, Key, Packet, ReleasedRoom, Route, SiteId, SpeakerId,
+    Stamp, Storage, Value, clip, resume,
+};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
+
+const MAX_VOLUME: u16 = 80;
+const MAX_DATAGRAM_BYTES: usize = 1_200;
+/// The kinds of chunk, in the two lowest bits; the other two values are datagrams. The other bits pick a sender, an edit or a time.
+const EDIT: u8 = 2;
+const WAIT: u8 = 3;
+
+/// Runs the input, and returns what it has reached.
+pub(crate) fn run(mut input: &[u8]) -> BTreeSet<&'static str> {
+    let mut node = Node::new(chunk(&mut input).map_or(&[], |(_, file)| file));
+    while let Some((kind, bytes)) = chunk(&mut input) {
+        match (kind & 3, kind >> 2) {
+            (EDIT, which) => node.edit(which, &String::from_utf8_lossy(bytes)),
+            (WAIT, time) => node.now += Duration::from_millis(u64::from(time).pow(3)),
+            (_, sender) => node.receive(([10, 0, 0, sender], 9).into(), bytes),
+        }
+        node.turn();
+    }
+    let stored = Contents::parse(&node.file).document;
+    assert_eq!(stored.digest(), node.site.document().digest());
+    node.reached
+}
+
+/// Inputs that reach everything that [`run`] reports.
+pub(crate) fn seeds() -> Vec<Vec<u8>> {
+    let chunk = |kind: u8, bytes: &[u8]| [&[kind, bytes.len() as u8], bytes].concat();
+    let mut node = Node::new(&[]);
+    node.now += Duration::from_secs(1);
+    node.turn();
+    let (start, file) = (chunk(0, &[]), &node.file);
+    let datagrams = bodies(&node.site).map(|body| chunk(0, &datagram(body)));
+    let [beacon, fields, summary, ..] = &datagrams;
+    let edits = (0..12).flat_map(|which| chunk(which << 2 | EDIT, b"hall"));
+    let mut seeds = vec![
+        [chunk(0, file), chunk(0, b"Slr"), chunk(40 << 2 | WAIT, &[])].concat(),
+        chunk(0, &[b"garbage\0", &file[..]].concat()),
+        [&start[..], beacon, fields, &edits.collect::<Vec<_>>()].concat(),
+        [&start[..], &summary.repeat(17)].concat(),
+        [&start[..], &chunk(0, &datagram(Body::Query)[..20])].concat(),
+    ];
+    seeds.extend((datagrams.iter()).map(|one| [&start[..], beacon, one].concat()));
+    seeds
+}
+
+struct Node {
+    site: Site,
+    file: Vec<u8>,
+    now: Instant,
+    reached: BTreeSet<&'static str>,
+}
+
+impl Node {
+    fn new(file: &[u8]) -> Node {
+        let config = Config {
+            process: NodeId(1),
+            is_resident: true,
+            flags: Flags {
+                host: "bar".into(),
+                max_volume: Some(MAX_VOLUME),
+                ..Flags::default()
+            },
+            speaker: Some(SpeakerConfig {
+                id: SpeakerId(1),
+                volume: Volume {
+                    percent: 50,
+                    is_muted: false,
+                },
+                is_volume_fixed: false,
+            }),
+            seed: 1,
+        };
+        let (now, contents) = (Instant::from_micros(5_000_000), Contents::parse(file));
+        let mut site = Site::new(config, now);
+        site.handle_read(&contents);
+        let stored = contents.document.fields().next().map(|_| "stored fields");
+        let damaged = contents.is_damaged.then_some("damaged file");
+        Node {
+            site,
+            file: file.to_vec(),
+            now,
+            reached: stored.into_iter().chain(damaged).collect(),
+        }
+    }
+
+    fn receive(&mut self, from: SocketAddr, bytes: &[u8]) {
+        let packet = match Packet::parse(bytes) {
+            Ok(packet) => packet,
+            Err(error) => return self.reached.extend([error.reason()]),
+        };
+        assert_eq!(Packet::parse(&packet.to_bytes()).as_ref(), Ok(&packet));
+        let name = match packet.body {
+            Body::Query => "query",
+            Body::Beacon(_) => "beacon",
+            Body::Goodbye => "goodbye",
+            Body::Summary { .. } => "summary",
+            Body::Fields(_) => "fields",
+            Body::Released(_) => "released",
+            Body::Resume(_) => "resume",
+            Body::Clip(_) => "clip",
+        };
+        let result = (self.site).handle_message(from, packet.from, packet.body, self.now);
+        self.reached.insert(result.err().unwrap_or(name));
+    }
+
+    fn edit(&mut self, which: u8, text: &str) {
+        let (room, name) = (text.to_owned(), Some(text.to_owned()));
+        let edit = match which % 12 {
+            0 => Edit::Tune(room, name),
+            1 => Edit::Volume(room, VolumeChange::By(i16::MAX)),
+            2 => Edit::Volumes(None, VolumeChange::To(u16::from(which) * 9)),
+            3 => Edit::Volumes(name, VolumeChange::Mute(true)),
+            4 => Edit::Rename("bar".into(), name),
+            5 => Edit::Delay(room, -1),
+            6 => Edit::Channel(room, Channel::Left),
+            7 => Edit::Remove(room),
+            8 => Edit::RemoveStation(room),
+            9 => Edit::SiteName(name),
+            10 => Edit::MaxVolume(Some(u16::from(which) * 9)),
+            _ => {
+                let values = backup(self.site.document()).into_iter();
+                Edit::Import(values.map(|(k, v)| (k.clone(), v.clone())).collect())
+            }
+        };
+        let result = self.site.handle_edit(0, edit, self.now);
+        (self.reached).insert(result.map_or("refused edit", |()| "edit"));
+    }
+
+    fn turn(&mut self) {
+        self.site.handle_timeout(self.now);
+        while let Some(output) = self.site.poll_output() {
+            match output {
+                Output::ToGroup { body, .. } | Output::ToNode(_, body) => {
+                    let bytes = datagram(body);
+                    assert!(bytes.len() <= MAX_DATAGRAM_BYTES && Packet::parse(&bytes).is_ok());
+                }
+                Output::Write(write) => {
+                    match write {
+                        Write::Append(bytes) => self.file.extend(bytes),
+                        Write::Replace(bytes) => self.file = bytes,
+                    }
+                    self.site.handle_written(true, self.now);
+                }
+                Output::Settings(settings) => {
+                    assert!(settings.speaker.volume.percent <= MAX_VOLUME);
+                    assert!(!settings.name.contains(char::is_control));
+                }
+                Output::Done(..) => {}
+            }
+        }
+        assert!(!self.site.view().rooms.is_empty());
+    }
+}
+
+fn chunk<'a>(input: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+    let ([kind, length], rest) = input.split_first_chunk()?;
+    let (bytes, rest) = rest.split_at(rest.len().min(usize::from(*length)));
+    *input = rest;
+    Some((*kind, bytes))
+}
+
+fn datagram(body: Body) -> Vec<u8> {
+    let (site, from) = (SiteId::of(([239, 255, 77, 77], 5_004).into()), NodeId(2));
+    Packet { site, from, body }.to_bytes()
+}
+
+/// One message of each kind, from a visitor named hall.
+fn bodies(site: &Site) -> [Body; 10] {
+    let mut presence = site.presence().clone();
+    (presence.name, presence.is_resident) = ("hall".into(), false);
+    (presence.speaker.iter_mut()).for_each(|speaker| speaker.id = SpeakerId(2));
+    let field = |id, column, value| {
+        let (counter, author) = (7, NodeId(2));
+        let (stamp, value) = (Stamp { counter, author }, Some(value));
+        let key = Key::new("speakers", &SpeakerId(id).to_string(), column);
+        (key, Field { stamp, value })
+    };
+    let clip = TrackId([1; 16]);
+    let lineage = resume::Lineage {
+        generation: 1,
+        first_station: StationId(7),
+    };
+    [
+        Body::Beacon(Beacon {
+            route: Route::Group,
+            wants_reply: false,
+            interval_s: 3,
+            age_ms: 5_000,
+            digest: 1,
+            storage: Storage::None,
+            presence,
+        }),
+        Body::Fields(vec![
+            field(1, "volume", Value::Number(150)),
+            field(3, "resident", Value::Flag(true)),
+            field(3, "name", Value::Text("hall".into())),
+            field(3, "station", Value::Text("jazz".into())),
+        ]),
+        Body::Summary {
+            sums: vec![0; BUCKETS],
+            wants_reply: true,
+        },
+        Body::Query,
+        Body::Goodbye,
+        Body::Released(vec![ReleasedRoom {
+            node: NodeId(4),
+            name: "yard".into(),
+            volume: None,
+        }]),
+        Body::Resume(resume::Message::Offer {
+            station: "jazz".into(),
+            version: resume::Version {
+                lineage,
+                restarts: 1,
+                frame: FrameIndex(100),
+                operations: 3,
+            },
+        }),
+        Body::Clip(clip::Message::Packets {
+            clip,
+            first: 0,
+            packets: vec![vec![0xfc, 1, 2]],
+        }),
+        Body::Clip(clip::Message::Cancel {
+            number: 1,
+            only: Some(clip),
+        }),
+        Body::Clip(clip::Message::Offer(clip::Offer {
+            clip,
+            to: NodeId(1),
+            round: 1,
+            sent_us: 1,
+            ticket: 1,
+            frames: Some(50),
+            plan: clip::Plan::Wait,
+        })),
+    ]
+}
