@@ -157,6 +157,7 @@ fn constants_of_the_protocol_are_those_of_the_code() {
     let pages = [
         "docs/protocol.md",
         "docs/queue-protocol.md",
+        "docs/site-protocol.md",
         "docs/unicast-protocol.md",
     ];
     let pages = pages.map(|page| fs::read_to_string(root().join(page)).unwrap());
