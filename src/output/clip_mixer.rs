@@ -13,7 +13,7 @@ use lanradio_core::playout::adaptive::JUMP;
 use lanradio_core::station::mix::{ATTACK, HOLD, MAX_VOICES, Overlay, RELEASE, Voice};
 use lanradio_media::mixer::ducking::Ducking;
 use lanradio_media::opus::FRAME_VALUES;
-use lanradio_wire::fade::{fade_in_5ms, linear_ramp};
+use lanradio_wire::fade::{fade_in_5ms, fade_out_at_once, linear_ramp};
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::time::{ClockMap, Instant};
 use lanradio_wire::{FRAME, FrameIndex, NodeId, TrackId};
@@ -180,9 +180,14 @@ impl Clip {
         } else {
             samples(JUMP.as_micros() as i64)
         };
-        let continued = self
-            .cursor
-            .filter(|cursor| *cursor > 0 && (wanted - cursor).abs() <= max_error);
+        let playing = self.cursor.filter(|cursor| *cursor > 0);
+        let continued = playing.filter(|cursor| (wanted - cursor).abs() <= max_error);
+        if let (Some(cursor), None) = (playing, continued) {
+            // A jump is a crossfade. A device that cuts here also relies on each block to continue the last one.
+            let mut rest = self.reader.read(cursor, FRAME_SAMPLES);
+            fade_out_at_once(&mut rest);
+            add(voice, &rest);
+        }
         let first = continued.unwrap_or(wanted);
         let count = FRAME_SAMPLES + slip(wanted - first);
         self.cursor = Some(first + count);
@@ -196,10 +201,7 @@ impl Clip {
         if continued.is_none() && first > 0 {
             fade_in_5ms(&mut part);
         }
-        voice
-            .iter_mut()
-            .zip(part)
-            .for_each(|(sum, value)| *sum += value);
+        add(voice, &part);
         true
     }
 
@@ -225,6 +227,12 @@ impl Clip {
 
     fn released_at(&self) -> Option<Instant> {
         Some(self.end()? + FRAME * (HOLD + RELEASE) as u32 + JUMP)
+    }
+}
+
+fn add(sum: &mut Block, part: &Block) {
+    for (sum, value) in sum.iter_mut().zip(part) {
+        *sum += value;
     }
 }
 

@@ -104,6 +104,24 @@ fn clip_follows_a_faster_or_slower_clock_without_clicks() {
 }
 
 #[test]
+fn clip_jumps_to_a_new_time_without_a_click() {
+    let packets = tone(2);
+    for shift_us in [-400_500, -9_000, 700, 13_100, 300_300] {
+        let mut mixer = mixer_with(&packets, 0.0);
+        let [_, before] = play(&mut mixer, 0..80, 0.0);
+        let start = Instant::from_micros((START_US + shift_us) as u64);
+        let clock = ClockMap::new(start, 0.0, 0.0);
+        mixer.schedule(ID, clock, Some(packets.len() as u64));
+        mixer.realign();
+        let [_, after] = play(&mut mixer, 80..82, 0.0);
+        let wanted = samples(clock.shown_us(Instant::default() + FRAME * 82));
+        assert_eq!(mixer.clips[0].cursor, Some(wanted));
+        let steepest = steepest(&[before, after].concat());
+        assert!(steepest < 0.025, "{steepest} for {shift_us} µs");
+    }
+}
+
+#[test]
 fn stopped_clip_fades_out_and_the_music_returns() {
     let mut mixer = mixer_with(&tone(3), 0.0);
     let [_, before] = play(&mut mixer, 0..75, MUSIC);
