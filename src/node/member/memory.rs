@@ -161,7 +161,9 @@ impl Member {
             return;
         };
         let is_half_full = self.library.bytes_held() > self.library.budget_bytes() / 2;
-        if (!plan.queue().is_looped() || span.end().is_none() && is_half_full)
+        // A resident can store only a whole song.
+        let is_spare = !plan.queue().is_looped() && (self.song_cache.is_none() || is_half_full);
+        if (is_spare || span.end().is_none() && is_half_full)
             && let Some((Asset::Audio(encoding), played)) =
                 span.packet_at(position.minus(KEPT_FRAMES))
         {

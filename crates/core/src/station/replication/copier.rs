@@ -260,18 +260,23 @@ impl Copier {
             plan.queue().is_paused()
                 || plan.ready_end(wanted.position, ELIGIBLE_FRAMES, frames) >= enough
         };
+        let behind = || {
+            let mut behind = missing_behind(plan, peers.me, wanted.position, frames);
+            behind.find(|missing| wanted.until.is_none() && can_be_had(missing))
+        };
         let other = match first.filter(|first| self.last == Some(first.asset)) {
             Some(first) if is_voice(&first) => all.find(|other| !is_voice(other)),
-            Some(first) if first.is_growing && has_enough() => all.find(|other| !other.is_growing),
+            Some(first) if first.is_growing && has_enough() => {
+                all.find(|other| !other.is_growing).or_else(behind)
+            }
             _ => None,
         };
         drop(all);
-        let next = other.or(first).or_else(|| music().next());
+        let next = (other.or(first)).or_else(|| music().next().or_else(behind));
         if next.is_some() || wanted.until.is_some() {
             return next;
         }
-        missing_behind(plan, peers.me, wanted.position, frames)
-            .or_else(|| self.missing_lost(plan, peers, frames))
+        self.missing_lost(plan, peers, frames)
     }
 
     /// Artwork is wanted as soon as the next seconds of its song, and of those before it, are here.
@@ -451,21 +456,17 @@ fn missing_voices<'a>(
         })
 }
 
-/// The part of the current song that was played before this node joined. It comes last, and is for users who want the whole file.
-fn missing_behind(
-    plan: &Plan,
+/// What the timeline does not play of its songs: their other joints, and the part before this node joined. It comes last, and is for
+/// residents and for users who want the whole file.
+fn missing_behind<'a>(
+    plan: &'a Plan,
     me: NodeId,
     position: FrameIndex,
-    frames: &dyn Frames,
-) -> Option<Missing> {
-    plan.scheduled(position).find_map(|entry| {
-        lacking(
-            entry,
-            (Asset::Audio(entry.encoding), Some(entry.frames()?)),
-            0,
-            me,
-            frames,
-        )
+    frames: &'a dyn Frames,
+) -> impl Iterator<Item = Missing> + 'a {
+    let finished = (plan.scheduled(position)).filter(|entry| entry.frames().is_some());
+    finished.flat_map(move |entry| {
+        (entry.assets()).filter_map(move |asset| lacking(entry, asset, 0, me, frames))
     })
 }
 
