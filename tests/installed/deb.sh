@@ -107,8 +107,11 @@ sed -i /^output/d "$root/etc/lanradio.conf"
 inside systemctl restart lanradio-listen
 await "its room" on_laptop volume Kitchen 55
 await "the volume on disk" compgen -G "${heard%/*}/volume-*.json"
+await "the queue on disk" compgen -G "${heard%/*}/resident/1/queues/*"
+await "the song on disk" compgen -G "${heard%/*}-send/resident/1/songs/*"
 cut_power
 boot
+await "the queue of before" says 'resuming the queue' inside journalctl --boot -u 'lanradio*'
 on_laptop listen --quiet --output "$work/laptop.wav" &
 await "its music" has_music "$work/laptop.wav"
 
