@@ -25,8 +25,6 @@ const FORGET_AFTER: Duration = Duration::from_secs(16);
 const MAX_GREETED: usize = 4;
 /// For this long, a hello is also sent to leaders that are found after it.
 const HELLO_LASTS: Duration = Duration::from_secs(1);
-/// How long the leaders of a group are ignored after leaving it: until a subscription there has expired.
-const LEFT_FOR: Duration = Duration::from_secs(6);
 /// Leaders that are queried on referral, for each round of queries.
 const MAX_FOLLOWED: usize = 16;
 /// Queries that are closer together than this count as one round.
@@ -109,8 +107,6 @@ pub(crate) struct Search {
     group: SocketAddr,
     activity: Activity,
     leaders: BTreeMap<SocketAddr, Leader>,
-    /// The leaders of the previous group, and when this node left it.
-    left: (Vec<SocketAddr>, Instant),
     /// The last hello that asked for a station, when it was sent, and the leaders that got a copy.
     hello: Option<(Hello, Instant, Vec<SocketAddr>)>,
     /// The leaders that were queried on referral in this round.
@@ -150,7 +146,6 @@ impl Search {
             group,
             activity: Activity::Command,
             leaders: BTreeMap::new(),
-            left: Default::default(),
             hello: None,
             followed: Vec::new(),
             asked_at: None,
@@ -163,17 +158,8 @@ impl Search {
     }
 
     /// The node has tuned to another group.
-    pub(crate) fn set_group(&mut self, group: SocketAddr, now: Instant) {
-        let leaders = self.leaders_of_group().map(|(at, _)| at);
-        self.left = (leaders.collect(), now);
+    pub(crate) fn set_group(&mut self, group: SocketAddr) {
         (self.group, self.hello) = (group, None);
-    }
-
-    /// Whether `from` leads on the group that this node has just left. Its late answers and frames do not name their group, and would
-    /// bring its station along.
-    pub(crate) fn has_left(&self, from: SocketAddr, now: Instant) -> bool {
-        let (leaders, left_at) = &self.left;
-        leaders.contains(&from) && now.since(*left_at) < LEFT_FOR
     }
 
     /// A node that started without a network has got one. It searches there at once, and a leader announces itself as if it were new.

@@ -4,6 +4,7 @@
 //! network.
 
 mod datagrams;
+mod departures;
 mod searching;
 mod site;
 mod starting;
@@ -108,6 +109,8 @@ pub struct Session {
     pub directory: Directory,
     /// The messages of the site.
     pub(crate) site: SiteInbox,
+    /// The stations that this node has just left.
+    pub(crate) departures: departures::Departures,
     /// Finds stations without multicast.
     pub(crate) search: Search,
     searching: Searching,
@@ -260,6 +263,7 @@ impl Session {
             strangers: Strangers::default(),
             directory: Directory::new(config.group),
             site: SiteInbox::new(config.group),
+            departures: departures::Departures::default(),
             search: Search::new(group, random::seed()?),
             searching: Searching::default(),
             has_listings: false,

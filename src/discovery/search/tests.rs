@@ -108,20 +108,9 @@ fn leader_of_another_group_becomes_a_contact_after_tuning_unless_it_is_gone() {
     assert_eq!(search.poll_contact(), None);
     search.forget_leader(node(5));
     search.handle_tick(at(16_000));
-    search.set_group(here(2).group, at(16_000));
+    search.set_group(here(2).group);
     let contacts: Vec<_> = from_fn(|| search.poll_contact()).collect();
     assert_eq!(contacts, [(node(6), StationId(2))]);
-}
-
-#[test]
-fn leader_of_the_previous_group_is_ignored_for_a_while() {
-    let mut search = search(Activity::Waiting);
-    for leader in [1, 2] {
-        search.handle_message(node(leader), &SearchMessage::Here(here(leader)), at(0));
-    }
-    search.set_group(here(2).group, at(0));
-    assert!(search.has_left(node(1), at(5_999)) && !search.has_left(node(1), at(6_000)));
-    assert!(!search.has_left(node(2), at(1)));
 }
 
 #[test]

@@ -33,8 +33,8 @@ pub(super) struct Tuner {
     tuning: Tuning,
     /// The station is only borrowed, until the unnamed one is on air.
     is_borrowed: bool,
-    /// The node is leaving its station, until then at most.
-    moves_at: Option<Instant>,
+    /// The node is leaving its station, until then at most, for this one. Meanwhile it still speaks under the old station's name.
+    moving: Option<(Instant, Station)>,
     /// How many stations the user was last asked to choose from.
     reported_choices: usize,
 }
@@ -45,7 +45,7 @@ impl Tuner {
             default,
             tuning: Tuning::Automatic,
             is_borrowed: false,
-            moves_at: None,
+            moving: None,
             reported_choices: 0,
         }
     }
@@ -55,11 +55,11 @@ impl Tuner {
     }
 
     pub(super) fn is_moving(&self) -> bool {
-        self.moves_at.is_some()
+        self.moving.is_some()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        self.moves_at
+        self.moving.as_ref().map(|(at, _)| *at)
     }
 }
 
@@ -89,18 +89,18 @@ impl Driver<'_> {
     /// If the system has no random numbers.
     pub(super) fn complete_move(&mut self) -> Result<(), AppError> {
         let (now, has_left) = (self.now(), self.participant.is_done());
-        let is_due = self
-            .tuner
-            .moves_at
-            .take_if(|at| has_left || now >= *at)
-            .is_some();
-        if !is_due || self.is_asked_to_stop() || self.participant.has_failed() {
+        let due = (self.tuner.moving).take_if(|(at, _)| has_left || now >= *at);
+        let is_running = || !self.is_asked_to_stop() && !self.participant.has_failed();
+        let Some((_, station)) = due.filter(|_| is_running()) else {
             return Ok(());
-        }
+        };
         self.leave_station(false);
         self.relays.clear();
         self.publicity.forget_station();
-        let group = self.wanted_group();
+        let left = self.participant.member.engine.node.config().station;
+        (self.session.departures).handle_leave(left, self.session.group, now);
+        let group = self.wanted_group(&station);
+        self.session.target.station = station;
         self.session.node = NodeId::current(random::node_id()?);
         self.session.tune(group);
         self.session.send_notice(&directory::Notice::Query);
@@ -152,19 +152,23 @@ impl Driver<'_> {
     }
 
     fn move_to(&mut self, station: Station) {
-        (self.session.target.station, self.tuner.is_borrowed) = (station, false);
-        let name = self.session.target.station.name().unwrap_or_default();
+        self.tuner.is_borrowed = false;
+        let name = station.name().unwrap_or_default();
         self.report(&Notice::Tuned((!self.tuner.is_off()).then(|| name.into())));
-        if !self.tuner.is_moving() && self.wanted_group() != self.session.group {
+        if let Some((_, destination)) = &mut self.tuner.moving {
+            *destination = station;
+        } else if self.wanted_group(&station) == self.session.group {
+            self.session.target.station = station;
+        } else {
             let now = self.now();
-            self.tuner.moves_at = Some(now + LEAVE_WITHIN);
+            self.tuner.moving = Some((now + LEAVE_WITHIN, station));
             self.participant.handle_move(now);
         }
     }
 
-    fn wanted_group(&self) -> SocketAddr {
+    fn wanted_group(&self, station: &Station) -> SocketAddr {
         let home = self.session.config.group;
-        match self.session.target.station.name() {
+        match station.name() {
             _ if self.tuner.is_off() => groups_of(NO_STATION, home).next().unwrap_or(home),
             Some(name) => self.session.directory.group_for(name),
             None => home,

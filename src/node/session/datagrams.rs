@@ -45,8 +45,6 @@ impl Session {
                 self.hears_itself |= channel == Channel::Control;
             } else if received.truncated {
                 take(Err("oversized"));
-            } else if channel == Channel::Unicast && self.search.has_left(from, arrived) {
-                take(Err("other_group"));
             } else if channel == Channel::Directory && SearchMessage::is_one(bytes) {
                 if let Err(reason) = self.hear_search(&datagram) {
                     take(Err(reason));
@@ -61,6 +59,12 @@ impl Session {
                         if let Err(reason) = self.hear_directory(&admitted.datagram()) {
                             take(Err(reason));
                         }
+                    }
+                    Ok(Some(admitted))
+                        if admitted.channel == Channel::Unicast
+                            && self.departures.is_late(&admitted.bytes, arrived) =>
+                    {
+                        take(Err("other_group"));
                     }
                     Ok(Some(admitted)) => take(Ok(admitted.datagram())),
                     // Other stations have every right to be listed.
@@ -193,8 +197,11 @@ impl Session {
                 false => self.sockets.send_aside(to, &greeting),
             };
         }
+        // The tag covers the group, so a late datagram from the previous one looks like a stranger's.
+        let may_be_late = channel == Channel::Unicast && self.departures.is_recent(arrived);
         // Stations on other groups matter only to who has yet to choose.
         if let Err(refusal) = admitted
+            && !may_be_late
             && (channel != Channel::Directory || self.target.station == Station::Any || is_of_group)
         {
             self.strangers.note(Some(refusal), datagram, is_of_group);

@@ -51,9 +51,13 @@ impl Session {
 
     /// Goes over to another group.
     pub fn tune(&mut self, group: SocketAddr) {
+        for (_, here) in self.search.leaders_of_group() {
+            (self.departures).handle_leave(here.station, here.group, self.clock.now());
+        }
+        self.departures.handle_arrival(group);
         self.sockets.move_to(group);
         self.group = group;
-        self.search.set_group(group, self.clock.now());
+        self.search.set_group(group);
         self.strangers = super::Strangers::default();
         self.tell_gate();
     }
