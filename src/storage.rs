@@ -158,11 +158,6 @@ impl<T> Lane<T> {
         Some(result)
     }
 
-    /// Whether every result has been polled.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.pending == 0
-    }
-
     /// Whether the running job has taken far too long.
     pub(crate) fn hangs(&self, now: Instant) -> bool {
         self.pending > 0 && now.since(self.busy_since) >= HANGS_AFTER

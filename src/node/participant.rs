@@ -431,9 +431,14 @@ impl Participant {
     /// The listener's `--timeout`, as long as it applies.
     fn timeout(&self) -> Option<Duration> {
         match self.role {
-            Role::Listen { timeout, .. } if !self.has_heard => timeout,
+            Role::Listen { timeout, .. } if !self.has_heard && !self.is_off() => timeout,
             _ => None,
         }
+    }
+
+    /// Whether this is a room that was turned off, and so waits for no station.
+    fn is_off(&self) -> bool {
+        matches!(self.role, Role::Listen { .. }) && !self.member.engine.plays()
     }
 
     /// The station's buffer, or the configured one until that is known.

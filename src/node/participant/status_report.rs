@@ -65,6 +65,7 @@ impl Participant {
             Role::Bridge(_) => {}
             // The line would be in the way of the shell's prompt after a second Ctrl-C.
             _ if self.member.engine.node.is_leaving() => {}
+            _ if self.is_off() => {}
             _ if self.role.sends() => self.show_sending(show),
             _ if self.member.engine.selector.foreign().is_on_air() => self.show_foreign(show),
             _ => self.show_listening(show),

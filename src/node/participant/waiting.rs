@@ -10,9 +10,9 @@ impl Participant {
     /// Says where the listener waits after one second, and what may be wrong after ten.
     pub(super) fn report_waiting(&mut self) {
         let network = &self.member.network;
-        // In the last two cases something is on air, and a warning has said why it is not heard.
-        if self.role.sends() || self.has_heard || network.stranger.is_some() || network.must_choose
-        {
+        // A warning has then said why the station that is on air is not heard.
+        let is_explained = network.stranger.is_some() || network.must_choose;
+        if self.role.sends() || self.has_heard || self.is_off() || is_explained {
             return;
         }
         let (waited, foreign) = (
