@@ -24,7 +24,7 @@ help:
 	@echo "make demo           play a song from one sender to three listeners on this computer"
 	@echo "make install        install lanradio into PREFIX/bin ($(PREFIX)/bin)"
 	@echo "make test           unit tests, simulator, file formats and the command line; needs no root"
-	@echo "make lint           formatting, clippy, shellcheck, docs, and type checks for Windows and macOS"
+	@echo "make lint           formatting, clippy, shellcheck, the web page, docs, and type checks for Windows and macOS"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
 	@echo "make figures        measure on a quiet machine and rewrite docs/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
@@ -104,4 +104,4 @@ music:
 
 clean:
 	cargo clean
-	rm -rf dist demo-out fuzz/target fuzz/artifacts
+	rm -rf dist demo-out fuzz/target fuzz/artifacts scripts/page/node_modules

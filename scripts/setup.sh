@@ -104,7 +104,10 @@ look() {
     case $level in
     check-systems) look_for_std windows macos ;;
     packages | release-check) look_for_cross_tools ;;
-    lint) has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck ;;
+    lint)
+        has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck
+        has npm || need "Node.js with npm" npm nodejs-npm npm node
+        ;;
     test) has ffmpeg || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg ;;
     esac
     case $level in fuzz | test-lan | figures | release-check) ;; *) return 0 ;; esac

@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# Lints and type-checks the web page's scripts. The types are JSDoc comments.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# These scripts predate the check, or are vendored. Every other script is checked.
+unchecked='/(add|announce|blake3|here|key|now|opus-decoder\.min|queue|rooms|show|station)\.js$'
+mapfile -t scripts < <(find src -name '*.js' | grep -Ev "$unchecked")
+tools=scripts/page
+
+set -x
+[ "$tools/node_modules" -nt "$tools/package-lock.json" ] || npm ci --prefix "$tools" --ignore-scripts --no-audit --no-fund
+"$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" "$tools/eslint.config.mjs"
+"$tools/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 "$tools/older-scripts.d.ts" "${scripts[@]}"
