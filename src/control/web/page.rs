@@ -26,6 +26,7 @@ static PAGE: LazyLock<String> = LazyLock::new(|| {
         include_str!("page/station.js"),
         include_str!("page/now.js"),
         include_str!("page/rooms.js"),
+        include_str!("page/site.js"),
         include_str!("page/queue.js"),
         include_str!("page/add.js"),
         include_str!("page/announce.js"),

@@ -48,6 +48,7 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
     node.news.write(News {
         queue: Arc::clone(&queue),
         rooms: Arc::default(),
+        site: Arc::default(),
     });
     let any = (Ipv4Addr::LOCALHOST, 0).into();
     let server =

@@ -8,3 +8,4 @@ mod control;
 mod guard;
 mod key;
 mod long_queue;
+mod site;

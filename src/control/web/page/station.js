@@ -115,7 +115,7 @@ async function listen() {
   let events;
   try {
     if (!await isLetIn()) return;
-    events = await signed('GET', `/api/v1/events?around=${around}`);
+    events = await signed('GET', `/api/v1/events?around=${around}&site`);
   } catch {
     return findNode();
   }
@@ -138,6 +138,7 @@ async function listen() {
     told.rooms = { rooms: [...rooms, ...gone.map(room => ({ ...room, isGone: true }))] };
     settle('rooms');
   });
+  on('site', showSite);
   on('alive');
   news.onerror = findNode;
 }
