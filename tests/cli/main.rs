@@ -36,6 +36,7 @@ mod scene;
 mod sdp;
 mod settings;
 mod signals;
+mod site;
 mod smoke;
 mod station;
 mod stopping;

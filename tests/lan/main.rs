@@ -7,6 +7,8 @@
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `make test` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
+//! * `site`: rooms that move between stations, partitions and cloned cards
+//! * `clips`: announcements to chosen rooms
 //! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
 //! * `sound`, `insync`: the output of a sound device
 //! * `systems`: the builds for Windows and the Raspberry Pi, emulated
@@ -31,6 +33,7 @@ mod network;
 mod outlets;
 mod page;
 mod repair;
+mod site;
 mod sound;
 mod sources;
 mod systems;

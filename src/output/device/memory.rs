@@ -124,6 +124,21 @@ mod tests {
     }
 
     #[test]
+    fn file_of_the_first_release_is_read() {
+        let (memory, folder) = memory("released");
+        let text = r#"{"device":"default","rate_hz":48000,"slow_ppm":-12.34,"sigma_ppm":1.5}"#;
+        fs::create_dir_all(folder.join("below")).unwrap();
+        fs::write(
+            folder.join("below/device-default-f78761cf-48000.json"),
+            text,
+        )
+        .unwrap();
+        let learned = memory.recall("default", 48_000).unwrap();
+        assert_eq!((learned.slow_ppm, learned.sigma_ppm), (-12.34, 1.5));
+        fs::remove_dir_all(folder).unwrap();
+    }
+
+    #[test]
     fn a_rate_is_kept_for_each_device_and_each_of_its_rates() {
         let (memory, folder) = memory("kept");
         let of = |slow_ppm| Learned {

@@ -12,7 +12,7 @@ mod formats;
 mod harness;
 mod ports;
 mod reception;
-mod released;
+pub(crate) mod released;
 mod soak;
 mod starting;
 mod stations;

@@ -67,7 +67,7 @@ fn play_without_multicast(room_is_old: bool) {
     assert_eq!(released.last_stat("rejected"), 0);
 }
 
-fn released_binary() -> String {
+pub(crate) fn released_binary() -> String {
     std::env::var("LANRADIO_RELEASED")
         .expect("LANRADIO_RELEASED must name the binary of an earlier release")
 }

@@ -15,6 +15,7 @@ mod monitor;
 mod pausing;
 mod playing;
 mod returning;
+mod upgrading;
 
 use std::process::Command;
 

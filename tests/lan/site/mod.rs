@@ -1,0 +1,7 @@
+//! The site between network namespaces: rooms that move between stations, partitions, clones and passphrases.
+
+mod building;
+mod faults;
+mod figures;
+mod moving;
+mod released;
