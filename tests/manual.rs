@@ -157,6 +157,7 @@ fn constants_of_the_protocol_are_those_of_the_code() {
     let pages = [
         "docs/protocol.md",
         "docs/queue-protocol.md",
+        "docs/resume-protocol.md",
         "docs/site-protocol.md",
         "docs/unicast-protocol.md",
     ];
