@@ -5,10 +5,11 @@
 //! document, so that a resident which was away does not bring it back. `docs/resume-protocol.md` has the rules.
 //!
 //! * `history`: the station's row in the document
-//! * `airing`: the broadcast that is on air
+//! * `airing`: the broadcast that is on air; `contest`: which of two continues
 //! * `recorder`: when to write; `jobs`: the disk work; [`journal`], [`stored_song`], `sections`: the files
 
 mod airing;
+mod contest;
 mod history;
 mod jobs;
 pub mod journal;
@@ -21,6 +22,7 @@ use std::time::Duration;
 
 use crate::station::Node;
 use airing::{Airing, Circumstances};
+use contest::Contest;
 pub use history::{Broadcast, Ending, History, station_key};
 pub use jobs::{Done, Job};
 use journal::Saved;
@@ -358,6 +360,25 @@ impl Resumer {
         if self.is_resident && node.config().standby && node.plan().has_whole_queue() {
             self.record(node, broadcast);
         }
+        self.contend(node, broadcast);
+    }
+
+    fn contend(&mut self, node: &mut Node, broadcast: Broadcast) {
+        let (now, rival) = (self.latest, self.rival(self.latest));
+        let Some(Airing {
+            origin, contest, ..
+        }) = &mut self.airing
+        else {
+            return;
+        };
+        if broadcast.restarts == 0 || !node.hears_other_station() {
+            return *contest = None;
+        }
+        let contest = contest.get_or_insert_with(|| Contest::new(node, broadcast, *origin, now));
+        let version = contest.version;
+        let is_rival_newer = rival.map(|rival| rival.offer > (version, self.process));
+        contest.advance(node, is_rival_newer, now);
+        self.offer(version);
     }
 
     fn record(&mut self, node: &Node, broadcast: Broadcast) {
@@ -438,7 +459,8 @@ impl Resumer {
             .saturating_add(1),
             station: node.config().station,
         };
-        self.airing = Some(Airing::new(broadcast.station, Some(broadcast), self.latest));
+        let airing = Airing::new(broadcast.station, Some(broadcast), self.latest);
+        self.airing.insert(airing).origin = Some((version, self.latest));
         self.resuming = Some(version);
     }
 

@@ -181,6 +181,40 @@ fn newest_state_among_those_present_wins() {
 }
 
 #[test]
+fn residents_that_start_before_their_switch_unite_on_the_newest_state() {
+    for stale in [0, 1] {
+        let mut cafe = Cafe::new();
+        cafe.world.kill(cafe.rooms[stale]);
+        let song = cafe.world.song(cafe.sender, "c");
+        cafe.world.change(cafe.sender, Change::Play(song));
+        cafe.world.run(1.0);
+        cafe.cut_power();
+        let rooms = [cafe.boot(0), cafe.boot(1)];
+        cafe.world.set_cut_off(rooms[0], true);
+        cafe.world.run(10.0);
+        cafe.world.set_cut_off(rooms[0], false);
+        cafe.world.run(5.0);
+        assert_eq!(cafe.world[rooms[1 - stale]].songs(), ["c"]);
+        assert_eq!(cafe.world[rooms[stale]].songs(), ["a", "c"]);
+        assert!(cafe.position(0).1.abs_diff(cafe.position(1).1) <= 5);
+    }
+}
+
+#[test]
+fn resident_that_has_resumed_alone_joins_a_station_that_has_played_on() {
+    let mut cafe = Cafe::new();
+    cafe.world.kill(cafe.rooms[0]);
+    let room = cafe.boot(0);
+    cafe.world.set_cut_off(room, true);
+    cafe.world.run(10.0);
+    assert!(cafe.world[room].says(RESUMES));
+    cafe.world.set_cut_off(room, false);
+    cafe.world.run(5.0);
+    assert_eq!(cafe.world[cafe.rooms[1]].runs().len(), 1);
+    assert!(cafe.position(0).1.abs_diff(cafe.position(1).1) <= 5);
+}
+
+#[test]
 fn latecomer_with_a_newer_state_joins_and_brings_its_edits() {
     let mut cafe = Cafe::new();
     cafe.world.kill(cafe.rooms[1]);

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use super::contest::Contest;
 use super::history::{Broadcast, Ending, History};
 use crate::station::Node;
 use lanradio_wire::control::EndReason;
+use lanradio_wire::site::resume::Version;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, StationId};
 
@@ -32,6 +34,9 @@ pub(super) struct Airing {
     pub(super) station: StationId,
     /// None until a resident has named it.
     pub(super) broadcast: Option<Broadcast>,
+    /// The state from which this node has resumed it, and when.
+    pub(super) origin: Option<(Version, Instant)>,
+    pub(super) contest: Option<Contest>,
     has_songs: bool,
     has_played: bool,
     /// Until then a follower waits for the leader to name the broadcast.
@@ -51,6 +56,8 @@ impl Airing {
         Airing {
             station,
             broadcast,
+            origin: None,
+            contest: None,
             has_songs: false,
             has_played: false,
             names_at,

@@ -179,14 +179,16 @@ impl Node {
                 return true;
             }
             Role::Leading(leader) if !over => {
+                self.session.heard_other_at = Some(self.latest);
                 match (leader.may_yield(self.latest), beat.young) {
                     // The other one is to yield.
                     (true, true) if self.config.node < beat.term.leader => {}
                     (true, _) if leader.is_there(beat, arrived) => {
                         self.give_way(from, beat, arrived)
                     }
-                    (false, false) => self.warn_of(from, beat),
-                    (true, _) | (false, true) => {}
+                    // A resumed station settles this by itself.
+                    (false, false) if !self.session.is_resumed => self.warn_of(from, beat),
+                    _ => {}
                 }
             }
             _ => {}

@@ -14,6 +14,9 @@ use lanradio_wire::{StationId, TrackId};
 /// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
 const AWAITED_SONGS: usize = 3;
 
+/// Another station counts as heard for this long after its heartbeat.
+const OTHER_LASTS: Duration = Duration::from_secs(1);
+
 /// Whether a founder waits, because a resident node is about to resume the station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Hold {
@@ -66,6 +69,12 @@ impl Node {
     /// Whether this node is founding a station from a stored queue, and is not on air yet.
     pub fn is_resuming(&self) -> bool {
         self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
+    }
+
+    /// Whether this node leads, and hears the leader of another station on its group.
+    pub fn hears_other_station(&self) -> bool {
+        let is_recent = |at| self.latest < at + OTHER_LASTS;
+        self.term().is_some() && self.session.heard_other_at.is_some_and(is_recent)
     }
 
     /// The station whose end this node has announced or heard since the last call.

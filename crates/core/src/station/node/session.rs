@@ -55,6 +55,8 @@ pub(super) struct Session {
     pub(super) removed: Vec<EntryId>,
     /// This node founds the station with a queue from its disk.
     pub(super) is_resumed: bool,
+    /// When this node, as a leader, last heard the leader of another station.
+    pub(super) heard_other_at: Option<Instant>,
 }
 
 /// What is needed to rebuild the last packets of a station that has ended.
@@ -89,6 +91,7 @@ impl Session {
             ended: None,
             removed: Vec::new(),
             is_resumed: false,
+            heard_other_at: None,
         }
     }
 

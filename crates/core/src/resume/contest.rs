@@ -1,0 +1,61 @@
+//! The choice between two stations of one name, of which at least one was resumed while the network was split.
+//!
+//! After a power cut, computers often start before their switch, and each of them resumes alone. When their leaders hear each other, each
+//! resumed one offers a version, and the older one yields. A station that was never resumed offers nothing, and always wins.
+
+use std::time::Duration;
+
+use super::history::Broadcast;
+use crate::station::Node;
+use lanradio_wire::site::resume::Version;
+use lanradio_wire::time::Instant;
+
+/// For this long, a resumed station is as new as the state from which it began. A switch or a router has started by then.
+const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
+/// A leader that has made no offer within this time will make none.
+const OFFERS_WITHIN: Duration = Duration::from_millis(1_500);
+/// The time between attempts to yield. It exceeds the time for which a leader is young.
+const YIELD_EVERY: Duration = Duration::from_secs(3);
+
+/// A resumed leader's state while it hears another station.
+#[derive(Debug)]
+pub(super) struct Contest {
+    /// Fixed, so that both leaders compare the same two versions.
+    pub(super) version: Version,
+    since: Instant,
+    yields_at: Instant,
+}
+
+impl Contest {
+    /// `origin` is the state from which this node has resumed the broadcast, and when.
+    pub(super) fn new(
+        node: &Node,
+        broadcast: Broadcast,
+        origin: Option<(Version, Instant)>,
+        now: Instant,
+    ) -> Contest {
+        let version = match origin {
+            Some((version, at)) if now < at + ORIGIN_COUNTS_FOR => version,
+            _ => Version {
+                lineage: broadcast.lineage,
+                restarts: broadcast.restarts,
+                frame: node.play_position(),
+                operations: node.plan().queue().stamp().number,
+            },
+        };
+        Contest {
+            version,
+            since: now,
+            yields_at: now,
+        }
+    }
+
+    /// Makes the node yield if it has lost. `is_rival_newer` is `None` if the other leader makes no offer.
+    pub(super) fn advance(&mut self, node: &mut Node, is_rival_newer: Option<bool>, now: Instant) {
+        let has_lost = is_rival_newer.unwrap_or(now >= self.since + OFFERS_WITHIN);
+        if has_lost && now >= self.yields_at {
+            self.yields_at = now + YIELD_EVERY;
+            node.handle_network(now);
+        }
+    }
+}
