@@ -371,7 +371,8 @@ impl Resumer {
         else {
             return;
         };
-        if broadcast.restarts == 0 || !node.hears_other_station() {
+        let is_contested = node.hears_other_station() || rival.is_some();
+        if broadcast.restarts == 0 || node.term().is_none() || !is_contested {
             return *contest = None;
         }
         let contest = contest.get_or_insert_with(|| Contest::new(node, broadcast, *origin, now));

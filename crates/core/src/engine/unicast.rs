@@ -116,6 +116,7 @@ impl Engine {
     /// A current node at this address leads `station`, or stands to found it. This node subscribes there if it needs to hear it.
     pub fn handle_contact(&mut self, leader: SocketAddr, station: StationId, now: Instant) {
         self.now = self.now.max(now);
+        self.node.handle_contact(station);
         if self.node.needs_to_hear(leader, station) {
             self.unicast
                 .subscriptions

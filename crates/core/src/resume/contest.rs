@@ -14,8 +14,8 @@ use lanradio_wire::time::Instant;
 const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
 /// A leader that has made no offer within this time will make none.
 const OFFERS_WITHIN: Duration = Duration::from_millis(1_500);
-/// The time between attempts to yield. It exceeds the time for which a leader is young.
-const YIELD_EVERY: Duration = Duration::from_secs(3);
+/// A leader yields only while it is young, so the loser is made young again this often.
+const YIELD_EVERY: Duration = Duration::from_millis(1_700);
 
 /// A resumed leader's state while it hears another station.
 #[derive(Debug)]
@@ -50,7 +50,7 @@ impl Contest {
         }
     }
 
-    /// Makes the node yield if it has lost. `is_rival_newer` is `None` if the other leader makes no offer.
+    /// If the node has lost, it yields to the next station that it hears. `is_rival_newer` is `None` without an offer.
     pub(super) fn advance(&mut self, node: &mut Node, is_rival_newer: Option<bool>, now: Instant) {
         let has_lost = is_rival_newer.unwrap_or(now >= self.since + OFFERS_WITHIN);
         if has_lost && now >= self.yields_at {

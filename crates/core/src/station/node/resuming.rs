@@ -14,8 +14,8 @@ use lanradio_wire::{StationId, TrackId};
 /// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
 const AWAITED_SONGS: usize = 3;
 
-/// Another station counts as heard for this long after its heartbeat.
-const OTHER_LASTS: Duration = Duration::from_secs(1);
+/// Another station counts as heard for this long. Without multicast, its leader announces it every five seconds.
+const OTHER_LASTS: Duration = Duration::from_secs(7);
 
 /// Whether a founder waits, because a resident node is about to resume the station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -71,10 +71,16 @@ impl Node {
         self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
     }
 
-    /// Whether this node leads, and hears the leader of another station on its group.
+    /// The search has found a leader of `station` on this node's group.
+    pub(crate) fn handle_contact(&mut self, station: StationId) {
+        if self.term().is_some() && station != self.config.station {
+            self.session.heard_other_at = Some(self.latest);
+        }
+    }
+
+    /// Whether this node, as a leader, has lately heard of another station on its group.
     pub fn hears_other_station(&self) -> bool {
-        let is_recent = |at| self.latest < at + OTHER_LASTS;
-        self.term().is_some() && self.session.heard_other_at.is_some_and(is_recent)
+        (self.session.heard_other_at).is_some_and(|at| self.latest < at + OTHER_LASTS)
     }
 
     /// The station whose end this node has announced or heard since the last call.
