@@ -1,6 +1,6 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast idle unicast hour skip device queue edits
+//!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
@@ -21,6 +21,7 @@ mod idle;
 mod music;
 mod page;
 mod queue;
+mod resident;
 mod skip;
 mod snapcast;
 mod unicast;
@@ -31,8 +32,9 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 8] = [
+const SCENES: [(&str, Scene); 9] = [
     ("snapcast", snapcast::scene),
+    ("resident", resident::scene),
     ("idle", idle::scene),
     ("unicast", unicast::scene),
     ("hour", hour::scene),

@@ -32,6 +32,7 @@ mod queue;
 mod radio;
 mod remedies;
 mod remotes;
+mod resident;
 mod scene;
 mod sdp;
 mod settings;

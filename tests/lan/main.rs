@@ -4,6 +4,7 @@
 //!
 //! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
 //! * `unicast`: rooms whose multicast is blocked, lossy or bursty
+//! * `resident`: power cuts, songs on disk, and disks that fail
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `make test` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
@@ -33,6 +34,7 @@ mod network;
 mod outlets;
 mod page;
 mod repair;
+mod resident;
 mod site;
 mod sound;
 mod sources;

@@ -1,0 +1,17 @@
+//! Resident nodes: power cuts, reboots, songs on disk, and disks that fail.
+//!
+//! `kill -9` stands in for a power cut. Torn writes, and cuts at instants that real time cannot hit, are tested in `src/node/tests`.
+
+mod building;
+mod disks;
+mod figures;
+mod power_cuts;
+mod songs;
+
+mod soak {
+    #[test]
+    #[ignore = "takes a quarter of an hour; run by make soak"]
+    fn twenty_power_cuts_up_to_75_seconds_apart() {
+        super::power_cuts::cut_power_repeatedly(20, 75.0);
+    }
+}
