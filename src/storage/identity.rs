@@ -2,7 +2,7 @@
 //!
 //! An id is derived from the computer's hardware address and the command's flags, so it is stable even where nothing is stored. A resident
 //! node also stores it, and so keeps it when its flags or adapters change. The stored id counts only on the hardware that stored it, so the
-//! clone of an SD card gets another one. Ids that still collide are separated by the site's protocol.
+//! clone of an SD card gets another one. Random addresses prove nothing, so with those a clone is noticed only when it meets its original.
 
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +36,9 @@ pub(crate) struct Identity {
     pub(crate) label: Label,
     /// The hardware addresses of the computer.
     addresses: Vec<[u8; 6]>,
+    /// The id was stored with other addresses, but those may change at every boot.
+    #[serde(skip)]
+    pub(crate) is_doubtful: bool,
 }
 
 impl Identity {
@@ -48,29 +51,36 @@ impl Identity {
             speaker: SpeakerId(u64::from_be_bytes(std::array::from_fn(|at| hash[at]))),
             label,
             addresses,
+            is_doubtful: false,
         }
     }
 
     /// Takes over the id of `stored`, unless that comes from other hardware.
     pub(crate) fn continuing(self, stored: Option<&Identity>) -> Identity {
-        let is_same_computer = |stored: &&Identity| {
-            let mut addresses = stored.addresses.iter();
-            // An adapter may be missing for a while at boot.
-            stored.addresses.is_empty()
-                || self.addresses.is_empty()
-                || addresses.any(|address| self.addresses.contains(address))
+        let Some(stored) = stored else {
+            return self;
         };
-        match stored.filter(is_same_computer) {
-            Some(stored) if self.addresses.is_empty() => Identity {
+        // An adapter may be missing for a while at boot.
+        if self.addresses.is_empty() {
+            return Identity {
                 label: self.label,
                 ..stored.clone()
-            },
-            Some(stored) => Identity {
-                speaker: stored.speaker,
-                ..self
-            },
-            None => self,
+            };
         }
+        let is_doubtful = !(stored.addresses.iter()).any(|known| self.addresses.contains(known));
+        if is_doubtful && self.has_factory_address() && stored.has_factory_address() {
+            return self;
+        }
+        Identity {
+            speaker: stored.speaker,
+            is_doubtful,
+            ..self
+        }
+    }
+
+    fn has_factory_address(&self) -> bool {
+        const LOCALLY_ADMINISTERED: u8 = 0b10;
+        (self.addresses.iter()).any(|address| address[0] & LOCALLY_ADMINISTERED == 0)
     }
 
     /// Reads the stored identity, if there is one.
@@ -101,11 +111,23 @@ mod tests {
 
     #[test]
     fn id_survives_new_flags_and_adapters_but_not_cloning() {
-        let stored = identity("default", &[1, 2]);
+        let stored = identity("default", &[4, 8]);
         let id_of = |now: Identity| now.continuing(Some(&stored)).speaker;
-        assert_eq!(id_of(identity("USB", &[3, 2])), stored.speaker);
+        assert_eq!(id_of(identity("USB", &[12, 8])), stored.speaker);
         assert_eq!(id_of(identity("default", &[])), stored.speaker);
-        assert_ne!(id_of(identity("default", &[3, 4])), stored.speaker);
+        assert_ne!(id_of(identity("default", &[12, 16])), stored.speaker);
+    }
+
+    #[test]
+    fn id_is_kept_but_doubted_when_a_random_address_changes() {
+        let stored = identity("default", &[2]);
+        for (address, is_doubtful) in [(2, false), (6, true)] {
+            let now = identity("default", &[address]).continuing(Some(&stored));
+            assert_eq!(
+                (now.speaker, now.is_doubtful),
+                (stored.speaker, is_doubtful)
+            );
+        }
     }
 
     #[test]

@@ -112,6 +112,9 @@ impl SiteFile {
                     self.identity = self.identity.clone().continuing(stored.as_ref());
                     (self.stored, self.is_busy) = (Some(stored), false);
                     site.set_speaker_id(self.identity.speaker);
+                    if self.identity.is_doubtful {
+                        site.doubt_speaker_id();
+                    }
                     site.handle_read(&contents);
                     [identity.err(), trouble]
                 }

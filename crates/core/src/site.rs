@@ -224,6 +224,7 @@ impl Site {
         if let Some(journal) = &mut self.journal {
             journal.handle_read(contents, &self.document);
         }
+        self.handle_change();
     }
 
     /// The last [`Output::Write`] has ended.
@@ -257,6 +258,12 @@ impl Site {
         }
     }
 
+    /// The speaker's id may belong to another computer, from whose disk this one's was copied.
+    pub fn doubt_speaker_id(&mut self) {
+        self.speaker.iter_mut().for_each(OwnSpeaker::doubt_id);
+        self.handle_change();
+    }
+
     /// Updates what the node says about its station.
     pub fn set_activity(&mut self, activity: Activity) {
         if activity != self.activity {
@@ -274,7 +281,8 @@ impl Site {
     /// Does what is due.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.now = self.now.max(now);
-        if self.record_at.take_if(|at| *at <= now).is_some() {
+        // The file may hold another id for the speaker.
+        if self.record_at.take_if(|at| *at <= now).is_some() && !self.is_reading() {
             self.record();
         }
         let repeated = self.pending.poll_repeats(&self.document, self.process);
@@ -346,7 +354,7 @@ impl Site {
 
     /// Whether the nodes that are running have had time to answer this one.
     pub fn is_settled(&self, now: Instant) -> bool {
-        now >= self.started + SETTLES_AFTER
+        now >= self.started + SETTLES_AFTER && !self.is_reading()
     }
 
     /// A number that changes whenever [`Site::view`] may have.
@@ -467,6 +475,10 @@ impl Site {
             field.stamp.counter = 0;
         }
         self.publish(&defaults);
+    }
+
+    fn is_reading(&self) -> bool {
+        self.journal.as_ref().is_some_and(Journal::is_reading)
     }
 
     fn store(&mut self) {

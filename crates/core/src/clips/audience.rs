@@ -166,6 +166,7 @@ mod tests {
             name: name.into(),
             speaker: Speaker {
                 id: SpeakerId(id),
+                is_id_doubtful: false,
                 is_named: name != "host",
                 volume: Volume {
                     percent: 100,

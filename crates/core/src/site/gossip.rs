@@ -126,15 +126,17 @@ impl Site {
         }
     }
 
-    /// Takes another id if an older speaker has this one, as two identical commands on one computer do.
+    /// Takes another id if a speaker with a better claim has this one, as with two identical commands on one computer, or a cloned card.
     fn separate_ids(&mut self, process: NodeId, beacon: &Beacon) {
-        let [own, other] = [&self.presence, &beacon.presence]
-            .map(|presence| presence.speaker.map(|speaker| speaker.id));
+        let Some((own, other)) = self.presence.speaker.zip(beacon.presence.speaker) else {
+            return;
+        };
         let yields = match process < self.process {
+            _ if own.is_id_doubtful != other.is_id_doubtful => own.is_id_doubtful,
             true => beacon.age_ms.saturating_add(TIE_MS.1) > self.age_ms(),
             false => beacon.age_ms > self.age_ms() + TIE_MS.0,
         };
-        if own.is_some() && own == other && yields {
+        if own.id == other.id && yields {
             let id = SpeakerId(self.random.bits());
             self.set_speaker_id(id);
         }

@@ -157,6 +157,11 @@ impl Journal {
         Some(write)
     }
 
+    /// Whether the file is still being read, and the disk does not hang.
+    pub(super) fn is_reading(&self) -> bool {
+        self.state == State::Reading
+    }
+
     pub(super) fn storage(&self) -> Storage {
         match self.state {
             State::Idle if self.unwritten.is_empty() => Storage::Stored,

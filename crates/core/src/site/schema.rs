@@ -173,6 +173,7 @@ impl<'a> Row<'a> {
         };
         let speaker = Speaker {
             id: self.id,
+            is_id_doubtful: false,
             is_named: name.is_some(),
             volume: Volume {
                 percent: volume.percent.min(max_volume),

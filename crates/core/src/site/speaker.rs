@@ -23,6 +23,7 @@ pub(super) struct OwnSpeaker {
     config: SpeakerConfig,
     process: NodeId,
     is_resident: bool,
+    is_id_doubtful: bool,
     /// The volume that was asked for. A limit does not change it, so the order in which the two arrive does not matter.
     volume: Volume,
     /// The stamps of the volume and the mute switch that were last applied. Other ways of changing the volume bypass the document, so only
@@ -38,6 +39,7 @@ impl OwnSpeaker {
             config,
             process,
             is_resident,
+            is_id_doubtful: false,
             volume: config.volume,
             applied: [None; 2],
             owes_volume: config.is_volume_fixed,
@@ -49,11 +51,15 @@ impl OwnSpeaker {
     }
 
     pub(super) fn set_id(&mut self, id: SpeakerId) {
-        self.config.id = id;
+        (self.config.id, self.is_id_doubtful) = (id, false);
         if self.is_resident {
             self.applied = [None; 2];
             self.owes_volume |= self.config.is_volume_fixed;
         }
+    }
+
+    pub(super) fn doubt_id(&mut self) {
+        self.is_id_doubtful = true;
     }
 
     /// The volume was changed by a key, or by the station's protocol.
@@ -86,7 +92,9 @@ impl OwnSpeaker {
                 self.volume.is_muted = wanted.is_muted;
             }
         }
-        row.settings(flags, self.volume, &RoomTunings::of(document))
+        let mut settings = row.settings(flags, self.volume, &RoomTunings::of(document));
+        settings.speaker.is_id_doubtful = self.is_id_doubtful;
+        settings
     }
 
     /// What a resident has to write to its row.

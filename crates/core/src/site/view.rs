@@ -246,6 +246,7 @@ impl Member {
     fn released(room: &ReleasedRoom, station: &str) -> Member {
         let speaker = Speaker {
             id: SpeakerId(room.node.0),
+            is_id_doubtful: false,
             is_named: false,
             volume: room.volume.unwrap_or(FULL_VOLUME),
             max_volume: MAX_VOLUME,

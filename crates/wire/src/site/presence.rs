@@ -46,6 +46,8 @@ pub enum Playback {
 pub struct Speaker {
     /// Stays the same across restarts.
     pub id: SpeakerId,
+    /// Its id was stored on hardware that may be another computer, so it gives way to any speaker with the same id.
+    pub is_id_doubtful: bool,
     /// Somebody chose its name; otherwise it has that of its host.
     pub is_named: bool,
     /// Its volume.

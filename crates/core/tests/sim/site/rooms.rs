@@ -211,6 +211,25 @@ fn cloned_cards_get_distinct_ids_and_keep_them() {
 }
 
 #[test]
+fn clone_that_doubts_its_id_yields_even_if_it_started_first() {
+    let mut world = World::of(&[""]);
+    let id = world.id(0);
+    world.stop(0);
+    let clone = world.add("", true);
+    world.hosts[clone].speaker = world.hosts[0].speaker;
+    world.hosts[clone].disk = world.hosts[0].disk.clone();
+    world.start(clone);
+    world.run(SECOND);
+    world.input(clone, |site, _| site.doubt_speaker_id());
+    world.run(3 * SECOND);
+    assert_eq!(world.id(clone), id);
+    world.start(0);
+    world.run(2 * SECOND);
+    assert_eq!(world.id(0), id);
+    assert_ne!(world.id(clone), id);
+}
+
+#[test]
 fn two_identical_listeners_on_one_computer_are_two_rooms() {
     let mut world = World::new(1);
     let [first, second] = [0, 1].map(|_| world.add("", false));
