@@ -25,6 +25,7 @@ use crate::sources::station_bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
+use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, StationId};
 
@@ -100,6 +101,8 @@ pub(crate) struct Participant {
     own_end: Option<Instant>,
     /// A station has been heard at least once.
     has_heard: bool,
+    /// Why the station that was heard last went off air.
+    end_reason: Option<EndReason>,
     /// The station that was last sent a report.
     tuned_to: Option<StationId>,
     /// The counters of the last ten seconds.
@@ -131,6 +134,7 @@ impl Participant {
             next_tick: started + SECOND,
             own_end: None,
             has_heard: false,
+            end_reason: None,
             tuned_to: None,
             recent: Recent::default(),
             reported: Reported::default(),
@@ -274,6 +278,11 @@ impl Participant {
     /// Whether a station has been heard since the start.
     pub(crate) fn has_heard(&self) -> bool {
         self.has_heard
+    }
+
+    /// Whether the station that was heard has ended without anybody stopping it.
+    pub(crate) fn has_music_run_out(&self) -> bool {
+        (self.end_reason).is_some_and(|reason| reason != EndReason::Stopped)
     }
 
     /// Whether the node may move to another multicast group.

@@ -21,6 +21,8 @@ use lanradio_wire::time::Instant;
 const ALL_KNOWN: Duration = Duration::from_millis(1_500);
 /// A handover takes about 450 ms. A leader that has found no successor by this time goes anyway, and its heirs take over as after a crash.
 const LEAVE_WITHIN: Duration = Duration::from_millis(550);
+/// An unnamed station that ends this soon was only an announcement or a song, and not the building's own music.
+const INTERRUPTION: Duration = Duration::from_secs(15 * 60);
 /// A room that is off waits on a group of this name, which no station can have.
 const NO_STATION: &str = "\0off";
 
@@ -31,12 +33,21 @@ pub(super) struct Tuner {
     default: Station,
     /// What the site says.
     tuning: Tuning,
-    /// The station is only borrowed, until the unnamed one is on air.
-    is_borrowed: bool,
+    /// `None` unless the room has picked a named station by itself.
+    loan: Option<Loan>,
     /// The node is leaving its station, until then at most, for this one. Meanwhile it still speaks under the old station's name.
     moving: Option<(Instant, Station)>,
     /// How many stations the user was last asked to choose from.
     reported_choices: usize,
+}
+
+/// A named station that a room has picked because no other was on air.
+#[derive(Debug)]
+enum Loan {
+    /// The room plays it, until the unnamed station is on air.
+    Playing,
+    /// The room has left it for the unnamed station, and returns if that ends by itself before this time.
+    Interrupted(String, Instant),
 }
 
 impl Tuner {
@@ -44,7 +55,7 @@ impl Tuner {
         Tuner {
             default,
             tuning: Tuning::Automatic,
-            is_borrowed: false,
+            loan: None,
             moving: None,
             reported_choices: 0,
         }
@@ -79,7 +90,7 @@ impl Driver<'_> {
             Tuning::Station(name) if !name.is_empty() => Station::Named(name.clone()),
             Tuning::Station(_) | Tuning::Off => Station::OfGroup,
         };
-        self.tuner.tuning = tuning;
+        (self.tuner.tuning, self.tuner.loan) = (tuning, None);
         self.move_to(station);
     }
 
@@ -131,9 +142,7 @@ impl Driver<'_> {
 
     /// Checks whether the stations that are on air make another group the right one.
     pub(super) fn retune(&mut self) {
-        if self.tuner.is_borrowed && self.session.directory.listing_of("").is_some() {
-            return self.move_to(Station::Any);
-        }
+        self.review_loan();
         if self.tuner.is_moving() || !self.participant.may_retune() {
             return;
         }
@@ -151,8 +160,30 @@ impl Driver<'_> {
         }
     }
 
+    fn review_loan(&mut self) {
+        let (directory, now) = (&self.session.directory, self.now());
+        let (station, loan) = match (&self.tuner.loan, directory.listing_of("")) {
+            (Some(Loan::Playing), Some(_)) => {
+                let name = self.session.target.station.name().unwrap_or_default();
+                (
+                    Station::Any,
+                    Loan::Interrupted(name.into(), now + INTERRUPTION),
+                )
+            }
+            (Some(Loan::Interrupted(name, until)), None)
+                if now < *until
+                    && self.participant.has_music_run_out()
+                    && directory.listing_of(name).is_some() =>
+            {
+                (Station::Named(name.clone()), Loan::Playing)
+            }
+            _ => return,
+        };
+        self.move_to(station);
+        self.tuner.loan = Some(loan);
+    }
+
     fn move_to(&mut self, station: Station) {
-        self.tuner.is_borrowed = false;
         let name = station.name().unwrap_or_default();
         self.report(&Notice::Tuned((!self.tuner.is_off()).then(|| name.into())));
         if let Some((_, destination)) = &mut self.tuner.moving {
@@ -201,7 +232,9 @@ impl Driver<'_> {
                 .filter(|_| self.session.group != home);
             self.session.target.station =
                 name.map_or(Station::OfGroup, |name| Station::Named(name.into()));
-            self.tuner.is_borrowed = self.session.group != home;
+            if self.session.group != home {
+                self.tuner.loan = Some(Loan::Playing);
+            }
             return None;
         }
         if self.now().since(self.session.started) < ALL_KNOWN || self.residence.is_resuming() {

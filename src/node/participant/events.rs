@@ -83,9 +83,12 @@ impl Participant {
                     self.member.notify(Notice::OnAir { station, term });
                 }
                 self.member.notify(Notice::Leader { term, reason });
-                self.has_heard = true;
+                (self.has_heard, self.end_reason) = (true, None);
             }
-            Decision::OffAir { reason } => self.hear_end(reason.as_str()),
+            Decision::OffAir { reason } => {
+                self.end_reason = Some(*reason);
+                self.hear_end(reason.as_str());
+            }
             Decision::Play { index } => {
                 if let Some(packet) = player.and_then(|player| player.payload(*index)) {
                     self.bitrate.handle_packet(packet);

@@ -1,6 +1,7 @@
 //! Rooms that move between stations.
 
 use serde_json::{Value, json};
+use testkit::sound::{tone, wav};
 use testkit::{Host, Process, named, wait_until};
 
 use super::building::{Building, leads, since_move, wait_playing};
@@ -105,7 +106,8 @@ fn late_unicast_does_not_bring_a_moved_leader_back() {
         let _jazz = building.station(1, "jazz", BUFFER);
         let bar = building.room(2, "bar", "--priority 5");
         let hall = building.room(3, "hall", "");
-        [&bar, &hall].map(|room| wait_playing(room, "main"));
+        wait_playing(&bar, "main");
+        wait_playing(&hall, "main");
         main.kill();
         wait_until("a takeover", || leads(&bar) != leads(&hall));
         let (name, mover, stayer) = match leads(&bar) {
@@ -135,14 +137,16 @@ fn borrowed_station_yields_to_the_unnamed_one_and_a_chosen_one_is_kept() {
     let _jazz = building.station(0, "jazz", BUFFER);
     let bar = building.room(2, "bar", "--resident");
     let hall = building.room(3, "hall", "--resident");
-    [&bar, &hall].map(|room| wait_playing(room, "jazz"));
+    wait_playing(&bar, "jazz");
+    wait_playing(&hall, "jazz");
     building.tune(0, "hall", "jazz");
     bar.kill();
     hall.kill();
 
     let bar = building.room(2, "bar", "--resident");
     let hall = building.room(3, "hall", "--resident");
-    [&bar, &hall].map(|room| wait_playing(room, "jazz"));
+    wait_playing(&bar, "jazz");
+    wait_playing(&hall, "jazz");
     let _main = building.station(1, "main", BUFFER);
     wait_playing(&bar, "main");
     let rooms = building.wait_online(0, 2);
@@ -150,4 +154,18 @@ fn borrowed_station_yields_to_the_unnamed_one_and_a_chosen_one_is_kept() {
     assert_eq!(stations, [&Value::Null, &json!("jazz")]);
     let titles = hall.events_named("track");
     assert!(titles.iter().all(|track| track["title"] == "jazz"));
+}
+
+#[test]
+fn borrowing_room_goes_back_after_a_song_on_the_unnamed_station() {
+    let building = Building::new(3);
+    let _jazz = building.station(0, "jazz", BUFFER);
+    let bar = building.room(2, "bar", "");
+    wait_playing(&bar, "jazz");
+    let song = building.lan.path("song.wav");
+    std::fs::write(&song, wav(48_000, &tone(3_000, 900.0), &[])).unwrap();
+    let _sender = building.start(1, "song", &format!("send {song} {BUFFER}"));
+    bar.wait_event_that("track", |track| track["title"] == "song");
+    bar.wait_event_that("tuned", |tuned| tuned["station"] == "jazz");
+    wait_playing(&bar, "jazz");
 }
