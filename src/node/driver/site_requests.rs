@@ -42,9 +42,16 @@ impl Driver<'_> {
     /// Authorises a request, and passes it to whichever part it concerns.
     pub(super) fn dispatch(&mut self, mut request: Request) {
         let (from, now) = (request.from.ip(), self.now());
-        // Without a passphrase, a computer that runs a node is a member, on whichever station.
+        // Without a passphrase, a computer that runs a node may control all stations, and passes on the commands of its clients.
+        let spans_stations = matches!(
+            request.kind,
+            RequestKind::Site(_)
+                | RequestKind::Change { .. }
+                | RequestKind::Volume { .. }
+                | RequestKind::PlanVolumes { .. }
+        );
         request.has_key |= self.session.target.passphrase.is_none()
-            && matches!(request.kind, RequestKind::Site(_))
+            && spans_stations
             && self.site.neighbours().any(|node| node.addr.ip() == from);
         if let Some(edit) = self.as_edit(&request.kind) {
             request.kind = RequestKind::Site(edit);

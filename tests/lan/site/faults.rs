@@ -5,7 +5,7 @@ use std::process::Command;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use testkit::{Process, binary, on};
+use testkit::{Process, binary, on, wait_until};
 
 use super::building::Building;
 
@@ -121,4 +121,26 @@ fn wrong_passphrase_changes_nothing_and_is_found_by_the_doctor() {
         assert!(findings.any(is_it), "{report}");
     }
     assert_eq!(building.wait_online(2, 1)[0]["name"], "floor");
+}
+
+#[test]
+fn node_that_keeps_guests_out_takes_commands_from_a_room_on_another_station() {
+    let building = Building::new(3);
+    let _jazz = building.station(0, "jazz", "--control guests");
+    let office = building.room(1, "office", "--station silent --control guests");
+    building.wait_online(0, 1);
+    let url = format!(
+        "{}/api/v1/stations/jazz/pause",
+        office.page().trim_end_matches('/')
+    );
+    let status_at = |host: usize| {
+        let url = url.clone();
+        building.lan.hosts[host].enter(move || {
+            let config = ureq::Agent::config_builder().http_status_as_error(false);
+            let agent: ureq::Agent = config.proxy(None).build().into();
+            agent.post(url).send_empty().unwrap().status().as_u16()
+        })
+    };
+    wait_until("the office to control the station", || status_at(1) == 200);
+    assert_eq!(status_at(2), 403);
 }
