@@ -14,7 +14,7 @@ use crate::error::AppError;
 use crate::node::session::{CommonConfig, Session};
 use crate::node::target::Target;
 use crate::sources::voice::{Speech, Voice};
-pub(crate) use cancel::{cancel, cancel_both};
+pub(crate) use cancel::cancel;
 use lanradio_core::clips::{Address, Audience, Output};
 use lanradio_sys::terminal::sanitize;
 use lanradio_sys::{random, system};

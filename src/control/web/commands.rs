@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
+use futures_util::future::join;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -11,7 +12,8 @@ use serde_json::json;
 use super::body::{Unread, read};
 use super::guard::is_form;
 use super::{Client, JSON, RequestKind, content, failed, refused, track_id};
-use crate::control::announce::cancel_both;
+use crate::control::error::RequestError;
+use crate::control::request::Answer;
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
@@ -92,7 +94,19 @@ pub(super) async fn cancel(
         client.shared.node.for_client(client.has_key),
         client.shared.limits.command,
     );
-    match cancel_both(&node, number, only, client.from, timeout).await {
+    let in_stream = node.cancel_announcements(number, only, client.from, timeout);
+    let clips = node.ask(RequestKind::CancelClips(only), client.from, timeout);
+    let cancelled = match join(in_stream, clips).await {
+        (Ok(count), Answer::Announcements(clips)) => Ok(count + clips.len()),
+        // There was only a clip to cancel.
+        (Err(error), Answer::Announcements(clips))
+            if !clips.is_empty() && error != RequestError::CannotCancel =>
+        {
+            Ok(clips.len())
+        }
+        (in_stream, _) => in_stream,
+    };
+    match cancelled {
         Ok(count) => content(
             JSON,
             json!({ "done": true, "cancelled": count }).to_string(),
