@@ -170,7 +170,7 @@ pub fn stop_at(
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
     if ask_leader(&mut session, "/stop", Some(Vec::new()), console)?.is_some() {
-        console.note("stopped the music in every room");
+        console.note("stopped the music in every room of the station");
     }
     Ok(())
 }

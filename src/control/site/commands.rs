@@ -42,10 +42,15 @@ pub(crate) fn rooms(
     expected: usize,
     console: &mut dyn Console,
 ) -> Result<(String, Result<(), AppError>), AppError> {
-    let report = match fetch(session)? {
-        Some(report) => report,
-        None => of_released_station(session, console)?,
-    };
+    let known = fetch(session)?;
+    let has_answer = known.is_some();
+    let mut report = known.unwrap_or_default();
+    if !has_answer || report.is_left_to_releases(session.target.station.name()) {
+        report.rooms.extend(released_rooms(session, console)?);
+    }
+    if !has_answer && report.rooms.is_empty() && !session.site.strangers.is_empty() {
+        return Err(no_node(session));
+    }
     warn_of_strangers(session, console);
     let text = match as_json {
         true => format!("{}\n", json!(report)),
@@ -123,7 +128,7 @@ pub(crate) fn tune(
             _ => format!("; on air: {}", names.join(", ")),
         };
         console.note(&sanitize(&format!(
-            "that station is not on air, so {room} is silent until it starts{others}"
+            "that station is not on air, so {room} is silent until it starts or resumes{others}"
         )));
     }
     Ok(())
@@ -236,13 +241,10 @@ fn post(
 }
 
 /// The rooms of a station in which all nodes run an earlier release.
-fn of_released_station(
-    session: &mut Session,
-    console: &mut dyn Console,
-) -> Result<Report, AppError> {
+fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Vec<Room>, AppError> {
     let status: StationStatus = match ask_leader(session, "/status?limit=0", None, console) {
         Ok(Some(body)) => parse(&body)?,
-        Ok(None) | Err(Unanswered::For(AppError::NoStation { .. })) => return Ok(Report::default()),
+        Ok(None) | Err(Unanswered::For(AppError::NoStation { .. })) => return Ok(Vec::new()),
         Err(error) => return Err(error.into()),
     };
     let listeners = status
@@ -270,10 +272,7 @@ fn of_released_station(
             ..Room::default()
         }
     });
-    Ok(Report {
-        rooms: rooms.collect(),
-        ..Report::default()
-    })
+    Ok(rooms.collect())
 }
 
 fn warn_of_strangers(session: &Session, console: &mut dyn Console) {

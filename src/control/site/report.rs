@@ -138,6 +138,17 @@ impl Report {
             stations: stations.collect(),
         }
     }
+
+    /// Whether this station is on air without any node of the site, so that none of them knows its rooms.
+    pub(crate) fn is_left_to_releases(&self, station: Option<&str>) -> bool {
+        let is_it = |known: &&Station| {
+            let name = known.name.as_deref().unwrap_or_default();
+            is_same_name(name, station.unwrap_or_default())
+        };
+        let mut listed = self.stations.iter().filter(is_it);
+        listed.any(|known| known.on_air && known.page.is_none())
+            && !(self.rooms.iter()).any(|room| room.online && room.is_on(station))
+    }
 }
 
 impl Room {

@@ -13,7 +13,7 @@ use crate::control::site::backup;
 use lanradio_core::site::Edit;
 use lanradio_wire::site::Channel;
 
-/// What stands for the unnamed station in a path.
+/// What stands for the unnamed station, which a path cannot name otherwise.
 const UNNAMED: &str = "-";
 const COMMANDS: &str =
     "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, import";
@@ -109,11 +109,7 @@ async fn forward(
     path: String,
     body: Option<Vec<u8>>,
 ) -> Response {
-    let station = if station == UNNAMED {
-        String::new()
-    } else {
-        station
-    };
+    let station = station_name(station);
     (client.content(RequestKind::Site(SiteRequest::Forward {
         station,
         path,
@@ -133,7 +129,12 @@ async fn carry_out(client: &Client, id: Option<String>, edit: Result<Edit, Strin
     }
 }
 
-fn edit(command: &str, given: Arguments) -> Result<Edit, String> {
+fn station_name(word: String) -> String {
+    if word == UNNAMED { String::new() } else { word }
+}
+
+fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
+    given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || {
         (given.room.clone()).ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
@@ -191,6 +192,11 @@ mod tests {
                 "tune",
                 r#"{"room":"bar","off":true}"#,
                 Ok(Edit::Tune(bar(), None)),
+            ),
+            (
+                "tune",
+                r#"{"room":"bar","station":"-"}"#,
+                Ok(Edit::Tune(bar(), Some(String::new()))),
             ),
             ("tune", r#"{"room":"bar"}"#, Err("either station")),
             ("tune", r#"{"station":"jazz"}"#, Err("needs a room")),
