@@ -104,4 +104,4 @@ music:
 
 clean:
 	cargo clean
-	rm -rf dist demo-out fuzz/target fuzz/artifacts scripts/page/node_modules
+	rm -rf dist demo-out fuzz/target fuzz/artifacts

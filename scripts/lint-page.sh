@@ -6,9 +6,12 @@ cd "$(dirname "$0")/.."
 # These scripts predate the check, or are vendored. Every other script is checked.
 unchecked='/(add|announce|blake3|here|key|now|opus-decoder\.min|queue|rooms|show|station)\.js$'
 mapfile -t scripts < <(find src -name '*.js' | grep -Ev "$unchecked")
-tools=scripts/page
+# The tools are installed outside the source tree, because one of their packages has a Cargo.toml.
+tools=${CARGO_TARGET_DIR:-target}/page-lint
+mkdir -p "$tools"
+cp -p scripts/page/{.npmrc,package.json,package-lock.json,eslint.config.mjs} "$tools"
 
 set -x
 [ "$tools/node_modules" -nt "$tools/package-lock.json" ] || npm ci --prefix "$tools" --ignore-scripts --no-audit --no-fund
-"$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" "$tools/eslint.config.mjs"
-"$tools/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 "$tools/older-scripts.d.ts" "${scripts[@]}"
+"$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" scripts/page/eslint.config.mjs
+"$tools/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 scripts/page/older-scripts.d.ts "${scripts[@]}"

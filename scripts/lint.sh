@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 # These scripts predate the check. Every other script is checked.
 unchecked='^(scripts/(cross|demo|emulate|fuzz|music|no-cc|packages|samples|setup|systems)|tests/installed/(cargo|deb|support))\.sh$'
-mapfile -t scripts < <(find .ci/run scripts tests fuzz/*.sh -name node_modules -prune -o \( -name '*.sh' -o -name run \) -print | grep -Ev "$unchecked")
+mapfile -t scripts < <(find .ci/run scripts tests fuzz/*.sh -name '*.sh' -o -name run | grep -Ev "$unchecked")
 
 set -x
 cargo fmt --all --check
