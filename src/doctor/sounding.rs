@@ -29,6 +29,8 @@ const ROUND: Duration = Duration::from_millis(100);
 const FOR_EACH: Duration = Duration::from_millis(5);
 /// Every so many rounds use the group, too.
 const GROUP_ROUNDS: u64 = 4;
+/// Every node of the site answers a query, so those are rarer.
+const SITE_ROUNDS: u64 = 10;
 /// For so long after the last round answers are waited for.
 const LAST_ANSWERS: Duration = Duration::from_millis(700);
 /// A node says hello more often, and answers several rounds meanwhile.
@@ -99,6 +101,8 @@ pub(super) fn take(
             session.search.ask(session.clock.now());
             session.search.ask_everyone();
             session.flush_search();
+        }
+        if round % SITE_ROUNDS == 0 {
             session.query_site();
         }
         (session.responders().iter()).for_each(|at| sounding.add_candidate(*at));
