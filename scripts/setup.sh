@@ -119,6 +119,7 @@ look() {
         has nft || need nft nftables nftables nftables -
         has ip || need ip iproute2 iproute iproute2 -
         { has unshare && has nsenter && unshare --help 2>&1 | grep -q -- '--time'; } || need "unshare with --time" util-linux util-linux util-linux -
+        has mkfs.ext4 || need mkfs.ext4 e2fsprogs e2fsprogs e2fsprogs - # a disk that hangs is a frozen file system
         has ps || need ps procps procps-ng procps-ng -
         has_gstreamer || need "GStreamer with its base and good plugins" \
             "gstreamer1.0-tools gstreamer1.0-plugins-base gstreamer1.0-plugins-good" \

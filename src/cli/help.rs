@@ -166,7 +166,11 @@ mod tests {
             let required = command
                 .get_positionals()
                 .filter(|arg| arg.is_required_set());
-            let required = required.map(|arg| if arg.get_id() == "what" { "off" } else { "1" });
+            let required = required.map(|arg| match (command.get_name(), arg.get_id().as_str()) {
+                ("site", "what") => "export",
+                (_, "what") => "off",
+                _ => "1",
+            });
             let line = [command.get_name()]
                 .into_iter()
                 .chain(required)

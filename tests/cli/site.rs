@@ -83,7 +83,8 @@ fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     let volumes = [0, 1].map(|index| &site["rooms"][index]["volume_percent"]);
     assert_eq!(volumes, [40, 60], "a room's own limit beats the site's");
 
-    [&bar, &hall].map(stop);
+    stop(&bar);
+    stop(&hall);
     let find = studio
         .program("find")
         .args([".", "-name", "resident"])

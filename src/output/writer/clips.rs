@@ -176,7 +176,7 @@ mod tests {
         for at in time.clone() {
             if !has_music {
                 file.pause();
-            } else if (at - time.start) % 20 == 0 {
+            } else if (at - time.start).is_multiple_of(20) {
                 file.write(
                     &mut std::array::from_fn(|n| 0.1 * (1 - n % 2) as f32),
                     Due::now(ms(at)),

@@ -7,6 +7,7 @@ use lanradio::wire::control::Message;
 use lanradio::wire::directory::Notice;
 use lanradio::wire::seal::{overhear, unchecked};
 use lanradio::wire::search::SearchMessage;
+use lanradio_wire::site;
 use testkit::Host;
 use testkit::capture::{Capture, Frame, MEDIA_PORT, Packet};
 
@@ -66,7 +67,7 @@ impl Traffic {
             port if port == MEDIA_PORT + 1 => self.rest.add(packet),
             // The directory, mDNS and SAP.
             5_007 | 5_353 | 9_875 => self.rest.add(packet),
-            _ if is_search(&packet.payload) => self.rest.add(packet),
+            _ if is_search(&packet.payload) || is_of_site(&packet.payload) => self.rest.add(packet),
             _ => match Message::parse(&packet.payload)
                 .or_else(|error| overhear(&packet.payload).ok_or(error))
             {
@@ -185,4 +186,8 @@ impl Taps {
     pub(crate) fn at_host(&self, host: usize) -> Vec<Packet> {
         self.taps[host].1.so_far()
     }
+}
+
+fn is_of_site(datagram: &[u8]) -> bool {
+    site::Packet::parse(unchecked(datagram).unwrap_or(datagram)).is_ok()
 }
