@@ -8,5 +8,3 @@ pub(crate) mod commands;
 pub(crate) mod local;
 pub mod report;
 mod table;
-
-
