@@ -100,3 +100,24 @@ fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
     world.wait_success(sender);
     assert_eq!(world[sender].events("off_air")[0]["reason"], "ended");
 }
+
+#[test]
+fn leader_that_is_leaving_lets_a_sender_finish_the_song_that_it_is_encoding() {
+    for does_sender_leave in [true, false] {
+        let mut world = World::new();
+        world.disk.put("a", 300);
+        world.disk.put("b", 100);
+        let leader = world.send("leader", &["a"], &flags());
+        world.run(20.0);
+        let sender = world.send("sender", &["b"], &flags());
+        world.until("a growing song", |world| {
+            let mut encoded = world[leader].member().engine.node.plan().queue().encoded();
+            encoded.any(|entry| entry.finished().is_none())
+        });
+        world[leader].is_stopping = true;
+        world[sender].is_stopping = does_sender_leave;
+        world.run(60.0);
+        let have_left = [leader, sender].map(|id| world[id].exit.is_some());
+        assert_eq!(have_left, [true, does_sender_leave]);
+    }
+}

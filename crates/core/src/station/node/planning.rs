@@ -65,7 +65,11 @@ impl Node {
         let only_adds =
             !proposal.ops.is_empty() && proposal.ops.iter().all(|op| matches!(op, Op::Add(..)));
         let is_full = only_adds && queue.len() >= MAX_ENTRIES;
-        let is_frozen = self.is_leaving() || self.is_handing_over();
+        // A leader that waits to leave needs its heir to hold every encoded song, so their encoders must be able to finish them. A sender
+        // that is leaving too needs its songs in the queue, or nobody would copy them.
+        let is_awaited =
+            || proposal.leaves || (queue.encoded()).any(|entry| entry.is_encoded_by(proposal.node));
+        let is_frozen = self.is_handing_over() || self.is_leaving() && !is_awaited();
         match &mut self.role {
             Role::Leading(_) if is_frozen => Err(ProposalError::NotLeading),
             Role::Leading(_) if is_stranger => Err(ProposalError::Stranger),
