@@ -60,7 +60,8 @@ pub(crate) enum Notice {
     /// The number of songs that cannot play has changed.
     Unavailable {
         now: Unavailable,
-        /// The user has been warned already. The counts change often while a folder disappears or returns.
+        /// The user has been warned already. The counts change often while a folder disappears or returns. The last song to return is
+        /// worth a line only after a warning.
         is_known: bool,
     },
     Volume(Volume),
@@ -179,7 +180,8 @@ impl Notice {
             Notice::Paused(true) => Note("paused (resume with lanradio play)".into()),
             Notice::Paused(false) => Note("resumed".into()),
             Notice::Unavailable { now, is_known } => match now.in_words() {
-                None => Note("no songs are unavailable any more".into()),
+                None if *is_known => Note("no songs are unavailable any more".into()),
+                None => return None,
                 Some(words) if *is_known => Detail(words),
                 Some(words) => Warning(words),
             },

@@ -39,6 +39,8 @@ pub(super) struct Reported {
     short_buffer: bool,
     paused: bool,
     unavailable: Unavailable,
+    /// The user has been warned of those songs. A resumed queue begins with unavailable songs, and without a warning.
+    has_warned_of_unavailable: bool,
     pub(super) waiting_hints: u8,
     /// The song that a listener hears.
     pub(super) title: String,
@@ -122,10 +124,19 @@ impl Participant {
         }
         let now = unavailable(node);
         let before = std::mem::replace(&mut self.reported.unavailable, now);
-        if before != now && node.followed_term().is_some() {
+        let (is_on_air, has_warned) = (
+            node.followed_term().is_some(),
+            self.reported.has_warned_of_unavailable,
+        );
+        self.reported.has_warned_of_unavailable =
+            now.songs > 0 && (has_warned || is_on_air && before.songs == 0);
+        if before != now && is_on_air {
             // The source has warned of its own files.
-            let is_known = before.songs > 0
-                || now.songs == now.file_missing && self.sources.music.has_missing_files();
+            let is_own = now.songs == now.file_missing && self.sources.music.has_missing_files();
+            let is_known = match now.songs {
+                0 => has_warned,
+                _ => before.songs > 0 || is_own,
+            };
             self.member.notify(Notice::Unavailable { now, is_known });
         }
     }
