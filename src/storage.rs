@@ -86,7 +86,10 @@ impl Storage {
     /// Records trouble that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.
     pub(crate) fn report(&self, error: &StorageError, now: Instant) {
         let kind = match error {
-            StorageError::Io { .. } | StorageError::Hangs | StorageError::NoFolder => 0,
+            StorageError::Io { .. }
+            | StorageError::Hangs
+            | StorageError::NoFolder
+            | StorageError::NoRoomForSongs => 0,
             StorageError::Damaged(_) => 1,
             StorageError::Newer(_) => 2,
         };

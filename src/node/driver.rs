@@ -154,9 +154,7 @@ impl<'a> Driver<'a> {
         if self.is_asked_to_stop() {
             self.participant.handle_stop(self.now());
         }
-        if !self.tuner.is_moving() {
-            self.run_residence();
-        }
+        self.run_residence();
         self.participant.handle_sources(self.now());
         if let Err(error) = self.run_relays() {
             self.participant.end(Err(error));

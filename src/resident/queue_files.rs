@@ -15,13 +15,22 @@ const MAX_BYTES: u64 = 512 << 20;
 /// The most stations of which a queue is kept. A room that visits more forgets the oldest.
 const MAX_STATIONS: usize = 16;
 
+/// The result of a job, and the damage that it has worked around.
+pub(crate) type Outcome = (Done, Option<StorageError>);
+
 /// Runs a job for the station called `station`. It blocks.
-pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Done, StorageError> {
+pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Outcome, StorageError> {
     let key = station_key(station);
     let name = format!("{FOLDER}/{key}");
+    let damage = |saved: &Saved| saved.is_damaged.then(|| disk.damaged(&name));
     let load = || disk::load(disk, (&name, FORMAT, MAX_BYTES), Saved::parse);
     match job {
-        Job::Load => return Ok(load()?.map_or(Done::Nothing, |saved| Done::Loaded(saved.into()))),
+        Job::Load => {
+            if let Some(saved) = load()? {
+                let damage = damage(&saved);
+                return Ok((Done::Loaded(saved.into()), damage));
+            }
+        }
         Job::Replace {
             snapshot,
             position,
@@ -31,15 +40,16 @@ pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Done, Sto
             let old = old.filter(|old| old.version().lineage == position.broadcast.lineage);
             forget_oldest(disk, &key)?;
             disk.replace(&name, FORMAT, &journal::file_of(&snapshot, position))?;
-            return Ok(old.map_or(Done::Nothing, |old| {
-                Done::Merged(old.edits_missing_from(*snapshot))
-            }));
+            if let Some(old) = old {
+                let edits = old.edits_missing_from(*snapshot);
+                return Ok((Done::Merged(edits), damage(&old)));
+            }
         }
         Job::Append(record) => disk.append(&name, &record.to_bytes())?,
         Job::Remove => disk.remove(&name, FORMAT)?,
         Job::Discard(saved) => drop(saved),
     }
-    Ok(Done::Nothing)
+    Ok((Done::Nothing, None))
 }
 
 fn forget_oldest(disk: &impl Disk, kept: &str) -> Result<(), StorageError> {

@@ -23,8 +23,8 @@ use index::Index;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, SharedEntry, Stamp};
 use lanradio_media::library::Library;
-use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, TrackId};
 use saving::Saving;
 
 /// How often the library is looked at while the queue does not change.
@@ -49,6 +49,10 @@ pub(crate) struct SongCache {
     reading: Option<Reading>,
     /// The songs whose files have a newer format.
     foreign: BTreeSet<SongKey>,
+    /// The copies in memory that do not match their hashes.
+    mismatched: BTreeSet<TrackId>,
+    /// A song has not fitted into the empty cache, and whether that is still to be reported.
+    too_small: Option<bool>,
     /// The state of the queue at the last look, and when to look again anyway.
     looked: Option<(Stamp, Instant)>,
     jobs: VecDeque<SongJob>,
@@ -84,6 +88,8 @@ impl SongCache {
             lists_at: None,
             reading: None,
             foreign: BTreeSet::new(),
+            mismatched: BTreeSet::new(),
+            too_small: None,
             looked: None,
             jobs: VecDeque::from([SongJob::List]),
             latest: now,
@@ -194,9 +200,13 @@ impl SongCache {
         match (std::mem::replace(&mut self.writer, Writer::Idle), result) {
             (_, Ok(SongDone::Listed(files, free_bytes))) => self.handle_listed(files, free_bytes),
             (Writer::Writing(song), Ok(SongDone::Written(bytes, free_bytes))) => {
-                if let Some((entry, name)) = song.filter(|_| bytes > 0) {
-                    self.index.insert(name, bytes);
-                    self.catalogue.note(&entry, &self.index);
+                if let Some((entry, name)) = song {
+                    if bytes > 0 {
+                        self.index.insert(name, bytes);
+                        self.catalogue.note(&entry, &self.index);
+                    } else {
+                        self.mismatched.insert(entry.encoding);
+                    }
                     self.looked = None;
                 }
                 self.index.set_free(free_bytes);
@@ -209,6 +219,11 @@ impl SongCache {
     /// The next job. Reads run in order on one thread, and all other jobs on another.
     pub(crate) fn poll_job(&mut self) -> Option<SongJob> {
         self.jobs.pop_front()
+    }
+
+    /// Reports once that the cache is too small for a song.
+    pub(crate) fn poll_trouble(&mut self) -> Option<StorageError> {
+        std::mem::take(self.too_small.as_mut()?).then_some(StorageError::NoRoomForSongs)
     }
 
     /// When to call [`SongCache::advance`] next, if that is sooner than in a second.
@@ -248,12 +263,14 @@ impl SongCache {
 
     /// Begins to save the song that plays soonest, of those that are in memory and not on disk.
     fn save_next(&mut self, node: &Node, library: &Library) {
+        self.mismatched.retain(|encoding| library.has(*encoding));
         let (plan, queue) = (node.plan(), node.plan().queue());
         let played = queue.encoded().filter(|entry| !queue.is_upcoming(entry.id));
         let mut songs = (plan
             .scheduled(node.play_position())
             .chain(queue.encoded_ahead()))
-        .chain(played);
+        .chain(played)
+        .filter(|entry| !self.mismatched.contains(&entry.encoding));
         let is_new = |name: SongName| {
             let is_better =
                 |(known, _): (SongName, u64)| known.hash == name.hash && known.extras < name.extras;
@@ -268,6 +285,9 @@ impl SongCache {
         });
         if is_too_small {
             self.lists_at.get_or_insert(self.latest + LIST_AGAIN);
+            if next.is_none() && self.index.is_unused() {
+                self.too_small.get_or_insert(true);
+            }
         }
         let Some((entry, name, bytes)) = next else {
             return;

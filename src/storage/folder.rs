@@ -45,6 +45,11 @@ pub(crate) enum StorageError {
     )]
     NoFolder,
     #[error(
+        "the song cache on this disk is too small for a song. The music continues, but this computer cannot resume it without its \
+         sender. Free some space, or raise --disk-cache"
+    )]
+    NoRoomForSongs,
+    #[error(
         "{} is damaged; lanradio replaces what it has lost from the other computers. If this happens again, replace the disk",
         .0.display()
     )]

@@ -24,14 +24,15 @@ use crate::station::Node;
 use airing::{Airing, Circumstances};
 use contest::Contest;
 pub use history::{Broadcast, Ending, History, station_key};
+use jobs::Purpose;
 pub use jobs::{Done, Job};
 use journal::Saved;
+use lanradio_wire::NodeId;
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::resume::{Message, Version};
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{NodeId, StationId};
 use recorder::{Recorder, Write};
 
 /// The interval between offers. A new sender listens for 250 ms, and must hear one.
@@ -40,8 +41,8 @@ const OFFER_EVERY: Duration = Duration::from_millis(100);
 const OFFER_LASTS: Duration = Duration::from_millis(700);
 /// How long a node looks for a station that other nodes of the site report as on air.
 const SEARCHES_FOR: Duration = Duration::from_millis(3_500);
-/// How long a sender waits for its own disk before it founds a station without the stored queue.
-const LOADS_WITHIN: Duration = Duration::from_secs(3);
+/// How long a sender waits for its own disk before it founds a station without the stored queue. By then the disk counts as hanging.
+const LOADS_WITHIN: Duration = Duration::from_secs(10);
 /// How long a sender waits for the offers of others to be carried out.
 const HOLDS_FOR: Duration = Duration::from_secs(5);
 /// Followers write to the document between one and two of these after their leader should have, so that usually only one node does.
@@ -110,13 +111,6 @@ enum Stored {
         saved: Box<Saved>,
         since: Instant,
     },
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
-    Load,
-    Record(StationId),
-    Other,
 }
 
 /// The best offer that another node is making.
@@ -303,6 +297,12 @@ impl Resumer {
     }
 
     fn end_queue(&mut self, airing: &Airing, reason: EndReason, history: History, at: Instant) {
+        if reason == EndReason::SourceLost {
+            // The file stays, because the missing songs may be there after a restart. Resuming it now would only end again.
+            self.recorder.iter_mut().for_each(Recorder::clear_cues);
+            self.leave_station();
+            return self.set_stored(Stored::Nothing);
+        }
         // A site without residents records nothing.
         if self.is_resident || history != History::default() {
             self.ending =

@@ -30,7 +30,8 @@ pub(super) struct Residence {
 }
 
 struct Disk {
-    queue: Lane<Done>,
+    storage: Storage,
+    queue: Lane<queue_files::Outcome>,
     /// The jobs in `queue`, and how many of them belong to a station that the node has left.
     queued: usize,
     outdated: usize,
@@ -56,6 +57,7 @@ impl Residence {
                 song_reads: storage.lane("song reader")?,
                 cache_bytes: disk_cache_bytes,
                 parked: None,
+                storage,
             })
         };
         Ok(Residence {
@@ -92,6 +94,16 @@ impl Driver<'_> {
     /// Records the station and its songs, or resumes it.
     pub(super) fn run_residence(&mut self) {
         let now = self.now();
+        // A node that moves must not resume the station that it leaves, but it supplies songs until it has gone.
+        if !self.tuner.is_moving() {
+            self.run_resumer(now);
+        }
+        if self.config.standby {
+            self.run_song_cache(now);
+        }
+    }
+
+    fn run_resumer(&mut self, now: Instant) {
         if self.residence.resumer.as_ref().map(Resumer::name) != self.current_station() {
             self.leave_station_name();
             let (process, is_resident) = (self.site.process(), self.residence.disk.is_some());
@@ -109,9 +121,6 @@ impl Driver<'_> {
             resumer.advance(&mut self.participant.member.engine.node, view, now);
         }
         self.carry_out_resumer(now);
-        if self.config.standby {
-            self.run_song_cache(now);
-        }
     }
 
     /// Handles another node's offer to resume a station.
@@ -170,11 +179,15 @@ impl Driver<'_> {
         };
         while let Some(result) = disk.queue.poll(now) {
             disk.queued -= 1;
+            let (done, damage) = result.unwrap_or((Done::Failed, None));
+            if let Some(damage) = damage {
+                disk.storage.report(&damage, now);
+            }
             match (disk.outdated.checked_sub(1), &mut self.residence.resumer) {
                 (Some(outdated), _) => disk.outdated = outdated,
                 (None, Some(resumer)) => {
                     let node = &mut self.participant.member.engine.node;
-                    resumer.handle_disk(result.unwrap_or(Done::Failed), node, now);
+                    resumer.handle_disk(done, node, now);
                 }
                 (None, None) => {}
             }
@@ -229,6 +242,9 @@ impl Driver<'_> {
             cache.handle_read(result, node, library);
         }
         cache.advance(node, library, kept_bytes, now);
+        if let Some(trouble) = cache.poll_trouble() {
+            disk.storage.report(&trouble, now);
+        }
         while let Some(job) = cache.poll_job() {
             let lane = match job {
                 SongJob::Read(_) => &mut disk.song_reads,

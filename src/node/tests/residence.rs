@@ -89,6 +89,7 @@ impl Residence {
                 kept_bytes,
                 now,
             );
+            self.errors.extend(cache.poll_trouble());
         }
         self.carry_out(member, now);
     }
@@ -180,8 +181,9 @@ impl Residence {
         match job {
             Job::Queue(job) => {
                 let done = queue_files::run(card, "", job).map_err(|error| self.errors.push(error));
-                self.resumer
-                    .handle_disk(done.unwrap_or(Done::Failed), node, now);
+                let (done, damage) = done.unwrap_or((Done::Failed, None));
+                self.errors.extend(damage);
+                self.resumer.handle_disk(done, node, now);
             }
             Job::Song(job @ SongJob::Read(_)) => {
                 cache.handle_read(song_files::run(card, job), node, &mut member.library)

@@ -431,8 +431,125 @@ fn sender_whose_disk_hangs_from_the_start_plays() {
     card.contents().fault = Fault::Hangs;
     let room = world.listen("room", &flags());
     world.send("sender", &["a"], &resident(&card));
-    world.run(5.0);
+    world.run(12.0);
     assert_eq!(world[room].songs(), ["a"]);
+}
+
+#[test]
+fn sender_waits_for_a_slow_disk_and_keeps_the_pause() {
+    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let sender = world.send("sender", &SONGS, &resident(&card));
+    world.run(10.0);
+    world.change(sender, Change::Pause);
+    world.run(1.0);
+    world.kill(sender);
+    card.contents().fault = Fault::Hangs;
+    let room = world.listen("room", &flags());
+    let sender = world.send("sender", &SONGS, &resident(&card));
+    world.run(8.0);
+    card.contents().fault = Fault::None;
+    world.run(5.0);
+    assert!(world[sender].says(RESUMES));
+    assert_eq!(world[room].songs(), [""; 0]);
+}
+
+#[test]
+fn resumed_station_waits_for_songs_from_a_slow_disk() {
+    let mut cafe = Cafe::new();
+    cafe.world.run(100.0);
+    let position = cafe.position(0);
+    cafe.cut_power();
+    let room = cafe.boot(0);
+    (cafe.world).until("the resume", |world| {
+        world[room].member().engine.node.is_resuming()
+    });
+    cafe.cards[0].contents().fault = Fault::Hangs;
+    cafe.assert_silent(room);
+    cafe.cards[0].contents().fault = Fault::None;
+    cafe.assert_continues(room, &position);
+}
+
+#[test]
+fn queue_without_songs_is_kept_and_continues_with_a_sender_that_boots_later() {
+    let (mut world, card) = (World::with(&SONGS), Card::default());
+    let uncached = Flags {
+        disk_cache_bytes: Some(0),
+        ..resident(&card)
+    };
+    let nodes = [
+        world.listen("room", &uncached),
+        world.send("sender", &SONGS, &looped()),
+    ];
+    world.run(115.0);
+    nodes.into_iter().for_each(|id| world.kill(id));
+    let room = world.listen("room", &uncached);
+    world.run(320.0);
+    assert!(world[room].member().engine.node.term().is_none());
+    assert_eq!(world[room].events("restored").len(), 1);
+    world.kill(room);
+    let room = world.listen("room", &uncached);
+    world.run(30.0);
+    world.send("sender", &SONGS, &looped());
+    world.run(10.0);
+    assert_eq!(world[room].songs(), ["b"]);
+    assert!(world[room].residence.errors.is_empty());
+}
+
+#[test]
+fn node_that_runs_out_of_copies_does_not_end_the_stored_queue() {
+    let (mut world, card) = (World::new(), Card::default());
+    let songs: Vec<String> = (0..30).map(|number| format!("s{number}")).collect();
+    songs.iter().for_each(|song| world.disk.put(song, 4));
+    let small = Flags {
+        cache_bytes: 40_000,
+        ..flags()
+    };
+    let laptop = world.listen("laptop", &flags());
+    let nodes = [
+        world.listen("room", &resident(&card)),
+        world.send("sender", &songs, &small),
+    ];
+    world.run(10.0);
+    nodes.into_iter().for_each(|id| world.kill(id));
+    world.run(120.0);
+    assert_eq!(world[laptop].events("off_air")[0]["reason"], "source_lost");
+    for is_first in [true, false] {
+        let room = world.listen("room", &resident(&card));
+        world.run(120.0);
+        assert_eq!(world[room].songs().is_empty(), !is_first);
+        assert!(world[room].member().engine.node.term().is_none());
+        assert_eq!(card.names("queues").len(), 1);
+        world.kill(room);
+    }
+}
+
+#[test]
+fn station_that_was_resumed_long_ago_does_not_yield_to_a_new_one() {
+    let mut cafe = Cafe::new();
+    cafe.world.disk.put("new", 60);
+    cafe.cut_power();
+    let room = cafe.boot(0);
+    cafe.world.run(310.0);
+    let guest = cafe.world.send("guest", &["new"], &flags());
+    cafe.world.set_cut_off(guest, true);
+    cafe.world.run(10.0);
+    cafe.world.set_cut_off(guest, false);
+    cafe.world.run(10.0);
+    assert_eq!(cafe.world[room].songs(), SONGS);
+}
+
+#[test]
+fn clean_resume_says_nothing_of_unavailable_songs() {
+    let mut cafe = Cafe::new();
+    cafe.cut_power();
+    let room = cafe.boot(0);
+    cafe.world.run(10.0);
+    let room = &cafe.world[room];
+    assert!(
+        room.says(RESUMES) && !room.says("unavailable any more"),
+        "{:#?}",
+        room.lines
+    );
 }
 
 #[test]

@@ -260,3 +260,20 @@ fn cache_that_is_too_small_keeps_its_limit_and_the_next_songs_without_rewriting_
     world.run(5.0);
     assert!(card.names("songs").len() <= 4 && !world[room].songs().is_empty());
 }
+
+#[test]
+fn cache_that_holds_no_song_is_reported_once_unless_it_is_off() {
+    let mut world = World::new();
+    let songs = loop_of(&world, 3);
+    let rooms = [0, 4_096, 1 << 20].map(|bytes| {
+        let flags = Flags {
+            disk_cache_bytes: Some(bytes),
+            ..resident(&Card::default())
+        };
+        world.listen("room", &flags)
+    });
+    world.send("sender", &songs, &looped());
+    world.run(20.0);
+    let warnings = rooms.map(|room| world[room].residence.errors.len());
+    assert_eq!(warnings, [0, 1, 0]);
+}

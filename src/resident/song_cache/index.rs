@@ -86,6 +86,11 @@ impl Index {
         };
     }
 
+    /// Whether the cache holds nothing, although the user has not turned it off.
+    pub(super) fn is_unused(&self) -> bool {
+        self.files.is_empty() && self.asked_bytes != Some(0)
+    }
+
     /// Whether a song of this size would fit into an empty cache.
     pub(super) fn could_hold(&self, bytes: u64) -> bool {
         bytes.next_multiple_of(BLOCK_BYTES) <= self.limit_bytes

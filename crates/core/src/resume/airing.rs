@@ -109,7 +109,7 @@ impl Airing {
         self.broadcast
     }
 
-    /// Whether an end for this reason makes the stored queue worthless. The end of an announcement, for example, does not.
+    /// Whether an end for this reason leaves nothing of the queue to play now. The end of an announcement, for example, does not.
     pub(super) fn ends_queue(&self, reason: EndReason) -> bool {
         match reason {
             EndReason::Left => false,
@@ -118,7 +118,7 @@ impl Airing {
         }
     }
 
-    /// What to tell the site of such an end. Nothing if the station was resumed without any of its songs, which another resident may have.
+    /// What to tell the site of such an end. Nothing if a resumed station has played nothing, because another resident may have more.
     pub(super) fn ending(
         &self,
         reason: EndReason,

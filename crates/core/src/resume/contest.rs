@@ -1,7 +1,8 @@
 //! The choice between two stations of one name, of which at least one was resumed while the network was split.
 //!
 //! After a power cut, computers often start before their switch, and each of them resumes alone. When their leaders hear each other, each
-//! resumed one offers a version, and the older one yields. A station that was never resumed offers nothing, and always wins.
+//! resumed one offers a version, and the older one yields. A station that was never resumed offers nothing, and wins against one
+//! that was resumed lately.
 
 use std::time::Duration;
 
@@ -22,7 +23,8 @@ const YIELD_EVERY: Duration = Duration::from_millis(1_700);
 pub(super) struct Contest {
     /// Fixed, so that both leaders compare the same two versions.
     pub(super) version: Version,
-    since: Instant,
+    /// When it has lost if there is no offer. `None` once the station has played for so long that it counts as established.
+    gives_up_at: Option<Instant>,
     yields_at: Instant,
 }
 
@@ -34,9 +36,10 @@ impl Contest {
         origin: Option<(Version, Instant)>,
         now: Instant,
     ) -> Contest {
+        let origin = origin.filter(|(_, at)| now < *at + ORIGIN_COUNTS_FOR);
         let version = match origin {
-            Some((version, at)) if now < at + ORIGIN_COUNTS_FOR => version,
-            _ => Version {
+            Some((version, _)) => version,
+            None => Version {
                 lineage: broadcast.lineage,
                 restarts: broadcast.restarts,
                 frame: node.play_position(),
@@ -45,14 +48,14 @@ impl Contest {
         };
         Contest {
             version,
-            since: now,
+            gives_up_at: origin.map(|_| now + OFFERS_WITHIN),
             yields_at: now,
         }
     }
 
     /// If the node has lost, it yields to the next station that it hears. `is_rival_newer` is `None` without an offer.
     pub(super) fn advance(&mut self, node: &mut Node, is_rival_newer: Option<bool>, now: Instant) {
-        let has_lost = is_rival_newer.unwrap_or(now >= self.since + OFFERS_WITHIN);
+        let has_lost = is_rival_newer.unwrap_or(self.gives_up_at.is_some_and(|at| now >= at));
         if has_lost && now >= self.yields_at {
             self.yields_at = now + YIELD_EVERY;
             node.handle_network(now);

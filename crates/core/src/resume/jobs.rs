@@ -2,6 +2,7 @@
 
 use super::journal::{Edits, Position, Record, Saved};
 use crate::station::queue::Snapshot;
+use lanradio_wire::StationId;
 
 /// Work on the station's file.
 #[derive(Debug)]
@@ -36,4 +37,12 @@ pub enum Done {
     Nothing,
     /// The job has failed.
     Failed,
+}
+
+/// What a resumer does with the result of a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Load,
+    Record(StationId),
+    Other,
 }

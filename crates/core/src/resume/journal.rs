@@ -49,6 +49,8 @@ pub struct Saved {
     pub queue: Queue,
     /// The last position.
     pub position: Position,
+    /// Intact records follow one that cannot be read, which a power cut does not explain.
+    pub is_damaged: bool,
 }
 
 /// The edits that a stored queue has, and the one on air lacks.
@@ -94,16 +96,20 @@ impl Saved {
             state,
             items,
         });
-        let mut last = None;
+        let (mut last, mut unread) = (None, file);
         while let Some(record) =
             sections::take_value::<Record>(&mut file).filter(|record| record.from == queue.stamp())
         {
             (record.ops.into_iter()).for_each(|(author, op)| queue.apply(author, op));
-            last = Some(record.position);
+            (last, unread) = (Some(record.position), file);
         }
         let position = last.filter(|position| BUFFER_MS.contains(&position.buffer_ms))?;
         queue.strand(&position.cues, position.is_paused);
-        Some(Saved { queue, position })
+        Some(Saved {
+            queue,
+            position,
+            is_damaged: sections::has_later(unread),
+        })
     }
 
     /// How new it is.
@@ -206,6 +212,18 @@ mod tests {
             let mut damaged = file.clone();
             damaged[at] ^= 0x10;
             assert_has_records(&damaged, whole);
+        }
+    }
+
+    #[test]
+    fn damage_is_reported_only_if_intact_records_follow() {
+        let (file, ends) = file();
+        let is_damaged = |file: &[u8]| Saved::parse(file).unwrap().is_damaged;
+        for at in ends[0]..file.len() {
+            assert!(!is_damaged(&file[..at]));
+            let mut damaged = file.clone();
+            damaged[at] ^= 0x10;
+            assert_eq!(is_damaged(&damaged), at < ends[2], "{at}");
         }
     }
 

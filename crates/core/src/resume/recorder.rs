@@ -138,6 +138,11 @@ impl Recorder {
         Some(write)
     }
 
+    /// The scheduled songs have been played, so a resume must not repeat them.
+    pub(super) fn clear_cues(&mut self) {
+        self.position.cues.clear();
+    }
+
     /// Everything that the file lacks, if a record can add it.
     pub(super) fn take_record(&mut self) -> Option<Record> {
         self.has_edit = false;

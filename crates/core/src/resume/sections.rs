@@ -6,6 +6,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 const HASH_BYTES: usize = 16;
+/// How far the search for an intact section goes, and the longest section that it finds. Together they bound its work.
+const SEARCHED_BYTES: usize = 64 << 10;
+const FOUND_BYTES: usize = 4 << 10;
 
 /// Appends a section.
 pub(super) fn push(file: &mut Vec<u8>, content: &[u8]) {
@@ -31,4 +34,10 @@ pub(super) fn take<'a>(file: &mut &'a [u8]) -> Option<&'a [u8]> {
 /// Takes a section that holds a value.
 pub(super) fn take_value<T: DeserializeOwned>(file: &mut &[u8]) -> Option<T> {
     postcard::from_bytes(take(file)?).ok()
+}
+
+/// Whether an intact section follows the first one in `file`, whose length may be wrong.
+pub(super) fn has_later(file: &[u8]) -> bool {
+    let begins_at = |at: usize| take(&mut &file[at..file.len().min(at + FOUND_BYTES)]).is_some();
+    (1..file.len().min(SEARCHED_BYTES)).any(begins_at)
 }

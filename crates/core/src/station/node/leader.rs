@@ -183,7 +183,12 @@ impl Leader {
 
     /// Whether the station is so new that it yields to an older one.
     pub(super) fn is_young(&self, now: Instant) -> bool {
-        self.is_founder && now.since(self.founded_at) < YOUNG
+        self.has_founded_within(YOUNG, now)
+    }
+
+    /// Whether this leader has founded the station less than `age` ago.
+    pub(super) fn has_founded_within(&self, age: Duration, now: Instant) -> bool {
+        self.is_founder && now.since(self.founded_at) < age
     }
 }
 

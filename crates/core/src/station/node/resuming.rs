@@ -13,6 +13,8 @@ use lanradio_wire::{StationId, TrackId};
 
 /// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
 const AWAITED_SONGS: usize = 3;
+/// A resumed station without any song stays on air for this long, because a slow disk or a sender that boots later may bring them.
+const AWAITS_ANY_SONG_FOR: Duration = Duration::from_secs(300);
 
 /// Another station counts as heard for this long. Without multicast, its leader announces it every five seconds.
 const OTHER_LASTS: Duration = Duration::from_secs(7);
@@ -134,5 +136,16 @@ impl Node {
             && plan.timeline.spans().is_empty()
             && (queue.upcoming().take(AWAITED_SONGS))
                 .any(|entry| queue.unavailable(entry).is_some())
+    }
+
+    /// Whether this leader has resumed in the middle of a song, has played nothing yet, and still waits instead of ending the station.
+    pub(super) fn awaits_any_song(&self) -> bool {
+        let (plan, queue) = (&self.session.plan, self.session.plan.queue());
+        let cued = queue.cued().and_then(|(id, _)| queue.get(id));
+        self.session.is_resumed
+            && (self.role.leader())
+                .is_some_and(|leader| leader.has_founded_within(AWAITS_ANY_SONG_FOR, self.latest))
+            && plan.timeline.spans().is_empty()
+            && cued.is_some_and(|entry| queue.presence(entry.owner) == Presence::Gone)
     }
 }

@@ -85,7 +85,7 @@ impl Node {
         }
         if self.is_ready(next, frames) {
             self.start_run(next);
-        } else if self.is_ended(next) {
+        } else if self.is_ended(next) && !self.awaits_any_song() {
             self.become_over(self.end_reason());
         }
     }
