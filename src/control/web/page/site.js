@@ -17,7 +17,7 @@ const VOLUME_STEP = 5;
 let site = { stations: [], rooms: [] };
 
 /** @param {string | null} name */
-const stationLabel = name => name ?? 'Main station';
+const stationLabel = name => name ?? 'Main';
 /** Names that differ only in case are the same station. @param {string | null} name */
 const stationOption = name => `:${(name ?? '').toLowerCase()}`;
 
@@ -82,7 +82,7 @@ function makeTunerRow() {
  * @param {SiteRoom} room
  */
 function showTunerRow(row, room) {
-  const volume = room.muted ? 'muted' : room.volume_percent === null ? '' : `${room.volume_percent} %`;
+  const volume = room.muted ? 'muted' : room.volume_percent === null ? '' : `${room.volume_percent}\u00a0%`;
   setText(partOf(row, 'name'), room.name);
   setText(partOf(row, 'state'), [room.online ? '' : 'offline', volume].filter(Boolean).join(' · '));
   for (const [part, words, by] of /** @type {const} */ ([['quieter', 'Quieter', -VOLUME_STEP], ['louder', 'Louder', VOLUME_STEP]])) {
