@@ -42,7 +42,7 @@ const FIXED_DELAY: &str = "fixed_delay_us";
 const FIXED_CHANNEL: &str = "fixed_channel";
 const FIXED_MAX: &str = "fixed_max_volume";
 
-/// The value of [`STATION`] for a room that is off.
+/// The value of the column `station` for a room that is off.
 pub const OFF: &str = "off";
 
 /// What a node's own flags and settings say. They beat the site.
