@@ -14,13 +14,13 @@ use lanradio_wire::time::Instant;
 /// The interval between a node's beacons in a small site.
 const BEACON_EVERY: Duration = Duration::from_secs(3);
 /// In a larger one, all nodes together send one beacon in this time.
-const EVERY_FOR_EACH: Duration = Duration::from_millis(250);
+const EVERY_FOR_EACH: Duration = Duration::from_millis(330);
 /// The interval of a node that knows no other. A newcomer asks it anyway.
 const ALONE_EVERY: Duration = Duration::from_secs(10);
 /// A periodic beacon may be this late, so that it needs no wake-up of its own.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
 /// The longest interval that is believed: that of the largest site.
-const MAX_INTERVAL_S: u16 = 260;
+const MAX_INTERVAL_S: u16 = 340;
 /// A beacon that comes this soon after its sender's goodbye has been overtaken by it.
 const OVERTAKEN_WITHIN: Duration = Duration::from_secs(2);
 
