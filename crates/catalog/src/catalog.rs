@@ -1,0 +1,203 @@
+//! The union of a site's volumes, with its lookups and lists.
+
+pub(crate) mod search;
+#[cfg(test)]
+mod tests;
+pub(crate) mod views;
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use crate::albums::Albums;
+use crate::artists::Artists;
+use crate::ids::{AlbumId, SongId, VolumeId};
+use crate::tree::Tree;
+use crate::union::{Ranks, Union};
+use crate::volume::Volume;
+use views::{Album, Artist, Folder, Song};
+
+/// All songs of a site. It is immutable: a change to any volume makes a new catalog.
+pub struct Catalog {
+    union: Union,
+    tree: Tree,
+    albums: Albums,
+    artists: Artists,
+    /// The songs, by location and then by id.
+    by_location: Vec<u32>,
+}
+
+/// An iterator over songs, albums, artists or folders. It knows its length and skips in constant time, which makes paging cheap.
+#[derive(Clone)]
+pub struct List<'a, T> {
+    catalog: &'a Catalog,
+    /// Positions in `order`, or the indexes themselves if there is none.
+    range: Range<u32>,
+    order: Option<&'a [u32]>,
+    view: fn(&'a Catalog, u32) -> T,
+}
+
+impl Catalog {
+    /// Merges volumes, each with its availability. The order of the volumes does not matter.
+    ///
+    /// `copies` are the [locations](SongId::location) of songs that are available even if their volume is not.
+    pub fn new(volumes: Vec<(Arc<Volume>, bool)>, copies: &BTreeSet<u64>) -> Catalog {
+        let mut union = Union::new(volumes, copies);
+        let tree = Tree::new(&mut union);
+        let ranks = Ranks::new(&union);
+        let albums = Albums::new(&union, &ranks);
+        let artists = Artists::new(&union, &ranks, &albums);
+        let mut by_location: Vec<u32> = (0..union.entries.len() as u32).collect();
+        by_location.sort_by_cached_key(|song| location_first(SongId(union.row(*song).id)));
+        Catalog {
+            union,
+            tree,
+            albums,
+            artists,
+            by_location,
+        }
+    }
+
+    /// The number of songs.
+    pub fn len(&self) -> usize {
+        self.union.entries.len()
+    }
+
+    /// True if there are no songs.
+    pub fn is_empty(&self) -> bool {
+        self.union.entries.is_empty()
+    }
+
+    /// The song with this id.
+    pub fn song(&self, id: SongId) -> Option<Song<'_>> {
+        let song = self.first_from(location_first(id));
+        song.filter(|song| song.id() == id)
+    }
+
+    /// The song with this [location](SongId::location).
+    pub fn by_location(&self, location: u64) -> Option<Song<'_>> {
+        let song = self.first_from((location, SongId(0)));
+        song.filter(|song| song.id().location() == location)
+    }
+
+    /// The song with exactly this [path](Song::path).
+    pub fn by_path(&self, path: &str) -> Option<Song<'_>> {
+        let song = self.tree.find_song(&self.union, path)?;
+        Some(Song::new(self, song))
+    }
+
+    /// All songs by path, with a folder's own songs before those of its subfolders.
+    pub fn songs(&self) -> List<'_, Song<'_>> {
+        self.range(0..self.len() as u32, Song::new)
+    }
+
+    /// All albums, by artist and title. Compilations without an album artist come last.
+    pub fn albums(&self) -> List<'_, Album<'_>> {
+        self.range(0..self.albums.list.len() as u32, Album::new)
+    }
+
+    /// The album with this id.
+    pub fn album(&self, id: AlbumId) -> Option<Album<'_>> {
+        self.albums.find(id).map(|album| Album::new(self, album))
+    }
+
+    /// All artists and album artists, by name.
+    pub fn artists(&self) -> List<'_, Artist<'_>> {
+        self.range(0..self.artists.names.len() as u32, Artist::new)
+    }
+
+    /// The artist of this name, regardless of case and accents.
+    pub fn artist(&self, name: &str) -> Option<Artist<'_>> {
+        let artist = self.artists.find(&self.union, name)?;
+        Some(Artist::new(self, artist))
+    }
+
+    /// The folder with this path, where `""` is the top. Slashes at either end are ignored.
+    pub fn folder(&self, path: &str) -> Option<Folder<'_>> {
+        let folder = self.tree.find_folder(&self.union, path.trim_matches('/'))?;
+        Some(Folder::new(self, folder))
+    }
+
+    /// The volumes that have this song, the available ones first.
+    pub fn volumes_of(&self, song: SongId) -> impl Iterator<Item = VolumeId> {
+        let volumes = self.union.volumes.iter().map(|(volume, _)| volume);
+        volumes.filter_map(move |volume| volume.contains(song).then_some(volume.id()))
+    }
+
+    /// The first song in `by_location` that is not before `key`.
+    fn first_from(&self, key: (u64, SongId)) -> Option<Song<'_>> {
+        let is_before = |song: &u32| location_first(SongId(self.union.row(*song).id)) < key;
+        let at = self.by_location.partition_point(is_before);
+        self.by_location.get(at).map(|song| Song::new(self, *song))
+    }
+
+    fn range<'a, T>(&'a self, range: Range<u32>, view: fn(&'a Catalog, u32) -> T) -> List<'a, T> {
+        List {
+            catalog: self,
+            range,
+            order: None,
+            view,
+        }
+    }
+
+    fn list<'a, T>(&'a self, order: &'a [u32], view: fn(&'a Catalog, u32) -> T) -> List<'a, T> {
+        List {
+            order: Some(order),
+            ..self.range(0..order.len() as u32, view)
+        }
+    }
+}
+
+fn location_first(id: SongId) -> (u64, SongId) {
+    (id.location(), id)
+}
+
+impl Default for Catalog {
+    fn default() -> Catalog {
+        Catalog::new(Vec::new(), &BTreeSet::new())
+    }
+}
+
+impl fmt::Debug for Catalog {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Catalog({} songs)", self.len())
+    }
+}
+
+impl<T> List<'_, T> {
+    fn at(&self, position: u32) -> T {
+        let index = self
+            .order
+            .map_or(position, |order| order[position as usize]);
+        (self.view)(self.catalog, index)
+    }
+}
+
+impl<T> Iterator for List<'_, T> {
+    type Item = T;
+
+    fn next(&mut self) -> Option<T> {
+        self.range.next().map(|position| self.at(position))
+    }
+
+    fn nth(&mut self, skipped: usize) -> Option<T> {
+        self.range.nth(skipped).map(|position| self.at(position))
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.range.size_hint()
+    }
+
+    fn count(self) -> usize {
+        self.range.len()
+    }
+}
+
+impl<T> DoubleEndedIterator for List<'_, T> {
+    fn next_back(&mut self) -> Option<T> {
+        self.range.next_back().map(|position| self.at(position))
+    }
+}
+
+impl<T> ExactSizeIterator for List<'_, T> {}

@@ -1,0 +1,240 @@
+//! Songs, albums, artists and folders as cheap references into a catalog.
+
+use super::{Catalog, List};
+use crate::albums::{AlbumEntry, VARIOUS_ARTISTS};
+use crate::ids::{AlbumId, SongId};
+use crate::volume::{Row, join, split};
+
+macro_rules! view {
+    ($(#[$doc:meta])* $name:ident) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug)]
+        pub struct $name<'a> {
+            catalog: &'a Catalog,
+            index: u32,
+        }
+
+        impl<'a> $name<'a> {
+            pub(super) fn new(catalog: &'a Catalog, index: u32) -> $name<'a> {
+                $name { catalog, index }
+            }
+        }
+    };
+}
+
+view! {
+    /// A file, or a track of a cue sheet. Its texts are empty where it has no such tag.
+    Song
+}
+view! {
+    /// Songs with the same album title that belong together.
+    Album
+}
+view! {
+    /// An artist or album artist. Spellings that differ only in case and accents are one artist.
+    Artist
+}
+view! {
+    /// A folder of the merged tree. Only the top can be without songs in or below it.
+    Folder
+}
+
+impl<'a> Song<'a> {
+    /// Stays the same for as long as the file keeps its path.
+    pub fn id(&self) -> SongId {
+        SongId(self.row().id)
+    }
+
+    /// Its source in a queue, which changes with the file.
+    pub fn source(&self) -> u64 {
+        self.row().source()
+    }
+
+    /// Its path, with `/`. No other song in the catalog has the same.
+    pub fn path(&self) -> String {
+        join(self.folder_path(), self.file_name())
+    }
+
+    /// The path of its folder, which is empty at the top.
+    pub fn folder_path(&self) -> &'a str {
+        self.catalog.union.folder(self.index)
+    }
+
+    /// The last part of its path.
+    pub fn file_name(&self) -> &'a str {
+        self.catalog.tree.name(&self.catalog.union, self.index)
+    }
+
+    /// Its title, or else the name of its file.
+    pub fn title(&self) -> &'a str {
+        let entry = self.catalog.union.entry(self.index);
+        let table = &self.catalog.union.volume(entry.volume).table;
+        table.titles.get(entry.row)
+    }
+
+    /// Its artists.
+    pub fn artist(&self) -> &'a str {
+        self.text(|row| row.artist)
+    }
+
+    /// The title of its album.
+    pub fn album(&self) -> &'a str {
+        self.text(|row| row.album)
+    }
+
+    /// Its album artist tag. [`Album::artist`] also has an answer where this is empty.
+    pub fn album_artist(&self) -> &'a str {
+        self.text(|row| row.album_artist)
+    }
+
+    /// Its genres.
+    pub fn genre(&self) -> &'a str {
+        self.text(|row| row.genre)
+    }
+
+    /// The date or year, as the tag has it.
+    pub fn date(&self) -> &'a str {
+        self.text(|row| row.date)
+    }
+
+    /// Its album, if it has an album tag.
+    pub fn album_id(&self) -> Option<AlbumId> {
+        let album = self.catalog.albums.of_song(self.index)?;
+        Some(Album::new(self.catalog, album).id())
+    }
+
+    /// The number of its disc.
+    pub fn disc(&self) -> Option<u16> {
+        Some(self.row().disc).filter(|disc| *disc > 0)
+    }
+
+    /// Its number on that disc.
+    pub fn track(&self) -> Option<u16> {
+        Some(self.row().track).filter(|track| *track > 0)
+    }
+
+    /// Its length in frames of 20 ms, or 0 if that is unknown.
+    pub fn frames(&self) -> u64 {
+        self.row().frames.into()
+    }
+
+    /// When the file was modified, in seconds since 1970.
+    pub fn modified_s(&self) -> i64 {
+        self.row().modified_s
+    }
+
+    /// True if there is artwork in the file or beside it.
+    pub fn has_cover(&self) -> bool {
+        self.row().has_cover()
+    }
+
+    /// True if one of its volumes is available, or a node has a copy.
+    pub fn is_available(&self) -> bool {
+        self.catalog.union.entry(self.index).is_available
+    }
+
+    fn row(&self) -> &'a Row {
+        self.catalog.union.row(self.index)
+    }
+
+    fn text(&self, field: fn(&Row) -> u32) -> &'a str {
+        let union = &self.catalog.union;
+        union.text(union.name(self.index, field))
+    }
+}
+
+impl<'a> Album<'a> {
+    /// The same on every node, and for as long as the album keeps its artist and title.
+    pub fn id(&self) -> AlbumId {
+        self.entry().id
+    }
+
+    /// Its title.
+    pub fn title(&self) -> &'a str {
+        self.catalog.union.text(self.entry().title)
+    }
+
+    /// Its album artist, or else the artist of its songs, or "Various Artists".
+    pub fn artist(&self) -> &'a str {
+        let name = self.entry().artist;
+        name.map_or(VARIOUS_ARTISTS, |name| self.catalog.union.text(name))
+    }
+
+    /// The first date among its songs. It is empty if they have none.
+    pub fn date(&self) -> &'a str {
+        let mut dates = self.songs().map(|song| song.date());
+        dates.find(|date| !date.is_empty()).unwrap_or_default()
+    }
+
+    /// A song whose artwork stands for the album: the first that has any, and an available one if possible.
+    pub fn cover(&self) -> Option<SongId> {
+        let mut songs = self.songs().filter(Song::has_cover);
+        let available = songs.clone().find(Song::is_available);
+        available.or_else(|| songs.next()).map(|song| song.id())
+    }
+
+    /// True if any of its songs is available.
+    pub fn is_available(&self) -> bool {
+        self.songs().any(|song| song.is_available())
+    }
+
+    /// Its songs, by disc and track.
+    pub fn songs(&self) -> List<'a, Song<'a>> {
+        let songs = self.catalog.albums.songs.get(self.index);
+        self.catalog.list(songs, Song::new)
+    }
+
+    fn entry(&self) -> &'a AlbumEntry {
+        &self.catalog.albums.list[self.index as usize]
+    }
+}
+
+impl<'a> Artist<'a> {
+    /// The name, as its first song spells it.
+    pub fn name(&self) -> &'a str {
+        let name = self.catalog.artists.names[self.index as usize];
+        self.catalog.union.text(name)
+    }
+
+    /// The albums that have a song of this artist.
+    pub fn albums(&self) -> List<'a, Album<'a>> {
+        let albums = self.catalog.artists.albums.get(self.index);
+        self.catalog.list(albums, Album::new)
+    }
+
+    /// The songs with this artist or album artist: album by album, and then those without an album.
+    pub fn songs(&self) -> List<'a, Song<'a>> {
+        let songs = self.catalog.artists.songs.get(self.index);
+        self.catalog.list(songs, Song::new)
+    }
+}
+
+impl<'a> Folder<'a> {
+    /// The last part of its path.
+    pub fn name(&self) -> &'a str {
+        split(self.path()).1
+    }
+
+    /// Its path, which is empty for the top.
+    pub fn path(&self) -> &'a str {
+        self.catalog.tree.path(&self.catalog.union, self.index)
+    }
+
+    /// Its subfolders, by name.
+    pub fn folders(&self) -> List<'a, Folder<'a>> {
+        let folders = self.catalog.tree.subfolders.get(self.index);
+        self.catalog.list(folders, Folder::new)
+    }
+
+    /// The songs directly in it, by name.
+    pub fn songs(&self) -> List<'a, Song<'a>> {
+        let songs = self.catalog.tree.own_songs(self.index);
+        self.catalog.range(songs, Song::new)
+    }
+
+    /// The songs in and below it, by path.
+    pub fn all_songs(&self) -> List<'a, Song<'a>> {
+        let songs = self.catalog.tree.all_songs(self.index);
+        self.catalog.range(songs, Song::new)
+    }
+}

@@ -1,0 +1,32 @@
+//! Many lists of indexes in one allocation, such as the songs of each album.
+
+#[derive(Debug, Default)]
+pub(crate) struct Groups {
+    members: Vec<u32>,
+    /// Where each group starts in `members`, and where the last one ends.
+    starts: Vec<u32>,
+}
+
+impl Groups {
+    /// Makes `count` groups from pairs of a group and a member. The members of a group keep their order.
+    pub(crate) fn new(count: usize, pairs: &[(u32, u32)]) -> Groups {
+        let mut starts = vec![0; count + 1];
+        for (group, _) in pairs {
+            starts[*group as usize] += 1;
+        }
+        for group in 1..=count {
+            starts[group] += starts[group - 1];
+        }
+        let mut members = vec![0; pairs.len()];
+        for (group, member) in pairs.iter().rev() {
+            starts[*group as usize] -= 1;
+            members[starts[*group as usize] as usize] = *member;
+        }
+        Groups { members, starts }
+    }
+
+    pub(crate) fn get(&self, group: u32) -> &[u32] {
+        let group = group as usize;
+        &self.members[self.starts[group] as usize..self.starts[group + 1] as usize]
+    }
+}

@@ -1,0 +1,40 @@
+//! The description of one song, as it goes into a volume and comes out again.
+
+use crate::ids::SongId;
+
+/// One song. Texts are empty where the file has no such tag.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Record {
+    /// Its identifier.
+    pub id: SongId,
+    /// Its source in a queue: [`SongId::location`], and above it 24 bits that change with the file.
+    pub source: u64,
+    /// Its path below the offered folder, with `/`.
+    pub path: String,
+    /// What the offering node needs to open the song, if `path` is not enough. Other nodes ignore it.
+    pub locator: String,
+    /// Its title.
+    pub title: String,
+    /// Its artists.
+    pub artist: String,
+    /// The title of its album.
+    pub album: String,
+    /// The artists of its album.
+    pub album_artist: String,
+    /// Its genres.
+    pub genre: String,
+    /// The date or year, as the tag has it.
+    pub date: String,
+    /// The number of its disc.
+    pub disc: Option<u16>,
+    /// Its number on that disc.
+    pub track: Option<u16>,
+    /// Its length in frames of 20 ms, or 0 if that is unknown.
+    pub frames: u64,
+    /// When the file was modified, in seconds since 1970.
+    pub modified_s: i64,
+    /// True if the file contains artwork.
+    pub has_embedded_cover: bool,
+    /// True if there is a picture file for it, such as `cover.jpg`.
+    pub has_cover_file: bool,
+}

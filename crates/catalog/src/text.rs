@@ -1,0 +1,156 @@
+//! Forms of a text for comparing, searching and sorting.
+
+use unicode_normalization::UnicodeNormalization;
+
+/// Removes the differences that people do not type: letter case, accents, ligatures, and the shapes of quotes and dashes.
+///
+/// Scripts are not transliterated, and marks that make another letter (as in kana and Devanagari) are kept.
+pub fn fold(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    let mut plain = String::with_capacity(text.len());
+    let letters = text.nfkd().flat_map(char::to_lowercase);
+    for letter in letters.filter(|letter| !is_accent(*letter)) {
+        match replacement(letter) {
+            Some(replacement) => plain.push_str(replacement),
+            None => plain.push(letter),
+        }
+    }
+    match plain.is_ascii() {
+        true => plain,
+        false => plain.nfc().collect(),
+    }
+}
+
+/// The number in a folder name such as `CD1`, `Disc 2` or `disk_03 - Live`.
+pub fn disc_number(folder_name: &str) -> Option<u16> {
+    let after = |word: &str| {
+        let (start, rest) = folder_name.split_at_checked(word.len())?;
+        start.eq_ignore_ascii_case(word).then_some(rest)
+    };
+    let rest = ["cd", "disc", "disk"].into_iter().find_map(after)?;
+    let rest = rest.trim_start_matches([' ', '_', '-', '.']);
+    let digits = rest.split(|c: char| !c.is_ascii_digit()).next()?;
+    digits.parse().ok()
+}
+
+/// The folded words of a text with one space between them, and without punctuation, so that "acdc" finds AC/DC.
+///
+/// A word that is all punctuation stays, since it may be the whole name.
+pub(crate) fn search_key(text: &str) -> String {
+    let folded = fold(text);
+    let mut key = String::with_capacity(folded.len());
+    let words = folded.split(|c: char| c.is_whitespace() || c == '_');
+    for word in words.filter(|word| !word.is_empty()) {
+        if !key.is_empty() {
+            key.push(' ');
+        }
+        match is_all_punctuation(word) {
+            true => key.push_str(word),
+            false => key.extend(word.chars().filter(|c| !is_punctuation(*c))),
+        }
+    }
+    // One Arabic ligature folds to 18 letters, which would multiply the memory that a volume may take.
+    key.truncate(cut(&key, 2 * text.len()).len());
+    key
+}
+
+pub(crate) fn is_punctuation(c: char) -> bool {
+    c.is_ascii_punctuation() || matches!(c, '¡' | '¿' | '«' | '»' | '·')
+}
+
+pub(crate) fn is_all_punctuation(word: &str) -> bool {
+    word.chars().all(is_punctuation)
+}
+
+/// A key that sorts folded texts with numbers by their value: track 2 before track 10. Keys are equal only if the folded texts are.
+pub(crate) fn sort_key(text: &str) -> Vec<u8> {
+    let folded = fold(text);
+    let mut key = Vec::with_capacity(2 * folded.len() + 8);
+    let runs = (folded.as_bytes()).chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    for mut run in runs {
+        if run[0].is_ascii_digit() {
+            while let [b'0', rest @ ..] = run {
+                run = rest;
+            }
+            key.extend([b'0', u8::try_from(run.len() + 1).unwrap_or(u8::MAX)]);
+        }
+        key.extend(run);
+    }
+    key.push(0);
+    key.extend(folded.as_bytes());
+    key
+}
+
+/// The longest start of `text` that has at most `max_bytes`.
+pub(crate) fn cut(text: &str, max_bytes: usize) -> &str {
+    let mut ends = (0..=max_bytes.min(text.len())).rev();
+    ends.find_map(|end| text.get(..end)).unwrap_or_default()
+}
+
+/// The combining accents of Latin, Greek and Cyrillic, and the optional vowel points of Hebrew and Arabic.
+fn is_accent(c: char) -> bool {
+    matches!(c, '\u{300}'..='\u{36F}' | '\u{1AB0}'..='\u{1AFF}' | '\u{1DC0}'..='\u{1DFF}' | '\u{5B0}'..='\u{5BD}' | '\u{64B}'..='\u{652}')
+}
+
+/// What people type for a lower-case character that Unicode does not decompose.
+fn replacement(c: char) -> Option<&'static str> {
+    Some(match c {
+        'ß' => "ss",
+        'æ' => "ae",
+        'œ' => "oe",
+        'þ' => "th",
+        'ð' | 'đ' => "d",
+        'ħ' => "h",
+        'ı' => "i",
+        'ł' => "l",
+        'ø' => "o",
+        'ŧ' => "t",
+        'ς' => "σ",
+        '‘' | '’' | 'ʼ' | 'ʻ' | '′' => "'",
+        '“' | '”' | '„' => "\"",
+        '\u{2010}'..='\u{2015}' | '−' => "-",
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn case_accents_and_normal_forms_do_not_count() {
+        for (text, typed) in [
+            ("Édith", "edith"),
+            ("E\u{301}dith", "edith"),
+            ("STRAẞE Straße", "strasse strasse"),
+            ("Røyksopp Łódź Ægir", "royksopp lodz aegir"),
+            ("İstanbul", "istanbul"),
+            ("Don’t ＡＢＣ", "don't abc"),
+            ("КИНО Ёлка", "кино елка"),
+            ("ΜΆΝΟΣ Μάνος", "μανοσ μανοσ"),
+            ("か\u{3099} 東京 한글", "が 東京 한글"),
+        ] {
+            assert_eq!(fold(text), typed);
+        }
+    }
+
+    #[test]
+    fn search_key_drops_punctuation_unless_it_is_a_word() {
+        assert_eq!(search_key(" AC/DC  R.E.M. a_b !!!"), "acdc rem a b !!!");
+    }
+
+    #[test]
+    fn numbers_sort_by_value() {
+        let sorted = ["0", "02 b", "2 b", "10", "a", "A 9", "a 10", "Ébène", "z"];
+        assert!(sorted.map(sort_key).is_sorted_by(|a, b| a < b));
+    }
+
+    #[test]
+    fn disc_folders_have_a_number() {
+        let names = ["CD1", "Disc 2", "disk_03 - Live", "Discovery", "cé"];
+        let numbers = [Some(1), Some(2), Some(3), None, None];
+        assert_eq!(names.map(disc_number), numbers);
+    }
+}

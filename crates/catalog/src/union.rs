@@ -1,0 +1,129 @@
+//! The distinct songs of several volumes, and a common order for their artists and albums.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::ids::SongId;
+use crate::text::sort_key;
+use crate::volume::{Row, Volume};
+
+#[derive(Debug, Default)]
+pub(crate) struct Union {
+    /// Each with its availability, the preferred one first.
+    pub(crate) volumes: Vec<(Arc<Volume>, bool)>,
+    pub(crate) entries: Vec<Entry>,
+}
+
+/// A song, in the volume that describes it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Entry {
+    pub(crate) volume: u32,
+    pub(crate) row: u32,
+    pub(crate) is_available: bool,
+}
+
+/// An artist or the title of an album, in the names of a volume.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Name {
+    pub(crate) volume: u32,
+    pub(crate) index: u32,
+}
+
+/// The position of each name in alphabetical order. Names that fold alike have the same rank, and the empty name has 0.
+pub(crate) struct Ranks(Vec<Vec<u32>>);
+
+impl Union {
+    /// Of a song in several volumes, an available volume counts, since it is up to date. Then the larger one counts, so that sending an
+    /// album does not move it out of its place in the collection.
+    pub(crate) fn new(mut volumes: Vec<(Arc<Volume>, bool)>, copies: &BTreeSet<u64>) -> Union {
+        volumes.sort_by_key(|(volume, is_available)| {
+            (
+                !is_available,
+                Reverse(volume.len()),
+                volume.id(),
+                volume.digest(),
+            )
+        });
+        let mut songs = Vec::with_capacity(volumes.iter().map(|(volume, _)| volume.len()).sum());
+        for (index, (volume, _)) in (0u32..).zip(&volumes) {
+            songs.extend((0u32..).zip(volume.ids()).map(|(row, id)| (id, index, row)));
+        }
+        songs.sort_unstable();
+        songs.dedup_by_key(|(id, ..)| *id);
+        let entries = songs
+            .iter()
+            .map(|&(id, volume, row): &(SongId, u32, u32)| Entry {
+                volume,
+                row,
+                is_available: volumes[volume as usize].1 || copies.contains(&id.location()),
+            });
+        let entries = entries.collect();
+        Union { volumes, entries }
+    }
+
+    pub(crate) fn volume(&self, index: u32) -> &Volume {
+        &self.volumes[index as usize].0
+    }
+
+    pub(crate) fn entry(&self, song: u32) -> Entry {
+        self.entries[song as usize]
+    }
+
+    pub(crate) fn row(&self, song: u32) -> &Row {
+        let entry = self.entry(song);
+        &self.volume(entry.volume).table.rows[entry.row as usize]
+    }
+
+    pub(crate) fn folder(&self, song: u32) -> &str {
+        let table = &self.volume(self.entry(song).volume).table;
+        table.folders.get(self.row(song).folder)
+    }
+
+    pub(crate) fn file_name(&self, entry: Entry) -> &str {
+        self.volume(entry.volume).table.file_names.get(entry.row)
+    }
+
+    /// The name in one field of a song.
+    pub(crate) fn name(&self, song: u32, field: fn(&Row) -> u32) -> Name {
+        Name {
+            volume: self.entry(song).volume,
+            index: field(self.row(song)),
+        }
+    }
+
+    pub(crate) fn text(&self, name: Name) -> &str {
+        self.volume(name.volume).table.names.get(name.index)
+    }
+
+    /// The search key of a name.
+    pub(crate) fn key(&self, name: Name) -> &str {
+        self.volume(name.volume).keys.names.get(name.index)
+    }
+}
+
+impl Ranks {
+    pub(crate) fn new(union: &Union) -> Ranks {
+        let (mut ranks, mut keys) = (Vec::new(), Vec::new());
+        for (volume, (contents, _)) in union.volumes.iter().enumerate() {
+            let names = &contents.table.names;
+            ranks.push(vec![0; names.len() as usize]);
+            let names = names
+                .iter()
+                .enumerate()
+                .filter(|(_, name)| !name.is_empty());
+            keys.extend(names.map(|(index, name)| (sort_key(name), volume, index)));
+        }
+        keys.sort_unstable();
+        for (rank, alike) in (1..).zip(keys.chunk_by(|a, b| a.0 == b.0)) {
+            for (_, volume, index) in alike {
+                ranks[*volume][*index] = rank;
+            }
+        }
+        Ranks(ranks)
+    }
+
+    pub(crate) fn of(&self, name: Name) -> u32 {
+        self.0[name.volume as usize][name.index as usize]
+    }
+}
