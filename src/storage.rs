@@ -30,11 +30,13 @@ const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
 
 type Job<T> = Box<dyn FnOnce(&Folder) -> Result<T, StorageError> + Send>;
 
+/// A resident node's folder, for any thread that may block. It is set once the folder has been found and locked.
+pub(crate) type SharedFolder = Arc<OnceLock<Folder>>;
+
 /// A resident node's folder. Clones share it.
 #[derive(Clone)]
 pub(crate) struct Storage {
-    /// Set once the folder has been found and locked. Jobs wait for that.
-    folder: Arc<OnceLock<Folder>>,
+    folder: SharedFolder,
     trouble: Rc<RefCell<Trouble>>,
     waker: Waker,
 }
@@ -81,6 +83,11 @@ impl Storage {
             busy_since: Instant::default(),
             storage: self.clone(),
         })
+    }
+
+    /// The folder, for work that has a thread of its own instead of a lane.
+    pub(crate) fn folder(&self) -> SharedFolder {
+        Arc::clone(&self.folder)
     }
 
     /// Records trouble that a job has worked around, such as a damaged file. Lanes record the errors that jobs return.

@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
-use crate::control::web::door::NONCE;
 use crate::key::passphrase::Passphrase;
 use connection::Way;
 use lanradio_sys::clock::Clock;
@@ -21,6 +20,8 @@ use lanradio_sys::{random, thread};
 use lanradio_wire::signature::{ANSWER_TAG, Signed, sign};
 use lanradio_wire::time::Instant;
 
+/// Where clients get what they sign with.
+pub(crate) const NONCE: &str = "/nonce";
 /// For how long a server's nonce is used: well within its life.
 const NONCE_KEPT: Duration = Duration::from_secs(15);
 
@@ -55,7 +56,7 @@ pub struct Job {
 }
 
 /// Who asks: an answer gets in by the ports of its station, whatever else a firewall drops.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Home {
     /// This node's own address, on the interface by which others are reached.
     pub addr: SocketAddr,

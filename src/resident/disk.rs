@@ -37,7 +37,7 @@ pub(crate) trait Disk {
 }
 
 /// Reads and parses a file. One that is damaged is deleted, so that it is reported only once.
-pub(super) fn load<T>(
+pub(crate) fn load<T>(
     disk: &impl Disk,
     (name, format, limit_bytes): (&str, Format, u64),
     parse: impl FnOnce(&[u8]) -> Option<T>,
@@ -52,7 +52,7 @@ pub(super) fn load<T>(
 }
 
 /// Lists a subfolder, oldest first, and deletes what interrupted writes have left. Their names are the only ones with a dot.
-pub(super) fn tidy(
+pub(crate) fn tidy(
     disk: &impl Disk,
     folder: &str,
     format: Format,

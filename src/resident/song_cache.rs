@@ -21,11 +21,12 @@ use crate::storage::StorageError;
 use catalogue::Catalogue;
 use index::Index;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, SharedEntry, Stamp};
+use lanradio_core::station::queue::{EntryId, SharedEntry, SourceId, Stamp};
 use lanradio_media::library::Library;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, TrackId};
 use saving::Saving;
+pub(crate) use saving::{copy_of, whole_songs};
 
 /// How often the library is looked at while the queue does not change.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -214,6 +215,16 @@ impl SongCache {
             _ => (self.writer, self.lists_at) = (Writer::Failed, Some(now + LIST_AGAIN)),
         }
         self.listing_since = None;
+    }
+
+    /// The stored songs whose files are known.
+    pub(crate) fn songs(&self) -> impl Iterator<Item = (SourceId, SongName)> {
+        (self.index.names()).filter_map(|name| Some((name.key.source()?, name)))
+    }
+
+    /// A value that changes with [`SongCache::songs`].
+    pub(crate) fn state(&self) -> (usize, u64) {
+        self.index.state()
     }
 
     /// The next job. Reads run in order on one thread, and all other jobs on another.

@@ -7,7 +7,7 @@ use std::fmt;
 use super::disk::{self, Disk};
 use crate::storage::{Format, StorageError};
 use lanradio_core::resume::stored_song::StoredSong;
-use lanradio_core::station::queue::{Entry, Finished};
+use lanradio_core::station::queue::{Entry, Finished, SourceId};
 use lanradio_media::library::WholeTrack;
 use lanradio_media::picture::Picture;
 
@@ -66,6 +66,11 @@ impl SongKey {
     pub(super) fn of(entry: &Entry) -> SongKey {
         SongKey((entry.source).map_or(u128::from_be_bytes(entry.id.0), |source| source.0.into()))
     }
+
+    /// The song's file, if that is known.
+    pub(super) fn source(self) -> Option<SourceId> {
+        self.0.try_into().ok().map(SourceId)
+    }
 }
 
 impl SongName {
@@ -122,6 +127,11 @@ pub(crate) fn run(disk: &impl Disk, job: SongJob) -> Result<SongDone, StorageErr
             disk::load(disk, file, |bytes| parse(name, bytes)).map(SongDone::Read)
         }
     }
+}
+
+/// Reads a song with its packets, and leaves a damaged file to the cache. It blocks.
+pub(crate) fn read(disk: &impl Disk, name: SongName) -> Option<StoredSong> {
+    StoredSong::parse(&disk.read(&name.path(), FORMAT, MAX_SONG_BYTES).ok()??)
 }
 
 /// Returns the file's size. A copy that does not match its hash is not written, and has the size 0.

@@ -17,7 +17,7 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 use crate::error::AppError;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
-use crate::sources::item::Item;
+use crate::sources::item::{Item, Located, Stream};
 use crate::sources::radio::{address_of, shown};
 use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
@@ -225,13 +225,17 @@ impl Track {
     fn new(id: TrackId, item: &Item, source: &Source) -> Track {
         let label = label_of(item, &item.path, source);
         let has_folder = !item.is_upload && !is_stdin(&item.path);
-        let beside = || artwork::beside(Some(&item.path).filter(|_| has_folder)?);
+        let beside = || match &item.lookup {
+            Some(lookup) => lookup.0.cover(),
+            None => artwork::beside(Some(&item.path).filter(|_| has_folder)?),
+        };
+        let listed_album = (item.lookup.as_ref()).and_then(|lookup| lookup.0.album());
         Track {
             name: name(&item.path),
             id,
             title: label.title.into(),
             artist: label.artist.into(),
-            album: label.album.into(),
+            album: listed_album.unwrap_or_else(|| label.album.into()),
             cover: source.artwork().or_else(beside),
             frames: 0,
         }
@@ -329,6 +333,27 @@ impl Sound {
 
 impl Encoding {
     fn open(self, item: &Item) -> Result<Source, String> {
+        match locate(item)? {
+            Located::File(file) => self.open_file(&Item {
+                is_in_album: item.is_in_album,
+                ..file
+            }),
+            Located::Stream(stream) => self.open_stream(stream, item.is_in_album),
+        }
+    }
+
+    fn open_stream(self, stream: Stream, is_in_album: bool) -> Result<Source, String> {
+        let mut source = with_sound(ffmpeg::open_stream(stream.reader, &stream.name))?;
+        if let Some(survey) = stream.survey.filter(|_| self.levels) {
+            source.even_out_by(is_in_album || stream.part.is_some(), survey);
+        }
+        if let Some(part) = &stream.part {
+            source.limit_to(part.start, part.end);
+        }
+        Ok(source)
+    }
+
+    fn open_file(self, item: &Item) -> Result<Source, String> {
         let start = item.part.as_ref().map(|part| part.start);
         let mut source = open_from(&item.path, trust_in(item), start.unwrap_or_default())?;
         let again = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
@@ -345,8 +370,18 @@ impl Encoding {
 }
 
 /// Opens the whole file of an item; see [`open`].
-pub(super) fn open_item(item: &Item) -> Result<Source, String> {
-    open(&item.path, trust_in(item))
+pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
+    match locate(item)? {
+        Located::File(file) => open(&file.path, trust_in(&file)),
+        Located::Stream(stream) => with_sound(ffmpeg::open_stream(stream.reader, &stream.name)),
+    }
+}
+
+fn locate(item: &Item) -> Result<Located, String> {
+    match &item.lookup {
+        Some(lookup) => (lookup.0.find()).map_err(|error| terminal::sanitize(&error.to_string())),
+        None => Ok(Located::File(item.clone())),
+    }
 }
 
 fn trust_in(item: &Item) -> Trust {
@@ -369,13 +404,17 @@ fn open_from(file: &Path, trust: Trust, start: Duration) -> Result<Source, Strin
     } else {
         ffmpeg::open_file_for(file, trust, start)
     };
-    let mut source = source.map_err(|error| match error {
-        OpenError::Source(SourceError::Empty) if is_stdin(file) => {
+    match source {
+        Err(OpenError::Source(SourceError::Empty)) if is_stdin(file) => Err(
             "no data came through the pipe: check the messages of the program that writes to it"
-                .into()
-        }
-        error => error.to_string(),
-    })?;
+                .into(),
+        ),
+        source => with_sound(source),
+    }
+}
+
+fn with_sound(opened: Result<Source, OpenError>) -> Result<Source, String> {
+    let mut source = opened.map_err(|error| error.to_string())?;
     match source.has_sound() {
         Ok(true) => Ok(source),
         Ok(false) => Err("contains no audio".into()),
@@ -388,9 +427,10 @@ pub(super) fn label_of(item: &Item, file_name: &Path, source: &Source) -> Label 
     let tags = source.all_tags();
     let choose = |tagged: &Option<String>, listed: Option<&str>| {
         let (tagged, listed) = (tagged.clone(), listed.map(terminal::sanitize));
-        match item.part {
-            Some(_) => listed.or(tagged),
-            None => tagged.or(listed),
+        // The library knows the titles of a cue sheet's tracks.
+        match item.part.is_some() || item.lookup.is_some() {
+            true => listed.or(tagged),
+            false => tagged.or(listed),
         }
     };
     let title = choose(&tags.names.title, item.title.as_deref());

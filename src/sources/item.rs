@@ -1,7 +1,15 @@
 //! One thing to play, with whatever a playlist or cue sheet says about it.
 
-use std::path::PathBuf;
+use std::fmt::Debug;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
+
+use super::radio::Reach;
+
+use lanradio_media::picture::Picture;
+use lanradio_media::source::Survey;
 
 /// A file, a part of a file, an address, or `-` for standard input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,6 +28,10 @@ pub struct Item {
     pub is_in_album: bool,
     /// It came from another computer, and is in a temporary file.
     pub is_upload: bool,
+    /// Where it may lead, if it is an address.
+    pub reach: Reach,
+    /// Finds its file, if it is a song of the library. [`Item::path`] is then only a name for messages.
+    pub lookup: Option<Lookup>,
 }
 
 /// A track within a file that holds a whole album.
@@ -32,6 +44,61 @@ pub struct Part {
     /// The title of the cue sheet.
     pub album: Option<Box<str>>,
 }
+
+/// Finds the file of a song that may be on any computer. Only clones are equal.
+#[derive(Clone, Debug)]
+pub struct Lookup(pub(crate) Arc<dyn Find>);
+
+/// What the library does for an [`Item`]. Every method may block.
+pub(crate) trait Find: Debug + Send + Sync {
+    /// Where the song can be read now.
+    fn find(&self) -> io::Result<Located>;
+    /// Its artwork.
+    fn cover(&self) -> Option<Picture>;
+    /// The title of its album.
+    fn album(&self) -> Option<String>;
+}
+
+/// A song that has been found.
+pub(crate) enum Located {
+    /// On this computer.
+    File(Item),
+    Stream(Stream),
+}
+
+/// A file that comes from another computer, or from a cache.
+pub(crate) struct Stream {
+    pub(crate) reader: Box<dyn Read + Send + Sync>,
+    /// Its extension helps to guess the format.
+    pub(crate) name: String,
+    pub(crate) part: Option<Box<Part>>,
+    /// Has the file's computer measure its loudness. A cached copy has none, because it was levelled when it was encoded.
+    pub(crate) survey: Option<Box<dyn FnOnce() -> Option<Survey>>>,
+}
+
+impl Item {
+    /// The temporary file of an upload.
+    pub(crate) fn of_upload(file: &Path) -> Item {
+        Item {
+            is_upload: true,
+            ..file.to_owned().into()
+        }
+    }
+}
+
+impl Lookup {
+    pub(crate) fn new(finder: impl Find + 'static) -> Lookup {
+        Lookup(Arc::new(finder))
+    }
+}
+
+impl PartialEq for Lookup {
+    fn eq(&self, other: &Lookup) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for Lookup {}
 
 impl From<PathBuf> for Item {
     fn from(path: PathBuf) -> Item {

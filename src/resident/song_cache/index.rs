@@ -52,6 +52,16 @@ impl Index {
         self.files.get(&key).map(|file| (file.name, file.bytes))
     }
 
+    /// The names of all files.
+    pub(super) fn names(&self) -> impl Iterator<Item = SongName> {
+        self.files.values().map(|file| file.name)
+    }
+
+    /// A value that changes with the set of files.
+    pub(super) fn state(&self) -> (usize, u64) {
+        (self.files.len(), self.uses)
+    }
+
     /// Records a file as the one that was used last. Returns the name of another file of the same song.
     pub(super) fn insert(&mut self, name: SongName, bytes: u64) -> Option<SongName> {
         let (old, bytes) = (self.remove(name.key), bytes.next_multiple_of(BLOCK_BYTES));

@@ -2,8 +2,8 @@
 
 use crate::resident::song_files::{SongKey, SongName};
 use lanradio_core::resume::stored_song::{JOINTS, StoredSong};
-use lanradio_core::station::Frames;
-use lanradio_core::station::queue::{Entry, Queue, SharedEntry};
+use lanradio_core::station::queue::{Entry, Queue, SharedEntry, SourceId};
+use lanradio_core::station::{Frames, Node};
 use lanradio_media::library::Library;
 use lanradio_wire::asset::Asset;
 
@@ -33,12 +33,7 @@ impl Saving {
         victims: Vec<SongName>,
         library: &Library,
     ) -> Option<Saving> {
-        let mut song = Box::new(StoredSong::of(&entry)?);
-        for (joint, list) in JOINTS.into_iter().zip(&mut song.joints) {
-            let packets =
-                (0..).map_while(|k| Asset::Joint(entry.encoding, joint).packet(k, library));
-            packets.for_each(|packet| list.push(packet));
-        }
+        let mut song = Box::new(with_joints(&entry, library)?);
         if let Some(picture) = entry.label.cover.and_then(|cover| library.picture(cover)) {
             song.artwork = picture.as_ref().into();
         }
@@ -62,6 +57,34 @@ impl Saving {
         }
         Some(end == frames)
     }
+}
+
+/// The songs from known files that are completely in memory.
+pub(crate) fn whole_songs<'a>(
+    node: &'a Node,
+    library: &'a Library,
+) -> impl Iterator<Item = (SourceId, &'a SharedEntry)> {
+    let entries = node.plan().queue().encoded();
+    let whole = entries.filter(|entry| !entry.is_radio() && is_held(entry, library));
+    whole.filter_map(|entry| Some((entry.source?, entry)))
+}
+
+/// Copies one of them in a single step, without its artwork.
+pub(crate) fn copy_of(entry: &Entry, library: &Library) -> Option<StoredSong> {
+    let mut song = with_joints(entry, library)?;
+    for k in 0..entry.finished()?.frames {
+        song.audio.push(library.packet(entry.encoding, k)?);
+    }
+    Some(song)
+}
+
+fn with_joints(entry: &Entry, library: &Library) -> Option<StoredSong> {
+    let mut song = StoredSong::of(entry)?;
+    for (joint, list) in JOINTS.into_iter().zip(&mut song.joints) {
+        let packets = (0..).map_while(|k| Asset::Joint(entry.encoding, joint).packet(k, library));
+        packets.for_each(|packet| list.push(packet));
+    }
+    Some(song)
 }
 
 /// Whether the library holds all of a finished song, with its joints.

@@ -1,8 +1,9 @@
-//! Songs that arrive by HTTP, from the scan of their files until they leave the queue.
+//! Songs that arrive by HTTP, from the scan of their files until they leave the queue. The library keeps the files beyond that.
 //!
 //! An uploader wants to know that the song survives this computer, so a song of ordinary length is encoded at once for others to copy.
 //! A longer one is encoded like any other file, shortly before it plays.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, TryRecvError};
@@ -10,22 +11,20 @@ use crossbeam_channel::{Receiver, TryRecvError};
 use super::MusicSource;
 use super::scheduling::MINUTE;
 use crate::control::news::ms_of;
+use crate::library::service::Input;
 use crate::node::member::Member;
 use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Songs};
-use crate::sources::upload::spool::Spool;
+use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
 use crate::sources::upload::uploads::{Progress, Reply, Upload};
+use lanradio_catalog::SongId;
 use lanradio_core::station::Frames;
-use lanradio_core::station::queue::{EntryId, Place, Turn};
+use lanradio_core::station::queue::{EntryId, Place, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::time::Instant;
 
 /// The longest song that is encoded at once.
 const EAGER_FRAMES: u64 = 30 * MINUTE;
-/// The most files that are kept. Each is an open file descriptor.
-const MAX_SPOOLS: usize = 128;
-/// The most bytes in all of them.
-const MAX_SPOOL_BYTES: u64 = 4 << 30;
 /// How long a song may take to appear in the queue.
 const QUEUED_WITHIN: Duration = Duration::from_secs(30);
 /// How long the uploader waits for another node to copy an encoded song.
@@ -48,7 +47,7 @@ pub(super) struct Uploads {
 struct Uploaded {
     id: EntryId,
     name: String,
-    file: Spool,
+    file: Arc<Spool>,
     /// `None` once the uploader has had the last line.
     waiting: Option<(Reply, Stage)>,
     has_begun: bool,
@@ -69,10 +68,7 @@ impl MusicSource {
             return upload.reply.fail(NO_SPACE);
         }
         let songs = Songs {
-            files: vec![Item {
-                is_upload: true,
-                ..upload.file.path().to_owned().into()
-            }],
+            files: vec![Item::of_upload(upload.file.path())],
             is_new: true,
             name: Some(upload.name.clone()),
             ..Songs::default()
@@ -136,7 +132,7 @@ impl Uploads {
         upload.is_some()
     }
 
-    /// Queues the scanned songs, answers their uploaders, and deletes the files of those that have left the queue.
+    /// Queues the scanned songs, answers their uploaders, and releases the files of those that have left the queue.
     pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
         for (upload, place, found) in std::mem::take(&mut self.scanning) {
             match found.try_recv() {
@@ -145,10 +141,14 @@ impl Uploads {
                         file, name, reply, ..
                     } = upload;
                     let (id, label) = (song.id, song.label);
+                    // A temporary file has no path to name it by, so its random entry id does.
+                    let (file, source) = (Arc::new(file), u128::from_be_bytes(id.0) as u64);
+                    let offer = Input::Upload(SongId(source), name.clone(), Arc::clone(&file));
+                    member.site_library.send(offer);
                     member.files.insert(id, song.item);
                     (member.engine.node).add_song(&NewSong {
                         id,
-                        source: None,
+                        source: Some(SourceId(source)),
                         is_listed: false,
                         turn: Turn::Once,
                         place,
@@ -181,11 +181,15 @@ impl Uploads {
         });
     }
 
-    /// Deletes the files of completely encoded songs, oldest first, until one of this size fits. Returns whether it does.
+    /// Releases the files of completely encoded songs, oldest first, until one of this size fits. Returns whether it does.
     fn make_room(&mut self, bytes: u64, member: &mut Member) -> bool {
         loop {
             let scanning = self.scanning.iter().map(|(upload, ..)| &upload.file);
-            let files = self.songs.iter().map(|upload| &upload.file).chain(scanning);
+            let files = self
+                .songs
+                .iter()
+                .map(|upload| &*upload.file)
+                .chain(scanning);
             let (count, total) = files.fold((0, bytes), |(count, total), file| {
                 (count + 1, total + file.size_bytes())
             });

@@ -1,4 +1,4 @@
-//! Temporary files that hold uploads while they are in the queue.
+//! Temporary files that hold uploads while they are in the queue or the library.
 //!
 //! Linux and Windows remove these files however the program exits.
 
@@ -9,6 +9,10 @@ use std::path::{Path, PathBuf};
 use lanradio_sys::random;
 use lanradio_sys::system::files;
 
+/// The most uploads that are kept. Each is an open file descriptor.
+pub(crate) const MAX_SPOOLS: usize = 128;
+/// The most bytes in all of them.
+pub(crate) const MAX_SPOOL_BYTES: u64 = 4 << 30;
 /// So much of a disk is left to others.
 const SPARE_BYTES: u64 = 256 << 20;
 const MIB: u64 = 1 << 20;
@@ -100,6 +104,11 @@ impl Spool {
                     source,
                 },
             })
+    }
+
+    /// Whether its disk is so full that the next large upload might be refused.
+    pub(crate) fn is_disk_short(&self) -> bool {
+        files::free_bytes(&self.folder).is_ok_and(|free| free < 2 * u128::from(SPARE_BYTES))
     }
 
     /// How much has been written.

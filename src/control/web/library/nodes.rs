@@ -1,0 +1,115 @@
+//! The library's routes for other nodes, under `/library/`.
+//!
+//! With a passphrase, only signed requests get this far. Without one, the client's address must be that of a node of the site.
+
+use std::io;
+
+use axum::Router;
+use axum::extract::{FromRequestParts, Path, Query};
+use axum::http::request::Parts;
+use axum::response::Response;
+use axum::routing::{get, post};
+
+use super::{Held, READS_WITHIN, start_rescan};
+use crate::control::web::{BLOCKS, Client, JSON, content, refused};
+use crate::library::service::SiteLibrary;
+use crate::library::service::serving::{self, Piece};
+use lanradio_catalog::{SongId, VolumeId};
+
+/// The library, for a client that is a node of the site.
+struct ForMember(SiteLibrary);
+
+pub(super) fn routes() -> Router<Client> {
+    Router::new()
+        .route("/library/manifest", get(manifest))
+        .route("/library/volumes/{id}", get(volume))
+        .route("/library/songs/{id}", get(describe))
+        .route("/library/songs/{id}/file", get(file))
+        .route("/library/songs/{id}/survey", get(survey))
+        .route("/library/songs/{id}/cover", get(cover))
+        .route("/library/songs/{id}/copy", get(copy))
+        .route(
+            "/library/rescan",
+            post(async |ForMember(library)| start_rescan(&library, false, false)),
+        )
+        .route(
+            "/library/forget",
+            post(async |ForMember(library)| start_rescan(&library, true, false)),
+        )
+}
+
+impl FromRequestParts<Client> for ForMember {
+    type Rejection = Response;
+
+    async fn from_request_parts(parts: &mut Parts, client: &Client) -> Result<ForMember, Response> {
+        let Held(library) = Held::from_request_parts(parts, client).await?;
+        let why = "only the site's computers can use this path; see GET /api/v1/library";
+        match client.has_key || library.is_member(client.from.ip()) {
+            true => Ok(ForMember(library)),
+            false => Err(refused(403, why)),
+        }
+    }
+}
+
+/// A newcomer may ask before its beacon has arrived. Manifests and volumes say no more than the routes for people do.
+async fn manifest(Held(library): Held) -> Response {
+    content(JSON, library.snapshot().manifest.0.clone())
+}
+
+async fn volume(Held(library): Held, Path(id): Path<VolumeId>) -> Response {
+    serve(library, BLOCKS, move |library| {
+        let bytes = library
+            .snapshot()
+            .volumes
+            .get(&id)
+            .map(|(_, one)| one.to_bytes());
+        bytes.ok_or_else(|| io::Error::other("this computer does not hold the volume"))
+    })
+    .await
+}
+
+async fn describe(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serde_json::to_vec(&serving::describe(library, id)?)?);
+    serve(library, JSON, read).await
+}
+
+async fn file(
+    ForMember(library): ForMember,
+    Path(id): Path<SongId>,
+    Query(piece): Query<Piece>,
+) -> Response {
+    serve(library, BLOCKS, move |library| {
+        serving::read(library, id, piece)
+    })
+    .await
+}
+
+async fn survey(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serde_json::to_vec(&serving::survey(library, id)?)?);
+    serve(library, JSON, read).await
+}
+
+async fn cover(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| Ok(serving::cover(library, id)?.as_ref().to_vec());
+    serve(library, BLOCKS, read).await
+}
+
+async fn copy(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    serve(library, "audio/ogg", move |library| {
+        serving::copy(library, id)
+    })
+    .await
+}
+
+/// Responds with what `read` returns on a thread that may block.
+async fn serve(
+    library: SiteLibrary,
+    kind: &'static str,
+    read: impl FnOnce(&SiteLibrary) -> io::Result<Vec<u8>> + Send + 'static,
+) -> Response {
+    match tokio::time::timeout(READS_WITHIN, library.serve(read)).await {
+        Ok(Some(Ok(bytes))) => content(kind, bytes),
+        Ok(Some(Err(error))) => refused(404, &error.to_string()),
+        Ok(None) | Err(_) => refused(503, "the disk did not respond in time; try again"),
+    }
+}

@@ -1,0 +1,389 @@
+//! The handle through which every thread reads the site's library.
+//!
+//! One thread, the keeper, owns the volumes and publishes each new state as an immutable snapshot. It starts with the first input that
+//! concerns it, so a site without a library costs nothing. The library belongs to the process, and outlasts a room's moves.
+//!
+//! * `keeper`: the thread, with the scanners and the `uploads`; `writer` and `files`: a resident's disk
+//! * `replica`: what to fetch, keep and drop; `manifest`: what nodes tell each other
+//! * `serving`: this node's files and copies, for other nodes; `finding`: a song's file, wherever it is
+//! * `client`: requests to other nodes
+
+mod client;
+mod files;
+mod finding;
+mod keeper;
+pub(crate) mod manifest;
+pub(crate) mod replica;
+pub(crate) mod serving;
+mod uploads;
+mod writer;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+use tokio::sync::{Semaphore, oneshot, watch};
+
+use super::scan::{Root, Scan};
+use crate::key::passphrase::Passphrase;
+use crate::node::http_client::Home;
+use crate::sources::item::Item;
+use crate::sources::upload::spool::Spool;
+use crate::storage::{SharedFolder, StorageError};
+pub(crate) use keeper::Keeper;
+use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
+use lanradio_core::resume::stored_song::StoredSong;
+use lanradio_media::picture::Picture;
+use lanradio_sys::thread;
+use lanradio_sys::wait::Waker;
+use lanradio_wire::NodeId;
+use manifest::{Listing, Manifest};
+use replica::{Beacon, Fetch, Fetched, Stored};
+
+/// Inputs that may wait for the keeper.
+const MAX_INPUTS: usize = 1_024;
+/// Warnings and requests for copies that may wait for the node.
+const MAX_OUTPUTS: usize = 32;
+/// Threads that may read files for other nodes at a time, and as many that look for covers. With one pool for both, two nodes that ask
+/// each other for covers could block each other.
+const MAX_READERS: usize = 8;
+
+/// The library of the whole site. The default is that of a command that holds none: it is empty, and has no threads.
+#[derive(Clone, Default)]
+pub struct SiteLibrary {
+    shared: Option<Arc<Shared>>,
+}
+
+/// What the library needs to know of its process.
+pub(crate) struct Config {
+    pub(crate) process: NodeId,
+    /// The name under which its volumes are listed.
+    pub(crate) name: String,
+    /// What it offers, each with whether that stays in the library when it exits.
+    pub(crate) roots: Vec<(Root, bool)>,
+    /// `None` unless it is resident.
+    pub(crate) folder: Option<SharedFolder>,
+    pub(crate) passphrase: Option<Passphrase>,
+    pub(crate) home: Home,
+    pub(crate) waker: Waker,
+}
+
+/// What the keeper is told.
+pub(crate) enum Input {
+    /// The other nodes that have a manifest.
+    Beacons(Vec<Beacon>),
+    /// This process has exited in an orderly way.
+    Goodbye(NodeId),
+    /// The locations of the songs of which this node has a copy.
+    Copies(BTreeSet<u64>),
+    /// Check the folders. With `forgets`, also drop what is away. With `spreads`, ask all other nodes to do the same.
+    Rescan {
+        forgets: bool,
+        spreads: bool,
+    },
+    /// The other nodes have been asked.
+    Spread,
+    Scan(VolumeId, Scan),
+    Fetched(Fetch, Option<Fetched<Arc<Volume>>>),
+    /// A new upload and the name of its file.
+    Upload(SongId, String, Arc<Spool>),
+    /// The tags of an upload; `None` if they cannot be read.
+    Described(SongId, Option<Record>),
+    /// What a resident's disk has.
+    Loaded(Stored<Arc<Volume>>),
+    /// The bytes that were written to it; `None` after a failure.
+    Written(Option<usize>),
+    /// Finish writing, and then drop this sender.
+    Exit(Sender<()>),
+}
+
+/// What the node's thread has to do.
+pub(crate) enum Output {
+    Warning(String),
+    /// Report this trouble with a resident's disk.
+    Trouble(StorageError),
+    /// Answer with the copy of the song at this location, or drop the sender if there is none.
+    Copy(u64, Sender<ReadCopy>),
+}
+
+/// Produces a cached song. It may block.
+pub(crate) type ReadCopy = Box<dyn FnOnce() -> Option<StoredSong> + Send>;
+
+/// This node's place in the network.
+#[derive(Clone, Debug)]
+pub(crate) struct Network {
+    pub(crate) home: Home,
+    /// The addresses of the site's other nodes.
+    pub(crate) members: BTreeSet<IpAddr>,
+}
+
+/// One state of the library.
+#[derive(Default)]
+pub(crate) struct Snapshot {
+    pub(crate) catalog: Arc<Catalog>,
+    revision: u64,
+    /// The number of songs that cannot be played.
+    pub(crate) unavailable: usize,
+    pub(crate) is_scanning: bool,
+    pub(crate) volumes: BTreeMap<VolumeId, (Listing, Arc<Volume>)>,
+    /// This node's manifest, and its digest.
+    pub(crate) manifest: (Vec<u8>, u64),
+    /// The locations of the copies in that manifest, in ascending order.
+    copies: Vec<u64>,
+    /// The other nodes that have a manifest.
+    peers: Vec<(SocketAddr, Arc<Manifest>)>,
+    /// This node's roots whose disks are there.
+    offers: Vec<Offered>,
+    uploads: BTreeMap<SongId, Weak<Spool>>,
+}
+
+#[derive(Clone)]
+struct Offered {
+    root: Arc<Root>,
+    volume: Arc<Volume>,
+    /// Its first scan has ended.
+    is_complete: bool,
+}
+
+struct Shared {
+    snapshot: watch::Sender<Arc<Snapshot>>,
+    network: watch::Sender<Network>,
+    inputs: Sender<Input>,
+    outputs: Sender<Output>,
+    /// The keeper has something to do, and so has to be started.
+    is_needed: AtomicBool,
+    passphrase: Option<Passphrase>,
+    waker: Waker,
+    readers: Arc<Semaphore>,
+    cover_readers: Arc<Semaphore>,
+}
+
+impl SiteLibrary {
+    /// All songs, as they are now.
+    pub fn catalog(&self) -> Arc<Catalog> {
+        Arc::clone(&self.snapshot().catalog)
+    }
+
+    /// A number that changes with the catalog.
+    pub fn revision(&self) -> u64 {
+        self.read(|snapshot| snapshot.revision)
+    }
+
+    /// Whether some computer is still reading its folders.
+    pub fn is_scanning(&self) -> bool {
+        self.read(|snapshot| snapshot.is_scanning)
+    }
+
+    /// Makes every computer check its folders at once.
+    pub fn rescan(&self) {
+        self.send(Input::Rescan {
+            forgets: false,
+            spreads: true,
+        });
+    }
+
+    /// What to encode for a song; `None` if it is unavailable. The file is looked for each time the item is opened.
+    pub fn item(&self, song: SongId) -> Option<Item> {
+        finding::item(self, song)
+    }
+
+    /// Whether this process can read a song's file without the network.
+    pub fn is_offered_here(&self, song: SongId) -> bool {
+        self.read(|snapshot| {
+            snapshot.uploads.contains_key(&song)
+                || (snapshot.offers.iter()).any(|offer| offer.volume.contains(song))
+        })
+    }
+
+    /// The songs of a folder that this process offers, by path. `None` while the folder is away, or its first scan runs.
+    pub fn songs_in(&self, folder: &Path) -> Option<Vec<SongId>> {
+        let snapshot = self.snapshot();
+        let is_it = |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
+        let offer = snapshot.offers.iter().find(is_it)?;
+        let songs = snapshot.catalog.songs().map(|song| song.id());
+        (offer.is_complete).then(|| songs.filter(|id| offer.volume.contains(*id)).collect())
+    }
+
+    /// A song's artwork, from whichever computer has its file.
+    pub async fn cover(&self, song: SongId) -> Option<Picture> {
+        let (library, readers) = (self.clone(), &self.shared.as_ref()?.cover_readers);
+        off_thread(readers, move || finding::cover(&library, song)).await?
+    }
+
+    /// Waits until the revision is no longer `since`.
+    pub async fn changed(&self, since: u64) {
+        let Some(shared) = &self.shared else {
+            return std::future::pending().await;
+        };
+        let mut snapshots = shared.snapshot.subscribe();
+        let _sender_outlives_this = snapshots.wait_for(|now| now.revision != since).await;
+    }
+
+    /// Creates a library, its keeper, which has yet to be started, and the channel of what the node's thread has to do.
+    pub(crate) fn new(config: Config) -> (SiteLibrary, Keeper, Receiver<Output>) {
+        let ((inputs, inbox), (outputs, outbox)) = (bounded(MAX_INPUTS), bounded(MAX_OUTPUTS));
+        let has_roots = !config.roots.is_empty();
+        let snapshot = Snapshot {
+            is_scanning: has_roots,
+            manifest: Manifest::default().encode(),
+            ..Snapshot::default()
+        };
+        let shared = Arc::new(Shared {
+            snapshot: watch::Sender::new(Arc::new(snapshot)),
+            network: watch::Sender::new(Network {
+                home: config.home,
+                members: BTreeSet::new(),
+            }),
+            inputs,
+            outputs,
+            is_needed: AtomicBool::new(has_roots),
+            passphrase: config.passphrase.clone(),
+            waker: config.waker.clone(),
+            readers: Arc::new(Semaphore::new(MAX_READERS)),
+            cover_readers: Arc::new(Semaphore::new(MAX_READERS)),
+        });
+        let keeper = Keeper::new(config, Arc::clone(&shared), inbox);
+        let shared = Some(shared);
+        (SiteLibrary { shared }, keeper, outbox)
+    }
+
+    /// False for a command that holds no library.
+    pub(crate) fn exists(&self) -> bool {
+        self.shared.is_some()
+    }
+
+    /// Whether the keeper has had anything to do.
+    pub(crate) fn is_needed(&self) -> bool {
+        (self.shared.as_ref()).is_some_and(|shared| shared.is_needed.load(Ordering::Relaxed))
+    }
+
+    pub(crate) fn snapshot(&self) -> Arc<Snapshot> {
+        let shared = self.shared.as_ref();
+        shared.map_or_else(Arc::default, |shared| shared.snapshot.borrow().clone())
+    }
+
+    /// The digest of this node's manifest.
+    pub(crate) fn digest(&self) -> u64 {
+        self.read(|snapshot| snapshot.manifest.1)
+    }
+
+    /// Passes something to the keeper without blocking. Returns false if it had to be dropped.
+    pub(crate) fn send(&self, input: Input) -> bool {
+        self.shared.as_ref().is_some_and(|shared| {
+            shared.need_keeper();
+            shared.inputs.try_send(input).is_ok()
+        })
+    }
+
+    pub(crate) fn set_network(&self, network: Network) {
+        if let Some(shared) = &self.shared {
+            shared.network.send_replace(network);
+        }
+    }
+
+    /// Whether a node of the site runs at this address.
+    pub(crate) fn is_member(&self, from: IpAddr) -> bool {
+        self.shared.as_ref().is_some_and(|shared| {
+            let network = shared.network.borrow();
+            from.is_loopback() || from == network.home.addr.ip() || network.members.contains(&from)
+        })
+    }
+
+    /// Runs `work`, which reads files for another node, on a thread of its own. `None` if the system has none.
+    pub(crate) async fn serve<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&SiteLibrary) -> T + Send + 'static,
+    ) -> Option<T> {
+        let library = self.clone();
+        off_thread(&self.shared.as_ref()?.readers, move || work(&library)).await
+    }
+
+    fn read<T: Default>(&self, read: impl FnOnce(&Snapshot) -> T) -> T {
+        let shared = self.shared.as_ref();
+        shared.map_or_else(T::default, |shared| read(&shared.snapshot.borrow()))
+    }
+}
+
+impl fmt::Debug for SiteLibrary {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "SiteLibrary({})", self.revision())
+    }
+}
+
+impl Shared {
+    fn need_keeper(&self) {
+        if !self.is_needed.swap(true, Ordering::Relaxed) {
+            self.waker.wake();
+        }
+    }
+
+    /// Passes a result to the keeper, and waits for room. It is for the keeper's helper threads.
+    fn report(&self, input: Input) {
+        let _keeper_has_ended = self.inputs.send(input);
+    }
+
+    fn emit(&self, output: Output) {
+        let _node_is_far_behind = self.outputs.try_send(output);
+        self.waker.wake();
+    }
+}
+
+/// Runs blocking work on a thread, once one of the `places` is free. A disk that hangs thus holds a bounded number of threads.
+async fn off_thread<T: Send + 'static>(
+    places: &Arc<Semaphore>,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let place = Arc::clone(places).acquire_owned().await.ok()?;
+    let (done, result) = oneshot::channel();
+    let work = move || drop((done.send(work()), place));
+    thread::spawn("library reader", work).ok()?;
+    result.await.ok()
+}
+
+#[cfg(test)]
+impl SiteLibrary {
+    /// An empty library without threads, whose content a test sets.
+    pub(crate) fn for_test() -> SiteLibrary {
+        let config = Config {
+            process: NodeId(1),
+            name: String::new(),
+            roots: Vec::new(),
+            folder: None,
+            passphrase: None,
+            home: Home {
+                addr: ([127, 0, 0, 1], 0).into(),
+                media_port: 0,
+            },
+            waker: lanradio_sys::wait::Waiter::new().unwrap().waker(),
+        };
+        SiteLibrary::new(config).0
+    }
+
+    /// Replaces the content. `offered_here` has this process's folders, and whether each is available.
+    pub(crate) fn set_for_test(
+        &self,
+        catalog: Arc<Catalog>,
+        offered_here: Vec<(std::path::PathBuf, Arc<Volume>, bool)>,
+    ) {
+        let offers = offered_here
+            .into_iter()
+            .filter(|(.., is_available)| *is_available);
+        let offers = offers.map(|(folder, volume, _)| Offered {
+            root: Arc::new(Root::Folder(folder)),
+            volume,
+            is_complete: true,
+        });
+        let snapshot = Snapshot {
+            catalog,
+            revision: self.revision() + 1,
+            offers: offers.collect(),
+            ..Snapshot::default()
+        };
+        let shared = self.shared.as_ref().unwrap();
+        shared.snapshot.send_replace(Arc::new(snapshot));
+    }
+}

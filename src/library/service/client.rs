@@ -1,0 +1,100 @@
+//! Requests for the library to other nodes. They block.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Shared;
+use super::manifest::{Listing, MAX_MANIFEST_BYTES, Manifest};
+use super::replica::{Fetch, Fetched, Version};
+use crate::node::http_client::{Client, FetchError, Job};
+use lanradio_catalog::{MAX_VOLUME_BYTES, Volume};
+use lanradio_sys::random;
+
+/// The time for a request that needs no disk.
+const QUICK: Duration = Duration::from_secs(3);
+/// A volume is read no faster than this, so that the music has priority.
+const VOLUME_BYTES_PER_SECOND: u32 = 8 << 20;
+/// The slowest network on which a volume still arrives.
+const SLOWEST_BYTES_PER_SECOND: usize = 100_000;
+
+/// One node's library API.
+pub(super) struct Holder {
+    shared: Arc<Shared>,
+    client: Client,
+    addr: SocketAddr,
+    bytes_per_second: u32,
+}
+
+impl Holder {
+    pub(super) fn new(shared: &Arc<Shared>, addr: SocketAddr) -> Holder {
+        Holder {
+            client: Client::new(shared.passphrase.clone()),
+            shared: Arc::clone(shared),
+            addr,
+            bytes_per_second: u32::MAX,
+        }
+    }
+
+    /// A second connection to the same node.
+    pub(super) fn another(&self) -> Holder {
+        Holder::new(&self.shared, self.addr)
+    }
+
+    /// Reads `/library/` and then `path`.
+    pub(super) fn get(
+        &mut self,
+        path: &str,
+        limit_bytes: usize,
+        timeout: Duration,
+    ) -> Result<Vec<u8>, FetchError> {
+        self.request(path, None, limit_bytes, timeout)
+    }
+
+    /// Asks the node to check its folders. One that misses this finds the changes by itself, and learns of tombstones from the others.
+    pub(super) fn rescan(&mut self, forgets: bool) {
+        let path = if forgets { "forget" } else { "rescan" };
+        let _it_may_be_gone = self.request(path, Some(Vec::new()), 1_024, QUICK);
+    }
+
+    /// Carries out a fetch of the replica; `None` if that fails.
+    pub(super) fn fetch(mut self, fetch: &Fetch) -> Option<Fetched<Arc<Volume>>> {
+        let Some(listing) = &fetch.volume else {
+            let bytes = self.get("manifest", MAX_MANIFEST_BYTES, QUICK).ok()?;
+            let (manifest, digest) = Manifest::parse(&bytes)?;
+            return Some(Fetched::Manifest(manifest, digest));
+        };
+        self.bytes_per_second = VOLUME_BYTES_PER_SECOND;
+        let timeout =
+            QUICK + Duration::from_secs((listing.bytes / SLOWEST_BYTES_PER_SECOND) as u64);
+        let path = format!("volumes/{}", listing.id);
+        let bytes = self.get(&path, MAX_VOLUME_BYTES, timeout).ok()?;
+        let volume = Volume::from_bytes(&bytes).ok()?;
+        let listing = Listing {
+            digest: volume.digest(),
+            bytes: bytes.len(),
+            ..listing.clone()
+        };
+        let volume = (volume.id() == listing.id).then(|| Arc::new(volume))?;
+        Some(Fetched::Volume(Version { listing, volume }))
+    }
+
+    fn request(
+        &mut self,
+        path: &str,
+        body: Option<Vec<u8>>,
+        limit_bytes: usize,
+        patience: Duration,
+    ) -> Result<Vec<u8>, FetchError> {
+        let job = Job {
+            key: random::seed().unwrap_or_default(),
+            addr: self.addr,
+            path: format!("/library/{path}"),
+            body,
+            limit_bytes,
+            patience,
+        };
+        let home = self.shared.network.borrow().home;
+        self.client.fetch(home, &job, self.bytes_per_second)
+    }
+}

@@ -1,0 +1,123 @@
+//! The manifest, in which a node lists what others can fetch from it. Its beacon carries the manifest's digest.
+
+use serde::{Deserialize, Serialize};
+
+use lanradio_catalog::VolumeId;
+
+/// The most volumes in a site, and in each list of a manifest.
+pub(crate) const MAX_VOLUMES: usize = 512;
+/// The most cached copies in a manifest: a full song cache.
+pub(crate) const MAX_COPIES: usize = 10_000;
+/// The longest manifest.
+pub(crate) const MAX_MANIFEST_BYTES: usize = 1 << 20;
+/// The longest name of a computer or folder in a listing.
+pub(crate) const MAX_LABEL_BYTES: usize = 256;
+
+/// What a node has for others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Manifest {
+    /// The volumes that the node offers, and those that it holds while nobody offers them.
+    pub(crate) volumes: Vec<Listing>,
+    /// Volumes that have left the library, although some node still lists them.
+    pub(crate) gone: Vec<VolumeId>,
+    /// The locations of the unavailable songs of which the node has a copy, in ascending order.
+    pub(crate) copies: Vec<u64>,
+}
+
+/// The description of one version of a volume.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Listing {
+    pub(crate) id: VolumeId,
+    pub(crate) digest: u64,
+    pub(crate) bytes: usize,
+    /// When this version was made, by its computer's clock. It only decides between the versions of a volume that is away.
+    pub(crate) changed_s: u64,
+    pub(crate) computer: String,
+    pub(crate) folder: String,
+    /// True for a `--library` folder, which stays in the library when its process exits.
+    pub(crate) is_lasting: bool,
+    pub(crate) state: State,
+}
+
+/// Whether a volume's files can be read, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum State {
+    /// Its computer or its disk is away.
+    Away,
+    /// It is offered, but may lack songs.
+    Scanning,
+    /// It is offered.
+    Ready,
+}
+
+impl Manifest {
+    /// The bytes that travel, and their digest. That of an empty manifest is 0, so nobody asks for it.
+    pub(crate) fn encode(&self) -> (Vec<u8>, u64) {
+        let bytes = serde_json::to_vec(self).unwrap_or_default();
+        let digest = self.digest_of(&bytes);
+        (bytes, digest)
+    }
+
+    /// Reads a manifest and its digest. `None` if it is malformed or exceeds a limit.
+    pub(crate) fn parse(bytes: &[u8]) -> Option<(Manifest, u64)> {
+        let mut manifest: Manifest = serde_json::from_slice(bytes).ok()?;
+        let is_valid = manifest.volumes.len().max(manifest.gone.len()) <= MAX_VOLUMES
+            && manifest.copies.len() <= MAX_COPIES
+            && manifest.volumes.iter().all(Listing::is_valid);
+        manifest.copies.sort_unstable();
+        let digest = manifest.digest_of(bytes);
+        is_valid.then_some((manifest, digest))
+    }
+
+    /// Whether the node can read the files of this volume.
+    pub(crate) fn offers(&self, id: VolumeId) -> bool {
+        (self.volumes.iter()).any(|listing| listing.id == id && listing.is_offered())
+    }
+
+    fn digest_of(&self, bytes: &[u8]) -> u64 {
+        if *self == Manifest::default() {
+            return 0;
+        }
+        let hash = blake3::hash(bytes);
+        u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])).max(1)
+    }
+}
+
+impl Listing {
+    pub(crate) fn is_offered(&self) -> bool {
+        self.state != State::Away
+    }
+
+    fn is_valid(&self) -> bool {
+        self.computer.len().max(self.folder.len()) <= MAX_LABEL_BYTES
+            && self.bytes <= lanradio_catalog::MAX_VOLUME_BYTES
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_empty_manifest_has_the_digest_zero() {
+        let mut manifest = Manifest::default();
+        for is_empty in [true, false] {
+            let (bytes, digest) = manifest.encode();
+            assert_eq!(digest == 0, is_empty);
+            assert_eq!(Manifest::parse(&bytes), Some((manifest.clone(), digest)));
+            manifest.copies.push(7);
+        }
+    }
+
+    #[test]
+    fn malformed_and_oversized_manifests_are_refused() {
+        let long = Manifest {
+            gone: vec![VolumeId(1); MAX_VOLUMES + 1],
+            ..Manifest::default()
+        };
+        for bytes in [&b""[..], b"{}", b"\xff", &long.encode().0] {
+            assert_eq!(Manifest::parse(bytes), None);
+        }
+    }
+}

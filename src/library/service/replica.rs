@@ -1,0 +1,487 @@
+//! One node's copy of the site's volumes: a pure state machine that decides what to fetch, keep, pass on and drop.
+//!
+//! A node that offers a volume is always right about it. While nobody offers it, every holder lists it, and the latest version wins. A
+//! volume that leaves the library gets a tombstone, which is listed only while some node still lists the volume, so a site in which nothing
+//! is away has no traffic but that of its offers. docs/library-protocol.md has the rules.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::manifest::{Listing, MAX_VOLUMES, Manifest, State};
+use lanradio_catalog::VolumeId;
+use lanradio_wire::NodeId;
+use lanradio_wire::time::Instant;
+
+/// The size of all volumes together, beyond which no more are fetched.
+const MAX_TOTAL_BYTES: usize = 128 << 20;
+/// The most nodes whose manifests are kept.
+const MAX_PEERS: usize = 256;
+/// Fetches at a time, so that one node that hangs does not hold up the others.
+const MAX_FETCHES: usize = 4;
+/// The pause after a failed fetch from a node. It doubles with each further failure.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// The longest such pause.
+const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
+/// How long the volumes of a `send` or of uploads stay listed after their process has vanished.
+const KEPT_AWAY: Duration = Duration::from_secs(21_600);
+
+/// Another node, as its beacon describes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Beacon {
+    pub(crate) process: NodeId,
+    /// The address of its API.
+    pub(crate) addr: SocketAddr,
+    /// The digest of its manifest, which is not 0.
+    pub(crate) digest: u64,
+}
+
+/// A request to make. Its result goes to [`Replica::handle_fetched`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Fetch {
+    pub(crate) from: Beacon,
+    /// The volume to fetch; `None` for the manifest.
+    pub(crate) volume: Option<Listing>,
+}
+
+/// What a fetch has brought, which may be newer than what was asked for.
+#[derive(Debug)]
+pub(crate) enum Fetched<V> {
+    /// A manifest and its digest.
+    Manifest(Manifest, u64),
+    Volume(Version<V>),
+}
+
+/// A volume with its description.
+#[derive(Clone, Debug)]
+pub(crate) struct Version<V> {
+    pub(crate) listing: Listing,
+    pub(crate) volume: V,
+}
+
+/// What a resident keeps across restarts.
+#[derive(Debug)]
+pub(crate) struct Stored<V> {
+    /// Each volume, and whether this node was the last to offer it.
+    pub(crate) volumes: Vec<(Version<V>, bool)>,
+    pub(crate) gone: Vec<VolumeId>,
+}
+
+/// The volumes of a site. `V` is the content of a volume.
+pub(crate) struct Replica<V> {
+    process: NodeId,
+    entries: BTreeMap<VolumeId, Entry<V>>,
+    /// The volumes that this node offers now.
+    offered: BTreeSet<VolumeId>,
+    peers: BTreeMap<NodeId, Peer>,
+    /// Tombstones, oldest first.
+    gone: VecDeque<VolumeId>,
+    fetches: Vec<Fetch>,
+}
+
+struct Entry<V> {
+    current: Version<V>,
+    /// The last complete version, while `current` is that of a running scan.
+    complete: Option<Version<V>>,
+    /// The process that has offered it last, if that is known.
+    owner: Option<NodeId>,
+    away_since: Option<Instant>,
+}
+
+struct Peer {
+    beacon: Beacon,
+    /// The manifest that was fetched last, and its digest.
+    manifest: (Arc<Manifest>, u64),
+    failures: u32,
+    paused_until: Option<Instant>,
+}
+
+impl<V: Clone> Replica<V> {
+    pub(crate) fn new(process: NodeId) -> Replica<V> {
+        Replica {
+            process,
+            entries: BTreeMap::new(),
+            offered: BTreeSet::new(),
+            peers: BTreeMap::new(),
+            gone: VecDeque::new(),
+            fetches: Vec::new(),
+        }
+    }
+
+    /// Takes what a resident has read from its disk. Its own volumes leave the library unless they are among its `roots` again.
+    pub(crate) fn handle_stored(&mut self, stored: Stored<V>, roots: &[VolumeId]) {
+        for (mut version, was_own) in stored.volumes {
+            let id = version.listing.id;
+            if was_own && !roots.contains(&id) {
+                self.bury(id);
+            } else if !self.entries.contains_key(&id) && !self.gone.contains(&id) {
+                version.listing.state = State::Away;
+                self.hold(version, was_own.then_some(self.process));
+            }
+        }
+        stored.gone.into_iter().for_each(|id| self.bury(id));
+    }
+
+    /// Takes the report of one of this node's scanners.
+    pub(crate) fn handle_scan(&mut self, version: Version<V>) {
+        let id = version.listing.id;
+        if version.listing.is_offered() {
+            self.offered.insert(id);
+        } else {
+            self.offered.remove(&id);
+            if self.entries.contains_key(&id) || self.gone.contains(&id) {
+                return;
+            }
+        }
+        self.hold(version, Some(self.process));
+    }
+
+    /// Takes the running nodes that have a manifest.
+    pub(crate) fn handle_beacons(&mut self, beacons: &[Beacon]) {
+        let mut known = std::mem::take(&mut self.peers);
+        for &beacon in beacons.iter().take(MAX_PEERS) {
+            let peer = match known.remove(&beacon.process) {
+                Some(peer) if peer.beacon == beacon => peer,
+                changed => Peer {
+                    beacon,
+                    manifest: changed.map(|peer| peer.manifest).unwrap_or_default(),
+                    failures: 0,
+                    paused_until: None,
+                },
+            };
+            self.peers.insert(beacon.process, peer);
+        }
+    }
+
+    /// A process has exited in an orderly way, and takes along all but its `--library` folders.
+    pub(crate) fn handle_goodbye(&mut self, process: NodeId) {
+        self.peers.remove(&process);
+        self.bury_all(|entry| entry.owner == Some(process) && !entry.current.listing.is_lasting);
+    }
+
+    /// Drops every volume that nobody offers.
+    pub(crate) fn handle_forget(&mut self) {
+        self.bury_all(|_| true);
+    }
+
+    /// Takes the result of a fetch; `None` if that has failed.
+    pub(crate) fn handle_fetched(&mut self, fetch: &Fetch, got: Option<Fetched<V>>, now: Instant) {
+        self.fetches.retain(|running| running != fetch);
+        let Some(mut peer) = self.peers.remove(&fetch.from.process) else {
+            return;
+        };
+        let is_as_listed = match got {
+            Some(Fetched::Manifest(manifest, digest)) => {
+                peer.manifest = (Arc::new(manifest), digest);
+                digest == peer.beacon.digest
+            }
+            Some(Fetched::Volume(version)) => {
+                let asked = fetch.volume.as_ref().map(|listing| listing.digest);
+                let is_same = asked == Some(version.listing.digest);
+                self.accept(version, fetch.from.process) && is_same
+            }
+            None => false,
+        };
+        if is_as_listed {
+            peer.failures = 0;
+        } else if peer.beacon == fetch.from {
+            let pause = RETRY_AFTER * (1 << peer.failures.min(16));
+            peer.paused_until = Some(now + pause.min(MAX_RETRY_AFTER));
+            peer.failures = peer.failures.saturating_add(1);
+        }
+        self.peers.insert(fetch.from.process, peer);
+    }
+
+    /// Draws the conclusions from all input so far. Call it before reading the state.
+    pub(crate) fn handle_timeout(&mut self, now: Instant) {
+        self.share_manifests();
+        for peer in self.peers.values_mut() {
+            peer.paused_until.take_if(|until| now >= *until);
+        }
+        let offers = self.best_listings(Listing::is_offered);
+        (self.gone).retain(|id| !offers.contains_key(id) && !self.offered.contains(id));
+        for (id, entry) in &mut self.entries {
+            match offers.get(id) {
+                _ if self.offered.contains(id) => {}
+                Some((process, listing)) => entry.follow(*process, listing),
+                None => entry.go_away(now),
+            }
+        }
+        let reported = self.manifests().flat_map(|(_, manifest)| &manifest.gone);
+        let reported: BTreeSet<VolumeId> = reported.copied().collect();
+        self.bury_all(|entry| {
+            reported.contains(&entry.current.listing.id)
+                || entry.expires_at().is_some_and(|at| now >= at)
+        });
+    }
+
+    /// When to call [`Replica::handle_timeout`] next, if nothing else happens.
+    pub(crate) fn poll_timeout(&self) -> Option<Instant> {
+        let pauses = self.peers.values().filter_map(|peer| peer.paused_until);
+        let expiries = self.entries.values().filter_map(Entry::expires_at);
+        pauses.chain(expiries).min()
+    }
+
+    /// The next request to make.
+    pub(crate) fn poll_fetch(&mut self) -> Option<Fetch> {
+        if self.fetches.len() >= MAX_FETCHES {
+            return None;
+        }
+        let best = self.best_listings(|_| true);
+        let is_free = |peer: &&Peer| {
+            let mut running = self.fetches.iter();
+            peer.paused_until.is_none() && running.all(|f| f.from.process != peer.beacon.process)
+        };
+        let fetch = self.peers.values().filter(is_free).find_map(|peer| {
+            let from = peer.beacon;
+            if peer.manifest.1 != from.digest {
+                let is_same = |f: &Fetch| f.volume.is_none() && f.from.digest == from.digest;
+                let volume = None;
+                return (!self.fetches.iter().any(is_same)).then_some(Fetch { from, volume });
+            }
+            let is_wanted = |listing: &&Listing| {
+                (best.get(&listing.id)).is_some_and(|(_, best)| self.wants(listing, best))
+            };
+            let volume = Some(peer.manifest.0.volumes.iter().find(is_wanted)?.clone());
+            Some(Fetch { from, volume })
+        })?;
+        self.fetches.push(fetch.clone());
+        Some(fetch)
+    }
+
+    /// This node's manifest, without its copies.
+    pub(crate) fn manifest(&self) -> Manifest {
+        let listed = self.best_listings(|_| true);
+        let volumes = self.versions().map(|version| &version.listing);
+        let is_listed = |one: &&Listing| !one.is_offered() || self.offered.contains(&one.id);
+        let gone = listed.into_keys().filter(|id| self.gone.contains(id));
+        Manifest {
+            volumes: volumes
+                .filter(is_listed)
+                .take(MAX_VOLUMES)
+                .cloned()
+                .collect(),
+            gone: gone.collect(),
+            copies: Vec::new(),
+        }
+    }
+
+    /// The latest version of each volume.
+    pub(crate) fn versions(&self) -> impl Iterator<Item = &Version<V>> {
+        self.entries.values().map(|entry| &entry.current)
+    }
+
+    /// The complete versions that running scans will replace. Their songs stay listed meanwhile.
+    pub(crate) fn superseded(&self) -> impl Iterator<Item = &Version<V>> {
+        (self.entries.values()).filter_map(|entry| entry.complete.as_ref())
+    }
+
+    /// The other nodes' addresses and manifests.
+    pub(crate) fn manifests(&self) -> impl Iterator<Item = (SocketAddr, &Arc<Manifest>)> {
+        (self.peers.values()).map(|peer| (peer.beacon.addr, &peer.manifest.0))
+    }
+
+    /// Whether some offered volume is left out for lack of room.
+    pub(crate) fn is_full(&self) -> bool {
+        let offers = self.best_listings(Listing::is_offered);
+        (offers.values()).any(|(_, listing)| !self.fits(listing, true))
+    }
+
+    /// What to store. The steps of a scan are left out.
+    pub(crate) fn stored(&self) -> Stored<V> {
+        let volumes = self.entries.values().filter_map(|entry| {
+            let is_scanning = entry.current.listing.state == State::Scanning;
+            let complete = (!is_scanning).then_some(&entry.current);
+            let mut version = complete.or(entry.complete.as_ref())?.clone();
+            version.listing.state = State::Away;
+            Some((version, entry.owner == Some(self.process)))
+        });
+        Stored {
+            volumes: volumes.collect(),
+            gone: self.gone.iter().copied().collect(),
+        }
+    }
+
+    /// The holders of a volume that is away mostly have the same manifest, which is then fetched only once.
+    fn share_manifests(&mut self) {
+        let known = self.peers.values().map(|peer| &peer.manifest);
+        let known: BTreeMap<_, _> = known
+            .map(|(body, digest)| (*digest, body.clone()))
+            .collect();
+        for peer in self.peers.values_mut() {
+            if let Some(manifest) = known.get(&peer.beacon.digest) {
+                peer.manifest = (Arc::clone(manifest), peer.beacon.digest);
+            }
+        }
+    }
+
+    /// The best of each volume's listings that pass `filter`, and the node that has it.
+    fn best_listings(&self, filter: fn(&Listing) -> bool) -> BTreeMap<VolumeId, (NodeId, Listing)> {
+        let mut best: BTreeMap<VolumeId, (NodeId, Listing)> = BTreeMap::new();
+        for (process, peer) in &self.peers {
+            for listing in peer.manifest.0.volumes.iter().filter(|one| filter(one)) {
+                let known = best.get(&listing.id);
+                if known.is_none_or(|(_, known)| rank(known) < rank(listing)) {
+                    best.insert(listing.id, (*process, listing.clone()));
+                }
+            }
+        }
+        best
+    }
+
+    /// Whether to fetch `listing`. Any version is better than none, since the holder of the `best` one may be dead.
+    fn wants(&self, listing: &Listing, best: &Listing) -> bool {
+        let id = listing.id;
+        let is_better = self.entries.get(&id).is_none_or(|entry| {
+            let held = &entry.current.listing;
+            listing.digest == best.digest
+                && held.digest != best.digest
+                && (best.is_offered() || rank(held) < rank(best))
+        });
+        let mut running = self
+            .fetches
+            .iter()
+            .filter_map(|fetch| fetch.volume.as_ref());
+        is_better
+            && !self.is_refused(listing)
+            && running.all(|running| running.id != id)
+            && self.fits(listing, listing.is_offered())
+    }
+
+    fn is_refused(&self, listing: &Listing) -> bool {
+        let id = &listing.id;
+        let is_reported_gone = || self.manifests().any(|(_, one)| one.gone.contains(id));
+        self.offered.contains(id)
+            || !listing.is_offered() && (self.gone.contains(id) || is_reported_gone())
+    }
+
+    /// Whether there is room for a volume, if necessary by `evicting` those that are away.
+    fn fits(&self, listing: &Listing, evicting: bool) -> bool {
+        let others = self.entries.values().filter(|entry| {
+            let held = &entry.current.listing;
+            held.id != listing.id && (held.is_offered() || !evicting)
+        });
+        let (count, bytes) = others.fold((1, listing.bytes), |(count, bytes), entry| {
+            let complete = entry.complete.as_ref().map_or(0, |one| one.listing.bytes);
+            (count + 1, bytes + entry.current.listing.bytes + complete)
+        });
+        count <= MAX_VOLUMES && bytes <= MAX_TOTAL_BYTES
+    }
+
+    /// Keeps a fetched volume, and returns whether it did.
+    fn accept(&mut self, version: Version<V>, from: NodeId) -> bool {
+        let listing = &version.listing;
+        if self.is_refused(listing) || !self.fits(listing, listing.is_offered()) {
+            return false;
+        }
+        while !self.fits(listing, false) {
+            let others = self.entries.iter().filter(|(id, _)| **id != listing.id);
+            let away = others.filter_map(|(id, entry)| Some((entry.away_since?, *id)));
+            let Some((_, longest_away)) = away.min() else {
+                return false;
+            };
+            self.entries.remove(&longest_away);
+        }
+        let owner = listing.is_offered().then_some(from);
+        self.hold(version, owner);
+        true
+    }
+
+    fn hold(&mut self, version: Version<V>, owner: Option<NodeId>) {
+        let id = version.listing.id;
+        let mut entry = self.entries.remove(&id).unwrap_or_else(|| Entry {
+            current: version.clone(),
+            complete: None,
+            owner,
+            away_since: None,
+        });
+        entry.update(&version.listing);
+        if entry.current.listing.digest != version.listing.digest {
+            let held = &mut entry.current;
+            (
+                held.listing.digest,
+                held.listing.bytes,
+                held.listing.changed_s,
+            ) = (
+                version.listing.digest,
+                version.listing.bytes,
+                version.listing.changed_s,
+            );
+            held.volume = version.volume;
+        }
+        entry.owner = owner.or(entry.owner);
+        self.entries.insert(id, entry);
+    }
+
+    /// Buries the chosen volumes, unless somebody offers them.
+    fn bury_all(&mut self, is_chosen: impl Fn(&Entry<V>) -> bool) {
+        let chosen = self.entries.iter().filter(|(_, entry)| is_chosen(entry));
+        for id in chosen.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.bury(id);
+        }
+    }
+
+    fn bury(&mut self, id: VolumeId) {
+        if self.offered.contains(&id) || self.manifests().any(|(_, one)| one.offers(id)) {
+            return;
+        }
+        self.entries.remove(&id);
+        if !self.gone.contains(&id) {
+            self.gone
+                .drain(..usize::from(self.gone.len() >= MAX_VOLUMES));
+            self.gone.push_back(id);
+        }
+    }
+}
+
+impl<V: Clone> Entry<V> {
+    /// Follows the offer of another node. A scan counts as running until its result has been fetched.
+    fn follow(&mut self, process: NodeId, offer: &Listing) {
+        let mut offer = offer.clone();
+        if offer.digest != self.current.listing.digest && self.is_scanning() {
+            offer.state = State::Scanning;
+        }
+        self.update(&offer);
+        self.owner = Some(process);
+    }
+
+    /// Takes all of a listing but its version.
+    fn update(&mut self, listing: &Listing) {
+        match listing.state {
+            State::Scanning if self.is_scanning() => {}
+            State::Scanning => self.complete = Some(self.current.clone()),
+            State::Away | State::Ready => self.complete = None,
+        }
+        let held = &mut self.current.listing;
+        held.computer.clone_from(&listing.computer);
+        held.folder.clone_from(&listing.folder);
+        held.is_lasting |= listing.is_lasting;
+        held.state = listing.state;
+        self.away_since.take_if(|_| listing.is_offered());
+    }
+
+    fn go_away(&mut self, now: Instant) {
+        if let Some(complete) = self.complete.take() {
+            self.current = complete;
+        }
+        self.current.listing.state = State::Away;
+        self.away_since.get_or_insert(now);
+    }
+
+    fn is_scanning(&self) -> bool {
+        self.current.listing.state == State::Scanning
+    }
+
+    fn expires_at(&self) -> Option<Instant> {
+        (!self.current.listing.is_lasting).then_some(self.away_since? + KEPT_AWAY)
+    }
+}
+
+/// Orders the listings of one volume, from worst to best.
+fn rank(listing: &Listing) -> (State, u64, u64) {
+    (listing.state, listing.changed_s, listing.digest)
+}
+
+#[cfg(test)]
+mod tests;

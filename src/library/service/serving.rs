@@ -1,0 +1,159 @@
+//! This node's files and cached copies, as it reads them for itself and for other nodes. Everything here blocks.
+//!
+//! A file is named only by its song's id, and is checked against its offered folder each time it is opened.
+
+use std::fs::File;
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::time::{Duration, UNIX_EPOCH};
+
+use crossbeam_channel::bounded;
+use serde::{Deserialize, Serialize};
+
+use super::{Offered, Output, SiteLibrary};
+use crate::library::scan;
+use crate::sources::encoder::open_item;
+use crate::sources::item::Item;
+use lanradio_catalog::SongId;
+use lanradio_core::resume::stored_song::StoredSong;
+use lanradio_media::ogg_export::OggOpus;
+use lanradio_media::picture::Picture;
+use lanradio_media::source::Survey;
+use lanradio_sys::system::files::never_waiting;
+
+/// The most bytes of a file in one response.
+pub(super) const MAX_PIECE_BYTES: u64 = 1 << 20;
+/// How long the node's thread may take to hand out a copy.
+const COPY_WITHIN: Duration = Duration::from_secs(2);
+
+/// What another node needs to know in order to play a file.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Description {
+    /// The file's length.
+    pub(super) bytes: u64,
+    /// Changes with the file, so that pieces of two versions are never joined.
+    pub(super) version: u64,
+    /// The ending of its name, which helps to guess the format.
+    pub(super) extension: String,
+    /// The start and the end of the song, if it is a track of a cue sheet.
+    pub(super) part: Option<(Duration, Option<Duration>)>,
+}
+
+/// A range of one version of a file.
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(crate) struct Piece {
+    pub(super) version: u64,
+    pub(super) from: u64,
+    pub(super) bytes: u64,
+}
+
+/// Describes a song's file.
+pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Description> {
+    let item = local(library, song)?;
+    let (_, bytes, version) = open(&item)?;
+    let record = library.catalog().song(song).map(|song| song.path());
+    let extension = record.and_then(|path| Some(path.rsplit_once('.')?.1.to_owned()));
+    Ok(Description {
+        bytes,
+        version,
+        extension: (item
+            .path
+            .extension()
+            .map(|text| text.to_string_lossy().into()))
+        .or(extension)
+        .unwrap_or_default(),
+        part: item.part.map(|part| (part.start, part.end)),
+    })
+}
+
+/// Reads a piece of a song's file. It is shorter than was asked for only at the end, or beyond the limit for one response.
+pub(crate) fn read(library: &SiteLibrary, song: SongId, piece: Piece) -> io::Result<Vec<u8>> {
+    let (mut file, length, version) = open(&local(library, song)?)?;
+    if version != piece.version {
+        return Err(io::Error::other("the file has changed"));
+    }
+    file.seek(SeekFrom::Start(piece.from.min(length)))?;
+    let mut bytes = Vec::new();
+    (file.take(piece.bytes.min(MAX_PIECE_BYTES))).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Measures a song's loudness. That reads all of its file, which would take too long over the network.
+pub(crate) fn survey(library: &SiteLibrary, song: SongId) -> io::Result<Option<Survey>> {
+    let source = open_item(&local(library, song)?).map_err(io::Error::other)?;
+    Ok(source.surveyed())
+}
+
+/// The artwork in or beside a song's file.
+pub(crate) fn cover(library: &SiteLibrary, song: SongId) -> io::Result<Picture> {
+    let snapshot = library.snapshot();
+    let upload = snapshot.uploads.get(&song).and_then(|file| file.upgrade());
+    let in_root = |offer: &Offered| offer.root.cover(&offer.root.item(&offer.volume, song)?);
+    let picture = match upload {
+        Some(file) => scan::cover_of(&Item::of_upload(file.path())),
+        None => snapshot.offers.iter().find_map(in_root),
+    };
+    picture.ok_or_else(|| io::Error::other("the song has no artwork"))
+}
+
+/// This node's cached copy of a song, as an Ogg Opus file.
+pub(crate) fn copy(library: &SiteLibrary, song: SongId) -> io::Result<Vec<u8>> {
+    let read = || {
+        // Missing songs are tried again and again, which must not keep the node's thread busy.
+        library
+            .snapshot()
+            .copies
+            .binary_search(&song.location())
+            .ok()?;
+        let (answer, answered) = bounded(1);
+        (library.shared.as_ref()?).emit(Output::Copy(song.location(), answer));
+        let stored = answered.recv_timeout(COPY_WITHIN).ok()?()?;
+        let catalog = library.catalog();
+        let song = catalog.song(song)?;
+        Some(ogg_of(&stored, song.title(), song.artist()))
+    };
+    read().ok_or_else(|| io::Error::other("this computer has no copy of the song"))
+}
+
+/// The file of a song that this process offers, by its real path.
+pub(super) fn local(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
+    let snapshot = library.snapshot();
+    if let Some(file) = snapshot.uploads.get(&song).and_then(|file| file.upgrade()) {
+        return Ok(Item::of_upload(file.path()));
+    }
+    let mut found = Err(io::Error::new(
+        ErrorKind::NotFound,
+        "its computer or disk is away",
+    ));
+    for offer in &snapshot.offers {
+        if let Some(item) = offer.root.item(&offer.volume, song) {
+            found = found.or_else(|_| {
+                Ok(Item {
+                    path: offer.root.confine(&item)?,
+                    ..item
+                })
+            });
+        }
+    }
+    found
+}
+
+/// A file, its length and its version.
+fn open(item: &Item) -> io::Result<(File, u64, u64)> {
+    let file = never_waiting().read(true).open(&item.path)?;
+    let metadata = file.metadata()?;
+    let modified = (metadata.modified().ok()).and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    let version = modified.unwrap_or_default().as_nanos() as u64 ^ metadata.len().rotate_left(32);
+    Ok((file, metadata.len(), version))
+}
+
+/// A song as it sounds on its own: its joints replace the beginning, and complete the end.
+fn ogg_of(song: &StoredSong, title: &str, artist: &str) -> Vec<u8> {
+    let [beginning, ending, _] = &song.joints;
+    let packets = || {
+        let rest = song.audio.iter().skip(beginning.iter().count());
+        beginning.iter().chain(rest).chain(ending.iter())
+    };
+    let mut file = OggOpus::new(title, artist, packets().count() as u64);
+    packets().for_each(|packet| file.push(packet));
+    file.take()
+}

@@ -1,0 +1,106 @@
+//! The uploads that this process keeps in the library, in the folder "Uploads".
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
+use lanradio_catalog::{Record, SongId, Volume, VolumeBuilder, VolumeId};
+use lanradio_wire::clip;
+
+/// The folder in which they are listed.
+pub(super) const FOLDER: &str = "Uploads";
+/// The longest name of a file.
+const MAX_NAME_BYTES: usize = 200;
+
+/// The uploads, oldest first.
+#[derive(Default)]
+pub(super) struct Uploads {
+    songs: Vec<Upload>,
+}
+
+struct Upload {
+    id: SongId,
+    file: Arc<Spool>,
+    /// `None` until its tags have been read.
+    record: Option<Record>,
+}
+
+impl Uploads {
+    /// Keeps a new file, and evicts the oldest ones that no queue needs if there are too many, or the disk is getting full.
+    pub(super) fn insert(&mut self, id: SongId, file: Arc<Spool>) {
+        let is_disk_short = || file.is_disk_short();
+        loop {
+            let bytes: u64 = self.songs.iter().map(|song| song.file.size_bytes()).sum();
+            let is_full =
+                self.songs.len() >= MAX_SPOOLS || bytes + file.size_bytes() > MAX_SPOOL_BYTES;
+            let spare = (self.songs.iter()).position(|song| Arc::strong_count(&song.file) == 1);
+            match spare {
+                Some(at) if is_full || is_disk_short() => self.songs.remove(at),
+                None if is_full && !self.songs.is_empty() => self.songs.remove(0),
+                _ => break,
+            };
+        }
+        let record = None;
+        self.songs.push(Upload { id, file, record });
+    }
+
+    /// Takes the tags of a file. One without any leaves.
+    pub(super) fn describe(&mut self, id: SongId, record: Option<Record>) {
+        self.songs.retain(|song| song.id != id || record.is_some());
+        if let Some(song) = self.songs.iter_mut().find(|song| song.id == id) {
+            song.record = record;
+        }
+    }
+
+    /// The volume that lists them.
+    pub(super) fn volume(&self, id: VolumeId) -> Volume {
+        let mut builder = VolumeBuilder::new(id);
+        for record in self.songs.iter().filter_map(|song| song.record.as_ref()) {
+            let _its_path_is_valid = builder.push(record);
+        }
+        builder.build()
+    }
+
+    pub(super) fn files(&self) -> BTreeMap<SongId, Weak<Spool>> {
+        let files = self.songs.iter();
+        files
+            .map(|song| (song.id, Arc::downgrade(&song.file)))
+            .collect()
+    }
+}
+
+/// The path in the library of an upload with this name.
+pub(super) fn path_of(name: &str) -> String {
+    let name = clip(name, MAX_NAME_BYTES).replace('/', "_");
+    match name.trim_matches('.') {
+        "" => format!("{FOLDER}/upload"),
+        _ => format!("{FOLDER}/{name}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn oldest_upload_that_no_queue_needs_makes_room() {
+        let mut uploads = Uploads::default();
+        let file = || Arc::new(Spool::new(None, 0).unwrap());
+        let queued = file();
+        uploads.insert(SongId(0), Arc::clone(&queued));
+        (1..=MAX_SPOOLS as u64).for_each(|id| uploads.insert(SongId(id), file()));
+        let kept = uploads.files();
+        let has = [0, 1, MAX_SPOOLS as u64].map(|id| kept.contains_key(&SongId(id)));
+        assert_eq!(has, [true, false, true]);
+        assert!(kept.len() <= MAX_SPOOLS);
+    }
+
+    #[test]
+    fn any_name_gives_a_path_in_the_folder() {
+        let paths = ["a.mp3", "../b", "..", ""].map(path_of);
+        let names = paths
+            .iter()
+            .map(|path| path.strip_prefix("Uploads/").unwrap());
+        assert!(names.eq(["a.mp3", ".._b", "upload", "upload"]));
+    }
+}

@@ -1,0 +1,101 @@
+//! The pace at which a resident writes its library, and the short-lived threads that read and write it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::files::{self, Index};
+use super::replica::Stored;
+use super::{Input, Output, Shared};
+use crate::storage::SharedFolder;
+use lanradio_catalog::Volume;
+use lanradio_sys::thread::{self, ThreadError};
+use lanradio_wire::time::Instant;
+
+/// The average rate of writing while a folder keeps changing, which spares an SD card.
+const BYTES_PER_SECOND: u64 = 100_000;
+/// The pause after a failed write.
+const RETRY_AFTER: Duration = Duration::from_secs(60);
+
+/// Keeps a resident's files up to date.
+pub(super) struct Writer {
+    folder: SharedFolder,
+    /// What the disk has or is being given; `None` after a failure.
+    index: Option<Index>,
+    /// The disk is being read or written.
+    is_busy: bool,
+    paused_until: Option<Instant>,
+    /// A change waits for the end of the pause.
+    is_behind: bool,
+}
+
+impl Writer {
+    pub(super) fn new(folder: SharedFolder) -> Writer {
+        Writer {
+            folder,
+            index: None,
+            is_busy: true,
+            paused_until: None,
+            is_behind: false,
+        }
+    }
+
+    /// Reads the disk. The result is an [`Input::Loaded`], which starts the keeper only if there are volumes in it.
+    pub(super) fn load(&self, shared: &Arc<Shared>) -> Result<(), ThreadError> {
+        let (folder, shared) = (self.folder.clone(), Arc::clone(shared));
+        let load = move || {
+            let report = |error| shared.emit(Output::Trouble(error));
+            let stored = files::load(folder.wait(), report);
+            if !stored.volumes.is_empty() {
+                shared.need_keeper();
+            }
+            shared.report(Input::Loaded(stored));
+        };
+        thread::spawn("library file", load).map(drop)
+    }
+
+    pub(super) fn handle_loaded(&mut self, stored: &Stored<Arc<Volume>>) {
+        (self.index, self.is_busy) = (Some(Index::of(stored)), false);
+    }
+
+    pub(super) fn handle_written(&mut self, bytes: Option<usize>, now: Instant) {
+        let pause = |bytes| Duration::from_millis(bytes as u64 * 1_000 / BYTES_PER_SECOND);
+        self.paused_until = Some(now + bytes.map_or(RETRY_AFTER, pause));
+        self.index.take_if(|_| bytes.is_none());
+        self.is_busy = false;
+    }
+
+    /// Starts to write if something has changed. A process that `is_exiting` does not wait for the end of a pause.
+    pub(super) fn advance(
+        &mut self,
+        stored: Stored<Arc<Volume>>,
+        shared: &Arc<Shared>,
+        is_exiting: bool,
+        now: Instant,
+    ) {
+        let (index, is_hurried) = (Index::of(&stored), is_exiting && self.index.is_some());
+        self.paused_until
+            .take_if(|until| is_hurried || now >= *until);
+        self.is_behind = self.index.as_ref() != Some(&index);
+        if !self.is_behind || self.is_busy || self.paused_until.is_some() {
+            return;
+        }
+        (self.index, self.is_busy) = (Some(index), true);
+        let (folder, shared) = (self.folder.clone(), Arc::clone(shared));
+        let write = move || {
+            let written = files::store(folder.wait(), &stored);
+            let written = written.map_err(|error| shared.emit(Output::Trouble(error)));
+            shared.report(Input::Written(written.ok()));
+        };
+        if thread::spawn("library file", write).is_err() {
+            self.handle_written(None, now);
+        }
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.is_busy
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.paused_until.filter(|_| self.is_behind)
+    }
+}

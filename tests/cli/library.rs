@@ -1,0 +1,223 @@
+//! The library of several nodes on one computer: browsing, sharing, storing, and playing another node's files.
+
+use std::fs;
+use std::net::SocketAddr;
+
+use nix::sys::signal::Signal;
+use serde_json::{Value, json};
+use testkit::sound::{tone, wav};
+use testkit::{Process, Studio, wait_until};
+
+use crate::scene::{get, request};
+
+const JPEG: &[u8] = b"\xFF\xD8\xFFcover";
+
+/// A node, and the address of its page.
+struct Node {
+    process: Process,
+    at: SocketAddr,
+}
+
+impl Node {
+    /// Starts a command whose state directory is called `name` too.
+    fn start(studio: &Studio, name: &str, line: &str) -> Node {
+        let state = studio.path(name);
+        let line = format!("{line} --name {name} --page 127.0.0.1:0 --events -");
+        let process = studio.start_with(&[("STATE_DIRECTORY", state.to_str().unwrap())], &line);
+        let page = process.page();
+        let at = page.trim_start_matches("http://").trim_end_matches('/');
+        let at = at.parse().unwrap();
+        Node { process, at }
+    }
+
+    fn room(studio: &Studio, name: &str, flags: &str) -> Node {
+        Node::start(studio, name, &format!("listen --output null {flags}"))
+    }
+
+    #[track_caller]
+    fn get(&self, path: &str) -> Value {
+        serde_json::from_slice(&get(self.at, &format!("/api/v1/library{path}"))).unwrap()
+    }
+
+    #[track_caller]
+    fn post(&self, path: &str, body: &Value) {
+        let body = body.to_string();
+        let (status, answer) = request(self.at, &format!("/api/v1/{path}"), Some(body.as_bytes()));
+        assert_eq!(status, 200, "{}", String::from_utf8_lossy(&answer));
+    }
+
+    #[track_caller]
+    fn wait_songs(&self, songs: u64, unavailable: u64) {
+        wait_until(&format!("{songs} songs, {unavailable} unavailable"), || {
+            let all = self.get("");
+            all["songs"] == songs && all["unavailable"] == unavailable && all["scanning"] == false
+        });
+    }
+
+    fn stop(self) {
+        self.process.signal(Signal::SIGTERM);
+        self.process.wait();
+    }
+}
+
+fn put(studio: &Studio, path: &str, title: &str) {
+    let path = studio.path(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    let tags: [(&[u8; 4], &[u8]); 3] = [
+        (b"INAM", title.as_bytes()),
+        (b"IART", "Édith".as_bytes()),
+        (b"IPRD", b"Live"),
+    ];
+    fs::write(path, wav(48_000, &tone(1_000, 440.0).repeat(2), &tags)).unwrap();
+}
+
+fn studio_with_music() -> Studio {
+    let studio = Studio::new();
+    put(&studio, "music/live/1.wav", "One");
+    put(&studio, "music/live/2.wav", "Two");
+    put(&studio, "music/loose.wav", "Loose");
+    fs::write(studio.path("music/live/cover.jpg"), JPEG).unwrap();
+    studio
+}
+
+fn column(page: &Value, list: &str, field: &str) -> Value {
+    let items = page[list].as_array().unwrap().iter();
+    items.map(|item| item[field].clone()).collect()
+}
+
+#[test]
+fn any_node_browses_the_whole_site_and_rescans_it() {
+    let studio = studio_with_music();
+    let _attic = Node::room(&studio, "attic", "--library music");
+    let bar = Node::room(&studio, "bar", "");
+    bar.wait_songs(3, 0);
+    assert_eq!(
+        column(&bar.get(""), "sources", "computer"),
+        json!(["attic"])
+    );
+
+    let found = bar.get("/search?q=edith+two");
+    assert_eq!(column(&found, "songs", "path"), json!(["live/2.wav"]));
+    assert_eq!(
+        get(bar.at, found["songs"][0]["cover"].as_str().unwrap()),
+        JPEG
+    );
+    let album = bar.get(&format!(
+        "/albums/{}",
+        found["songs"][0]["album_id"].as_str().unwrap()
+    ));
+    assert_eq!(album["album"]["title"], "Live");
+    assert_eq!(column(&bar.get("/artists"), "artists", "songs"), json!([3]));
+    for (offset, folders, songs) in [
+        (0, json!(["live"]), json!([])),
+        (1, json!([]), json!(["Loose"])),
+    ] {
+        let page = bar.get(&format!("/folders?limit=1&offset={offset}"));
+        assert_eq!(column(&page, "folders", "name"), folders);
+        assert_eq!(column(&page, "songs", "title"), songs);
+        assert_eq!(page["total"], 2);
+    }
+    for (path, status) in [
+        ("songs/0", 404),
+        ("folders?path=..", 404),
+        ("songs?limit=x", 400),
+    ] {
+        assert_eq!(
+            request(bar.at, &format!("/api/v1/library/{path}"), None).0,
+            status
+        );
+    }
+
+    put(&studio, "music/new.wav", "New");
+    bar.post("library/rescan", &json!({}));
+    bar.wait_songs(4, 0);
+}
+
+#[test]
+fn file_that_has_become_a_link_out_of_the_folder_is_not_served() {
+    let studio = studio_with_music();
+    let attic = Node::room(&studio, "attic", "--library music");
+    attic.wait_songs(3, 0);
+    let song = attic.get("/search?q=loose")["songs"][0]["id"].take();
+    let path = format!("/library/songs/{}", song.as_str().unwrap());
+    let description: Value = serde_json::from_slice(&get(attic.at, &path)).unwrap();
+    let piece = format!(
+        "{path}/file?version={}&from=8&bytes=4",
+        description["version"]
+    );
+    assert_eq!(get(attic.at, &piece), b"WAVE");
+
+    // The file keeps its size and time, and so its version.
+    fs::rename(studio.path("music/loose.wav"), studio.path("secret.wav")).unwrap();
+    std::os::unix::fs::symlink(studio.path("secret.wav"), studio.path("music/loose.wav")).unwrap();
+    assert_eq!(
+        [path, piece].map(|path| request(attic.at, &path, None).0),
+        [404, 404]
+    );
+}
+
+#[test]
+fn resident_remembers_an_absent_folder_but_not_a_finished_send() {
+    let studio = studio_with_music();
+    put(&studio, "party/1.wav", "Party");
+    let attic = Node::room(&studio, "attic", "--library music");
+    let bar = Node::room(&studio, "bar", "--resident");
+    let sender = Node::start(&studio, "laptop", "send --loop party --station party");
+    bar.wait_songs(4, 0);
+    sender.stop();
+    attic.stop();
+    bar.wait_songs(3, 3);
+    bar.stop();
+
+    let bar = Node::room(&studio, "bar", "--resident");
+    let hall = Node::room(&studio, "hall", "");
+    hall.wait_songs(3, 3);
+    hall.post("library/rescan", &json!({ "forget": true }));
+    bar.wait_songs(0, 0);
+    hall.wait_songs(0, 0);
+}
+
+#[test]
+fn song_plays_from_another_node_and_then_from_a_cached_copy() {
+    let studio = studio_with_music();
+    let attic = Node::room(&studio, "attic", "--library music --station attic");
+    let bar = Node::room(&studio, "bar", "--resident --station bar");
+    let hall = Node::room(&studio, "hall", "--station hall");
+    bar.wait_songs(3, 0);
+    let wish = json!({ "songs": [bar.get("/search?q=two")["songs"][0]["id"]] });
+    bar.post("enqueue", &wish);
+    assert_eq!(bar.process.wait_event("track")["title"], "Two");
+    wait_until("the song in the cache", || {
+        let files = fs::read_dir(studio.path("bar/resident/1/songs"));
+        (files.into_iter().flatten().flatten()).any(|file| file.path().extension().is_none())
+    });
+
+    attic.stop();
+    hall.wait_songs(3, 2);
+    hall.post("enqueue", &wish);
+    assert_eq!(hall.process.wait_event("track")["title"], "Two");
+    assert!(hall.process.events_named("warning").is_empty());
+}
+
+#[test]
+fn upload_stays_in_the_library_after_it_has_played_until_its_node_exits() {
+    let studio = studio_with_music();
+    let bar = Node::room(&studio, "bar", "--station bar");
+    let hall = Node::room(&studio, "hall", "--station hall");
+    let file = fs::read(studio.path("music/loose.wav")).unwrap();
+    assert_eq!(
+        request(bar.at, "/api/v1/songs?name=mine.wav", Some(&file)).0,
+        200
+    );
+    bar.process.wait_event("off_air");
+    hall.wait_songs(1, 0);
+    let uploads = hall.get("/folders?path=Uploads");
+    assert_eq!(
+        column(&uploads, "songs", "path"),
+        json!(["Uploads/mine.wav"])
+    );
+    hall.post("enqueue", &json!({ "folder": "Uploads" }));
+    assert_eq!(hall.process.wait_event("track")["title"], "Loose");
+    bar.stop();
+    hall.wait_songs(0, 0);
+}
