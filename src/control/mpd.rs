@@ -4,15 +4,23 @@
 //! server's thread and share the song ids. An idle client may wait forever; a client is disconnected only if it has vanished, stops
 //! reading or speaks another protocol.
 
+mod adds;
 mod answers;
 mod client;
+mod database;
 mod lines;
+mod link;
+mod lookups;
 mod orders;
+mod pictures;
+mod playlists;
 pub mod protocol;
-mod songs;
+mod session;
+mod stamps;
+mod station;
+mod track;
 mod view;
 
-use std::cell::RefCell;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::rc::Rc;
@@ -25,8 +33,9 @@ use super::web::Limits;
 use super::web::places::Places;
 use crate::event_loop::{EventLoop, Running};
 use client::Client;
-use lanradio_sys::clock::Clock;
-use view::View;
+use link::Link;
+use session::Session;
+use station::Station;
 
 /// The port that apps try first.
 const PORT: u16 = 6600;
@@ -34,13 +43,6 @@ const PORT: u16 = 6600;
 const CONNECTIONS: usize = 32;
 /// If no connection can be taken, it is tried again so soon.
 const ACCEPTS_AGAIN: Duration = Duration::from_millis(50);
-
-/// What all connections share.
-struct Station {
-    node: NodeHandle,
-    view: RefCell<View>,
-    clock: Clock,
-}
 
 /// Apps cannot be served.
 #[derive(Debug, thiserror::Error)]
@@ -117,13 +119,7 @@ async fn serve(listener: TcpListener, node: NodeHandle) {
         return;
     };
     let mut lobby = Lobby::new(CONNECTIONS, node.is_locked());
-    let clock = Clock::new();
-    let view = View::new(clock.now(), clock.wall_seconds());
-    let station = Rc::new(Station {
-        node,
-        view: RefCell::new(view),
-        clock,
-    });
+    let station = Rc::new(Station::new(node));
     let mut places = Places::new(Limits {
         connections: CONNECTIONS,
         ..Limits::default()
@@ -143,7 +139,8 @@ async fn serve(listener: TcpListener, node: NodeHandle) {
         let station = Rc::clone(&station);
         lobby.serve(from.ip(), |seat| async move {
             let _place = visitor;
-            if let Err(error) = Client::new(stream, from, station, seat).serve().await {
+            let session = Session::new(Link::new(station, from), seat);
+            if let Err(error) = Client::new(stream, session).serve().await {
                 tracing::trace!(%error, %from, "an MPD connection ended early");
             }
         });

@@ -1,11 +1,13 @@
-//! The MPD server's answers to bad requests.
+//! The MPD server: bad requests, and playing from the library.
 //!
 //! Real clients are tested in `tests/lan/apps`.
 
+use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use testkit::{Studio, TIMEOUT};
+use serde_json::Value;
+use testkit::{Studio, TIMEOUT, wait_until};
 
 use crate::scene::{api, studio_with};
 
@@ -29,19 +31,20 @@ fn other_protocols_are_disconnected_and_unsupported_commands_get_errors() {
     assert!(["", "OK MPD 0.23.5\n"].contains(&&*said), "{said}");
     let said = say(
         studio,
-        "add http://127.0.0.1:1/a.mp3\nadd /etc/passwd\nlsinfo /etc\nupdate\nidle\nping\n",
+        "add file:///etc/passwd\nadd /etc/passwd\nlsinfo /etc\nkill\nidle\nping\n",
     );
     let lines: Vec<&str> = said.lines().collect();
-    let [greeting, url, path, folder, update] = lines[..] else {
+    let [greeting, url, path, folder, kill] = lines[..] else {
         panic!("{said}");
     };
     assert_eq!(greeting, "OK MPD 0.23.5");
+    assert!(url.starts_with("ACK [2@0] {add} "), "{url}");
     assert!(
-        url.starts_with("ACK [50@0] {add} ") && url.contains("lanradio add"),
-        "{url}"
+        path.starts_with("ACK [50@0] {add} ") && path.contains("lanradio add"),
+        "{path}"
     );
-    assert!(path.starts_with("ACK [50@0] {add} ") && folder.starts_with("ACK [50@0] {lsinfo} "));
-    assert!(update.starts_with("ACK [5@0] {} "), "{update}");
+    assert!(folder.starts_with("ACK [50@0] {lsinfo} "), "{folder}");
+    assert!(kill.starts_with("ACK [5@0] {} "), "{kill}");
     let status = say(
         studio,
         "command_list_ok_begin\nping\nplay 9\nping\ncommand_list_end\nclose\n",
@@ -49,4 +52,80 @@ fn other_protocols_are_disconnected_and_unsupported_commands_get_errors() {
     assert!(status.contains("\nlist_OK\nACK [2@1] {play} "), "{status}");
     let taken = studio.run(&format!("listen --mpd {}", api(studio)));
     taken.exits(1).says(&["--mpd"]);
+}
+
+/// The values of `key` in the responses to `commands`, none of which may fail.
+#[track_caller]
+fn values(studio: &Studio, commands: &str, key: &str) -> Vec<String> {
+    let said = say(studio, &format!("{commands}\nclose\n"));
+    assert!(!said.contains("\nACK "), "{said}");
+    let values = said
+        .lines()
+        .filter_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
+    values.map(String::from).collect()
+}
+
+/// A studio whose folder `music` has the songs a, b and c.
+fn studio_with_library() -> Studio {
+    let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880)]);
+    fs::create_dir(studio.path("music")).unwrap();
+    for name in ["a.wav", "b.wav", "c.wav"] {
+        fs::rename(studio.path(name), studio.path("music").join(name)).unwrap();
+    }
+    studio
+}
+
+fn wait_for_library(studio: &Studio) {
+    wait_until("the library is listed", || {
+        values(studio, "listall", "file") == ["a.wav", "b.wav", "c.wav"]
+    });
+}
+
+#[test]
+fn clear_add_play_replaces_a_loop_at_once_and_keeps_the_library() {
+    let studio = &studio_with_library();
+    let sender = studio.start(&format!(
+        "send --loop music --mpd {} --events -",
+        api(studio)
+    ));
+    sender.wait_event("track");
+    wait_for_library(studio);
+    assert_eq!(values(studio, "clear\nstatus", "state"), ["stop"]);
+    let ids = values(
+        studio,
+        "command_list_begin\naddid c.wav\naddid b.wav\naddid c.wav\ncommand_list_end",
+        "Id",
+    );
+    assert_eq!(values(studio, "playlistinfo", "Id"), ids);
+    assert_eq!(values(studio, "play 0\ncurrentsong", "file"), ["c.wav"]);
+    sender.wait_event_that("track", |track| track["title"] == "c");
+    let queue: Value = serde_json::from_slice(&studio.run("queue --json").exits(0).stdout).unwrap();
+    let titles: Vec<&Value> = queue["songs"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|song| &song["title"])
+        .collect();
+    assert_eq!(titles, ["c", "b", "c"]);
+    assert_eq!(values(studio, "listall", "file").len(), 3);
+}
+
+#[test]
+fn a_playlist_is_saved_and_played_with_nothing_on_air() {
+    let studio = &studio_with_library();
+    let room = studio.start(&format!(
+        "listen --output null --library music --mpd {} --events -",
+        api(studio)
+    ));
+    room.wait_stderr("MPD");
+    wait_for_library(studio);
+    let saved = say(
+        studio,
+        "playlistadd dinner b.wav\nplaylistadd dinner a.wav\nidle stored_playlist\nnoidle\nclose\n",
+    );
+    assert!(saved.contains("changed: stored_playlist"), "{saved}");
+    let play =
+        "command_list_begin\nstop\nclear\nload dinner\nplay 0\nplaylistinfo\ncommand_list_end";
+    assert_eq!(values(studio, play, "file"), ["b.wav", "a.wav"]);
+    room.wait_event_that("track", |track| track["title"] == "b");
 }

@@ -1,24 +1,65 @@
-//! Responses to MPD commands.
+//! Responses to the MPD commands that read the queue, the player and the rooms.
 
-use super::lines::{Lines, Response, Seconds, file, whole_seconds};
-use super::orders::{known, places};
-use super::songs;
-use super::view::View;
-use crate::control::mpd::protocol::{Ack, Command, OneLine, Order};
+use super::database::Database;
+use super::lines::{Lines, Response, Seconds, listing, whole, whole_seconds};
+use super::orders::places;
+use super::protocol::{Ack, Command, OneLine, Query, Tag};
+use super::track::Track;
+use super::view::{Entry, View};
 use crate::control::songs::SongState;
+use crate::library::request::Role;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 
-/// The answer to a command, once it is done. Most of those that change something have none.
-pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Response, Ack> {
-    let (mut lines, all) = (Lines::default(), &view.queue().songs);
+/// The commands with which a guest can wish for a song.
+const FOR_GUESTS: &str = "add addid findadd searchadd";
+/// The commands that only staff may use.
+const FOR_STAFF: &str = "clear delete deleteid disableoutput enableoutput load move moveid next pause play playid playlistadd \
+    playlistclear playlistdelete playlistmove previous random rename repeat rescan rm save searchaddpl seek seekcur seekid setvol shuffle \
+    single stop swap swapid toggleoutput update volume";
+
+/// The response to a command that needs nothing from the node. Songs are listed with `tags`, and `updating` is the number of a running scan.
+pub(super) fn answer<'a>(
+    view: &View,
+    database: &'a Database,
+    command: &Command,
+    tags: Vec<Tag>,
+    updating: Option<u32>,
+    now: Instant,
+) -> Result<Response<'a>, Ack> {
+    let mut lines = Lines::default();
+    let put_entry = move |lines: &mut Lines, (at, entry): (usize, Entry)| {
+        lines.put_track(&track(database, &entry), &tags);
+        lines.put("Pos", at);
+        lines.put("Id", entry.id);
+    };
     match command {
         Command::Say(text) => lines.0 += text,
-        Command::Commands => Command::names().for_each(|name| lines.put("command", name)),
-        Command::Status => status(&mut lines, view, now),
-        Command::CurrentSong => return Ok(entries(view, view.current())),
-        Command::Queue(songs) => return Ok(entries(view, places(view, songs)?)),
-        Command::Find(query) => return Ok(entries(view, songs::find(view, query))),
+        Command::Status => {
+            status(&mut lines, view, now);
+            updating
+                .into_iter()
+                .for_each(|job| lines.put("updating_db", job));
+        }
+        Command::CurrentSong => return Ok(listing(entries(view, view.current()), put_entry)),
+        Command::Queue(songs) => {
+            return Ok(listing(entries(view, places(view, songs)?), put_entry));
+        }
+        Command::Find(query) => {
+            return Ok(listing(
+                entries(view, find(view, database, query)),
+                put_entry,
+            ));
+        }
+        Command::QueueFiles => {
+            return Ok(listing(
+                entries(view, 0..view.entries.len()),
+                |lines, (at, entry)| {
+                    lines.0 += &format!("{at}:");
+                    lines.put_file(&track(database, &entry));
+                },
+            ));
+        }
         Command::Changes {
             since,
             within,
@@ -26,43 +67,68 @@ pub(super) fn answer(view: &View, command: &Command, now: Instant) -> Result<Res
         } => {
             // Of a version that this program has not had yet, nothing is known.
             let is_new = |at: &usize| *since > view.version || view.entries[*at].since > *since;
-            let changed = places(view, within)?.filter(is_new);
-            match brief {
-                true => changed.for_each(|at| {
+            let changed = entries(view, places(view, within)?.filter(is_new));
+            return Ok(match brief {
+                true => listing(changed, |lines, (at, entry)| {
                     lines.put("cpos", at);
-                    lines.put("Id", view.entries[at].id);
+                    lines.put("Id", entry.id);
                 }),
-                false => return Ok(entries(view, changed)),
-            }
+                false => listing(changed, put_entry),
+            });
         }
-        Command::Songs(query) => {
-            let found = songs::find(view, query).into_iter();
-            return Ok(Response::of_songs(all, found.map(|at| (at, None))));
-        }
-        Command::Files => all.iter().for_each(|song| lines.put("file", file(song))),
-        Command::Values { tags, filter } => songs::put_values(&mut lines, view, tags, filter),
-        Command::Count { filter, by } => songs::put_count(&mut lines, view, filter, *by),
-        Command::Statistics => songs::put_statistics(&mut lines, view, now),
         Command::Volume => put_volume(&mut lines, view),
         Command::Outputs => outputs(&mut lines, view),
-        Command::Order(Order::Add {
-            file: name,
-            tells_id: true,
-            ..
-        }) => {
-            known(view, name)
-                .into_iter()
-                .for_each(|at| lines.put("Id", view.entries[at].id));
-        }
-        // The other ones change something, or are no lines.
         _ => {}
     }
-    Ok(lines.0.into_bytes().into())
+    Ok(whole(lines.0))
 }
 
-fn entries(view: &View, places: impl IntoIterator<Item = usize>) -> Response {
-    let listed = places.into_iter().map(|at| (at, Some(view.entries[at])));
-    Response::of_songs(&view.queue().songs, listed)
+/// The commands that a client may use, or those that it may not. Clients hide the buttons of the latter.
+pub(super) fn commands<'a>(role: Role, are_allowed: bool) -> Response<'a> {
+    let is_in = |names: &str, name: &str| names.split(' ').any(|listed| listed == name);
+    let is_allowed = |name: &str| match role {
+        Role::Staff => true,
+        Role::Guest => !is_in(FOR_STAFF, name),
+        Role::Viewer => !is_in(FOR_STAFF, name) && !is_in(FOR_GUESTS, name),
+    };
+    let mut names = Vec::from_iter(
+        Command::names()
+            .chain(["idle"])
+            .filter(|name| is_allowed(name) == are_allowed),
+    );
+    names.sort_unstable();
+    listing(names, |lines, name| lines.put("command", name))
+}
+
+/// The entries at these positions. They are copied, because the view may change while the client reads.
+fn entries(view: &View, positions: impl IntoIterator<Item = usize>) -> Vec<(usize, Entry)> {
+    positions
+        .into_iter()
+        .map(|at| (at, view.entries[at].clone()))
+        .collect()
+}
+
+fn track<'a>(database: &'a Database, entry: &'a Entry) -> Track<'a> {
+    match entry.song.and_then(|id| database.catalog.song(id)) {
+        Some(song) => Track::Library(song),
+        None => Track::Queued(&database.queue[entry.index], entry.address.as_deref()),
+    }
+}
+
+/// The positions of the songs that a query finds in the queue.
+fn find(view: &View, database: &Database, query: &Query) -> Vec<usize> {
+    let tracks = view
+        .entries
+        .iter()
+        .map(|entry| track(database, entry))
+        .enumerate();
+    let (positions, tracks): (Vec<usize>, Vec<Track<'_>>) =
+        tracks.filter(|(_, track)| query.filter.has(track)).unzip();
+    query
+        .arrange(&tracks)
+        .into_iter()
+        .map(|at| positions[at])
+        .collect()
 }
 
 fn put_volume(lines: &mut Lines, view: &View) {
@@ -80,7 +146,7 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     lines.put("consume", 0);
     lines.put("partition", "default");
     lines.put("playlist", view.version);
-    lines.put("playlistlength", queue.songs.len());
+    lines.put("playlistlength", view.entries.len());
     let state = match (current, queue.paused) {
         (None, _) => "stop",
         (Some(_), true) => "pause",
@@ -90,7 +156,7 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     let Some(current) = current else { return };
     lines.put("song", current);
     lines.put("songid", view.entries[current].id);
-    let length = queue.songs[current].duration_ms;
+    let length = view.song(current).duration_ms;
     let elapsed = queue.position_ms_at(now).unwrap_or_default();
     let elapsed = elapsed.min(length.unwrap_or(u64::MAX));
     let whole = (whole_seconds(elapsed), length.map_or(0, whole_seconds));
@@ -108,12 +174,12 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
 
 /// The song after the one that plays.
 fn next(view: &View, current: usize) -> Option<usize> {
-    let (songs, repeat) = (&view.queue().songs, view.queue().repeat);
+    let (songs, repeat) = (&view.entries, view.queue().repeat);
     let mut after = current + 1..songs.len();
     match repeat {
         Repeat::One => Some(current),
         Repeat::All => Some(after.start % songs.len()),
-        Repeat::Off => after.find(|at| songs[*at].state == SongState::Waiting),
+        Repeat::Off => after.find(|at| view.song(*at).state == SongState::Waiting),
     }
 }
 
@@ -127,90 +193,4 @@ fn outputs(lines: &mut Lines, view: &View) {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use super::super::view::tests::{empty, news, queue, view};
-    use super::*;
-    use crate::control::news::Queue;
-
-    fn said(view: &View, line: &str) -> String {
-        let command = Command::read(line).1.unwrap();
-        let now = view.queue().at + Duration::from_millis(234);
-        String::from_utf8(answer(view, &command, now).unwrap().flatten().collect()).unwrap()
-    }
-
-    const B: &str = "62626262626262626262626262626262.opus";
-
-    #[test]
-    fn status_says_what_plays_and_how() {
-        let mut view = view("aBc");
-        let playing = "volume: 80\nrepeat: 0\nrandom: 0\nsingle: 0\nconsume: 0\npartition: default\nplaylist: 1\nplaylistlength: 3\n\
-            state: play\nsong: 1\nsongid: 2\ntime: 41:203\nelapsed: 41.234\nduration: 203.402\naudio: 48000:16:2\nnextsong: 2\nnextsongid: 3\n";
-        assert_eq!(said(&view, "status"), playing);
-        let (paused, repeat) = (true, Repeat::One);
-        let held = Queue {
-            paused,
-            repeat,
-            ..queue("aX")
-        };
-        view.update(news(held, vec![]));
-        let paused = "repeat: 1\nrandom: 0\nsingle: 1\nconsume: 0\npartition: default\nplaylist: 2\nplaylistlength: 2\n\
-            state: pause\nsong: 1\nsongid: 4\ntime: 41:0\nelapsed: 41.000\naudio: 48000:16:2\nnextsong: 1\nnextsongid: 4\n";
-        assert_eq!(said(&view, "status"), paused);
-        let stopped = said(&empty(), "status");
-        assert!(
-            stopped.ends_with("playlistlength: 0\nstate: stop\n"),
-            "{stopped}"
-        );
-    }
-
-    #[test]
-    fn songs_are_told_with_their_places() {
-        let view = view("aBc");
-        let song = format!("file: {B}\nTitle: b\nArtist: Miles\nTime: 203\nduration: 203.402\n");
-        let entry = format!("{song}Pos: 1\nId: 2\n");
-        for line in [
-            "currentsong",
-            "playlistinfo 1",
-            "playlistid 2",
-            "playlistfind artist Miles",
-        ] {
-            assert_eq!(said(&view, line), entry, "{line}");
-        }
-        assert_eq!(said(&view, "search artist MILES"), song);
-        for (line, songs) in [
-            ("playlistinfo", 3),
-            ("playlistinfo 1:", 2),
-            ("playlistinfo 3:9", 0),
-            ("plchanges 0", 3),
-            ("plchanges 1", 0),
-            ("plchanges 7 0:2", 2),
-            ("lsinfo /", 3),
-            ("listall", 3),
-        ] {
-            assert_eq!(said(&view, line).matches("file: ").count(), songs, "{line}");
-        }
-        assert_eq!(said(&view, "plchangesposid 0 1:2"), "cpos: 1\nId: 2\n");
-        assert_eq!(said(&view, &format!("addid {B}")), "Id: 2\n");
-    }
-
-    #[test]
-    fn titles_stay_in_their_lines() {
-        let mut queue = queue("A");
-        let mut song = queue.songs[0].clone();
-        song.title = "a\nOK\nfile: b\r\u{85}".into();
-        queue.songs = vec![song].into();
-        let mut view = empty();
-        view.update(news(queue, vec![]));
-        let said = said(&view, "currentsong");
-        assert!(said.contains("\nTitle: aOKfile: b\n"), "{said}");
-    }
-
-    #[test]
-    fn rooms_are_outputs() {
-        let expected = "outputid: 0\noutputname: bar\nplugin: lanradio\noutputenabled: 1\n\
-            outputid: 1\noutputname: hall\nplugin: lanradio\noutputenabled: 1\n";
-        assert_eq!(said(&view("A"), "outputs"), expected);
-    }
-}
+mod tests;

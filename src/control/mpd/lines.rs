@@ -1,63 +1,39 @@
 //! Formatting of MPD responses as `key: value` lines.
 
 use std::fmt::{self, Display, Formatter, Write};
+use std::iter;
 
-use super::view::Entry;
-use crate::control::mpd::protocol::{OneLine, Tag};
-use crate::control::songs::{Song, Songs, track_id};
-use lanradio_wire::TrackId;
+use jiff::Timestamp;
 
-/// The songs that one piece of a response lists.
-const PIECE_SONGS: usize = 256;
+use super::protocol::{Field, OneLine, Tag, Tagged};
+use super::track::Track;
 
-/// A response, in pieces. Its songs are formatted as the client reads them, because there may be 100,000.
-#[derive(Debug, Default)]
-pub(super) struct Response {
-    start: Vec<u8>,
-    songs: Songs,
-    /// Positions in `songs`. Those that are listed as a part of the queue have an entry.
-    listed: std::vec::IntoIter<(usize, Option<Entry>)>,
-}
+/// The items that one piece of a response lists.
+const PIECE_ITEMS: usize = 256;
 
-impl Response {
-    pub(super) fn of_songs(
-        songs: &Songs,
-        listed: impl Iterator<Item = (usize, Option<Entry>)>,
-    ) -> Response {
-        Response {
-            start: Vec::new(),
-            songs: songs.clone(),
-            listed: Vec::from_iter(listed).into_iter(),
-        }
-    }
-}
+/// A response, in pieces. They are formatted as the client reads them, because there may be 100,000 songs.
+pub(super) type Response<'a> = Box<dyn Iterator<Item = Vec<u8>> + 'a>;
 
-impl From<Vec<u8>> for Response {
-    fn from(start: Vec<u8>) -> Response {
-        Response {
-            start,
-            ..Response::default()
-        }
-    }
-}
-
-impl Iterator for Response {
-    type Item = Vec<u8>;
-
-    fn next(&mut self) -> Option<Vec<u8>> {
-        if !self.start.is_empty() {
-            return Some(std::mem::take(&mut self.start));
-        }
+/// A response that `put` formats item by item.
+pub(super) fn listing<'a, T>(
+    items: impl IntoIterator<Item = T, IntoIter: 'a>,
+    mut put: impl FnMut(&mut Lines, T) + 'a,
+) -> Response<'a> {
+    let mut items = items.into_iter().peekable();
+    Box::new(iter::from_fn(move || {
+        items.peek()?;
         let mut lines = Lines::default();
-        for (at, entry) in self.listed.by_ref().take(PIECE_SONGS) {
-            lines.put_song(&self.songs[at]);
-            if let Some(entry) = entry {
-                lines.put("Pos", at);
-                lines.put("Id", entry.id);
-            }
-        }
-        Some(lines.0.into_bytes()).filter(|piece| !piece.is_empty())
-    }
+        items
+            .by_ref()
+            .take(PIECE_ITEMS)
+            .for_each(|item| put(&mut lines, item));
+        Some(lines.0.into_bytes())
+    }))
+}
+
+/// A response in one piece.
+pub(super) fn whole<'a>(bytes: impl Into<Vec<u8>>) -> Response<'a> {
+    Box::new(iter::once(bytes.into()))
 }
 
 /// The lines of an answer.
@@ -65,42 +41,44 @@ impl Iterator for Response {
 pub(super) struct Lines(pub(super) String);
 
 impl Lines {
+    /// Adds a line. Users' text must be wrapped in [`OneLine`], unless it is from the catalog, which has no control characters.
     pub(super) fn put(&mut self, key: &str, value: impl Display) {
         let _never_fails = writeln!(self.0, "{key}: {value}");
     }
 
-    /// What there is under a tag, even if that is nothing.
+    /// A tag's value, even if it is empty.
     pub(super) fn put_value(&mut self, tag: Tag, value: &str) {
         self.put(tag.name, OneLine(value));
     }
 
-    /// A song as it is known here. What it does not have is left out.
-    fn put_song(&mut self, song: &Song) {
-        self.put("file", file(song));
-        let album = song.album.as_deref().unwrap_or_default();
-        let tags = [
-            ("Title", &*song.title),
-            ("Artist", &song.artist),
-            ("Album", album),
-        ];
-        for (key, text) in tags.into_iter().filter(|(_, text)| !text.is_empty()) {
-            self.put(key, OneLine(text));
+    pub(super) fn put_modified(&mut self, seconds: i64) {
+        self.put(
+            "Last-Modified",
+            Timestamp::from_second(seconds).unwrap_or_default(),
+        );
+    }
+
+    pub(super) fn put_file(&mut self, track: &Track<'_>) {
+        self.put("file", track.field(Field::File));
+    }
+
+    /// A song with those of `tags` that it has.
+    pub(super) fn put_track(&mut self, track: &Track<'_>, tags: &[Tag]) {
+        self.put_file(track);
+        if let Some(seconds) = track.modified_s() {
+            self.put_modified(seconds);
         }
-        if let Some(ms) = song.duration_ms {
+        for tag in tags {
+            let value = tag.field.map(|field| track.field(field));
+            if let Some(value) = value.filter(|value| !value.is_empty()) {
+                self.put_value(*tag, &value);
+            }
+        }
+        if let Some(ms) = track.duration_ms() {
             self.put("Time", whole_seconds(ms));
             self.put("duration", Seconds(ms));
         }
     }
-}
-
-/// The name by which clients add a song, as if it was a file.
-pub(super) fn file(song: &Song) -> String {
-    format!("{}.opus", song.id)
-}
-
-/// The song that a file name stands for.
-pub(super) fn song_of(file: &str) -> Option<TrackId> {
-    track_id(file.strip_suffix(".opus")?)
 }
 
 /// Milliseconds as seconds with a fraction.
@@ -113,5 +91,5 @@ impl Display for Seconds {
 }
 
 pub(super) fn whole_seconds(ms: u64) -> u64 {
-    (ms + 500) / 1_000
+    ms.saturating_add(500) / 1_000
 }

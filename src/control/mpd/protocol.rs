@@ -9,18 +9,22 @@
 mod arguments;
 mod command;
 mod conversation;
+mod expression;
 mod filter;
+mod grammar;
+mod query;
 mod subsystem;
 mod tag;
 
 use std::fmt;
 
 pub use arguments::{Place, Songs};
-pub use command::{Command, Order};
+pub use command::{Add, Command, Listing, Lookup, Order, Source, Stored, TagTypes};
 pub use conversation::{Conversation, Rudeness, Turn};
-pub use filter::{Filter, Query};
-pub use subsystem::Subsystem;
-pub use tag::{Tag, Tags};
+pub use filter::Filter;
+pub use query::{Query, Sort};
+pub use subsystem::{Changes, Subsystem};
+pub use tag::{Field, Tag, Tagged};
 
 /// What a server says first. Clients take the version for a promise: 0.24 would be asked for commands that are not here, and below 0.23.5
 /// some warn.
@@ -66,8 +70,14 @@ impl Ack {
         Ack { code, text }
     }
 
-    fn argument(text: impl Into<String>) -> Ack {
+    /// A refusal of arguments that make no sense.
+    pub fn argument(text: impl Into<String>) -> Ack {
         Ack::new(AckCode::Argument, text)
+    }
+
+    /// A refusal because something that the command names does not exist.
+    pub fn not_there(text: impl Into<String>) -> Ack {
+        Ack::new(AckCode::NotThere, text)
     }
 
     /// As it is sent: of the command called so, which was number `index` of its list, counted from 0.

@@ -11,6 +11,7 @@ use crate::control::news::Queue;
 use crate::control::request::{Answer, RequestKind};
 use crate::control::songs::Songs;
 use crate::control::songs::tests::{song, states};
+use crate::library::request::Role;
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
@@ -62,6 +63,11 @@ impl Scene {
                     RequestKind::PlanVolumes { number, change } => {
                         Answer::Volumes(vec![(NodeId(3), number, change)])
                     }
+                    RequestKind::Change {
+                        change: Change::Clear,
+                        ..
+                    } => Answer::Refused(RequestError::NothingOnAir),
+                    RequestKind::Role => Answer::Role(Role::Staff, 3),
                     RequestKind::Cover(song) if song.0[0] == b'a' => Answer::Picture(cover()),
                     RequestKind::Cover(song) => Answer::Refused(RequestError::NoArtwork(song)),
                     _ => Answer::Content {
@@ -143,7 +149,10 @@ fn who_waits_hears_what_has_changed_since_it_knew() {
     // What comes while a client does something else is kept for it.
     scene.write(queue("aBc"));
     assert_eq!(client.ask("idle playlist\n"), ["changed: playlist", "OK"]);
-    assert_eq!(client.ask("idle\n"), ["changed: player", "OK"]);
+    assert_eq!(
+        client.ask("idle\n"),
+        ["changed: player", "changed: database", "OK"]
+    );
     assert_eq!(client.ask("idle\nnoidle\n"), ["OK"]);
     assert_eq!(
         client.ask("noidle\nping\n"),
@@ -156,7 +165,12 @@ fn who_waits_hears_what_has_changed_since_it_knew() {
     );
     assert_eq!(
         other.ask("idle\n"),
-        ["changed: player", "changed: playlist", "OK"]
+        [
+            "changed: player",
+            "changed: playlist",
+            "changed: database",
+            "OK"
+        ]
     );
     // A new one knows what there is.
     let mut late = scene.client();
@@ -189,6 +203,42 @@ fn commands_are_asked_of_the_node_one_after_the_other() {
         "Previous".into(),
     ];
     assert_eq!(asked, expected);
+}
+
+#[test]
+fn clear_and_update_wake_the_other_clients() {
+    let scene = Scene::new();
+    scene.write(queue("aB"));
+    let (mut client, mut other) = (scene.client(), scene.client());
+    assert_eq!(other.ask("ping\n"), ["OK"]);
+    other.say("idle\n");
+    assert_eq!(client.ask("clear\n"), ["OK"]);
+    assert_eq!(
+        other.answer(),
+        ["changed: player", "changed: playlist", "OK"]
+    );
+    let status = other.ask("status\n");
+    assert!(
+        status.contains(&"playlistlength: 0".into()) && status.contains(&"state: stop".into()),
+        "{status:?}"
+    );
+    other.say("idle\n");
+    assert_eq!(client.ask("update\n"), ["updating_db: 1", "OK"]);
+    assert_eq!(other.answer(), ["changed: update", "OK"]);
+}
+
+#[test]
+fn tagtypes_chooses_the_tags_of_one_client() {
+    let scene = Scene::new();
+    scene.write(queue("B"));
+    let (mut client, mut other) = (scene.client(), scene.client());
+    let choose = "command_list_begin\ntagtypes clear\ntagtypes enable title Composer Track\ntagtypes disable track\ntagtypes\ncommand_list_end\n";
+    assert_eq!(client.ask(choose), ["tagtype: Title", "OK"]);
+    assert_eq!(client.ask("currentsong\n")[1..3], ["Title: b", "Time: 203"]);
+    assert_eq!(
+        other.ask("currentsong\n")[1..3],
+        ["Artist: Miles", "Title: b"]
+    );
 }
 
 #[test]

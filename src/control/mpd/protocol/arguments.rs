@@ -101,20 +101,25 @@ impl<'a> Arguments<'a> {
 
     /// The next word, and what stands before it if that is `+` or `-`.
     pub(super) fn signed(&mut self) -> Result<(Option<char>, &'a str), Ack> {
-        let word = self.word()?;
-        let sign = word.chars().next().filter(|sign| "+-".contains(*sign));
-        Ok((sign, &word[usize::from(sign.is_some())..]))
+        self.word().map(signed)
     }
 
     /// A position to put something at, or one that is counted from the song that plays.
     pub(super) fn place(&mut self) -> Result<Place, Ack> {
-        let (sign, number) = self.signed()?;
-        let number = self::number(number)? as usize;
-        Ok(match sign {
-            None => Place::At(number),
-            Some('-') => Place::Before(number),
-            Some(_) => Place::After(number),
-        })
+        place(self.word()?)
+    }
+
+    /// What `read` takes, unless no word is left.
+    pub(super) fn optional<T>(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Result<T, Ack>,
+    ) -> Result<Option<T>, Ack> {
+        (!self.is_empty()).then(|| read(self)).transpose()
+    }
+
+    /// The next word, as a name or a URI.
+    pub(super) fn text(&mut self) -> Result<String, Ack> {
+        self.word().map(str::to_owned)
     }
 
     /// A time in seconds, as frames.
@@ -131,6 +136,22 @@ impl<'a> Arguments<'a> {
     pub(super) fn tag(&mut self) -> Result<Tag, Ack> {
         Tag::called(self.word()?)
     }
+}
+
+fn signed(word: &str) -> (Option<char>, &str) {
+    let sign = word.chars().next().filter(|sign| "+-".contains(*sign));
+    (sign, &word[usize::from(sign.is_some())..])
+}
+
+/// An absolute position, or with a sign one that is relative to the current song.
+pub(super) fn place(word: &str) -> Result<Place, Ack> {
+    let (sign, digits) = signed(word);
+    let number = number(digits)? as usize;
+    Ok(match sign {
+        None => Place::At(number),
+        Some('-') => Place::Before(number),
+        Some(_) => Place::After(number),
+    })
 }
 
 /// Whole, and neither below 0 nor more than 31 bits have.

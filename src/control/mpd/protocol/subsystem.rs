@@ -15,13 +15,19 @@ pub enum Subsystem {
     Options,
     /// The rooms.
     Output,
+    /// The library.
+    Database,
+    /// A scan of the library has begun or ended.
+    Update,
+    /// The saved playlists and radios.
+    StoredPlaylist,
 }
 
+/// How often each [`Subsystem`] has changed.
+pub type Changes = [u32; Subsystem::ALL.len()];
+
 /// What there is at MPD, and never changes here.
-const STILL: [&str; 9] = [
-    "database",
-    "update",
-    "stored_playlist",
+const STILL: [&str; 6] = [
     "partition",
     "sticker",
     "subscription",
@@ -32,12 +38,15 @@ const STILL: [&str; 9] = [
 
 impl Subsystem {
     /// All of them.
-    pub const ALL: [Subsystem; 5] = [
+    pub const ALL: [Subsystem; 8] = [
         Subsystem::Player,
         Subsystem::Playlist,
         Subsystem::Mixer,
         Subsystem::Options,
         Subsystem::Output,
+        Subsystem::Database,
+        Subsystem::Update,
+        Subsystem::StoredPlaylist,
     ];
 
     /// As clients call it.
@@ -48,6 +57,9 @@ impl Subsystem {
             Subsystem::Mixer => "mixer",
             Subsystem::Options => "options",
             Subsystem::Output => "output",
+            Subsystem::Database => "database",
+            Subsystem::Update => "update",
+            Subsystem::StoredPlaylist => "stored_playlist",
         }
     }
 
@@ -85,7 +97,7 @@ mod tests {
         assert_eq!(awaited("idle"), Some(Subsystem::ALL.to_vec()));
         let some = vec![Subsystem::Mixer, Subsystem::Player];
         assert_eq!(awaited("idle mixer \"player\" sticker"), Some(some));
-        assert_eq!(awaited("idle database"), Some(vec![]));
+        assert_eq!(awaited("idle mount"), Some(vec![]));
         assert_eq!(awaited("idle weather"), None);
     }
 }

@@ -1,96 +1,129 @@
 //! MPD tag names, and the song fields that they map to.
 
-use super::{Ack, AckCode};
+use std::borrow::Cow;
 
-/// What is known of a song.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Tags<'a> {
-    /// By which name clients add it.
-    pub file: &'a str,
-    /// Its title.
-    pub title: &'a str,
-    /// Who plays; may be empty.
-    pub artist: &'a str,
-    /// Where it is from; may be empty.
-    pub album: &'a str,
+use super::Ack;
+
+/// A text that a song may have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(missing_docs, reason = "they are named after MPD's tags")]
+pub enum Field {
+    File,
+    Artist,
+    Album,
+    AlbumArtist,
+    Title,
+    Track,
+    Name,
+    Genre,
+    Date,
+    Disc,
+}
+
+/// A song, as filters and responses read it.
+pub trait Tagged {
+    /// The text of a field; empty if the song has none.
+    fn field(&self, field: Field) -> Cow<'_, str>;
+
+    /// When its file was changed, in seconds since 1970.
+    fn modified_s(&self) -> Option<i64>;
 }
 
 /// A tag, by the name that clients know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tag {
-    /// As it stands in answers.
+    /// Its name in responses.
     pub name: &'static str,
-    source: Source,
+    /// The field that responses list under this name.
+    pub field: Option<Field>,
+    /// The fields that stand in for it in filters, lists and sorting.
+    fallbacks: &'static [Field],
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Source {
-    File,
-    Title,
-    Artist,
-    Album,
-    /// No song has it here.
-    Nothing,
-}
+/// The tags that songs have here, in MPD's order and with MPD's fallbacks.
+const SUPPORTED: [Tag; 12] = [
+    Tag::new("Artist", Some(Field::Artist), &[]),
+    Tag::new("ArtistSort", None, &[Field::Artist]),
+    Tag::new("Album", Some(Field::Album), &[]),
+    Tag::new("AlbumSort", None, &[Field::Album]),
+    Tag::new("AlbumArtist", Some(Field::AlbumArtist), &[Field::Artist]),
+    Tag::new(
+        "AlbumArtistSort",
+        None,
+        &[Field::AlbumArtist, Field::Artist],
+    ),
+    Tag::new("Title", Some(Field::Title), &[]),
+    Tag::new("Track", Some(Field::Track), &[]),
+    Tag::new("Name", Some(Field::Name), &[]),
+    Tag::new("Genre", Some(Field::Genre), &[]),
+    Tag::new("Date", Some(Field::Date), &[]),
+    Tag::new("Disc", Some(Field::Disc), &[]),
+];
 
-/// All that clients ask for. One that is sorted by, or that speaks of the whole album, is the plain one where it is missing, as at MPD.
-const NAMES: [(&str, Source); 37] = [
-    ("file", Source::File),
-    ("Artist", Source::Artist),
-    ("ArtistSort", Source::Artist),
-    ("AlbumArtist", Source::Artist),
-    ("AlbumArtistSort", Source::Artist),
-    ("Album", Source::Album),
-    ("AlbumSort", Source::Album),
-    ("Title", Source::Title),
-    ("TitleSort", Source::Title),
-    ("Track", Source::Nothing),
-    ("Name", Source::Nothing),
-    ("Genre", Source::Nothing),
-    ("Mood", Source::Nothing),
-    ("Date", Source::Nothing),
-    ("OriginalDate", Source::Nothing),
-    ("Composer", Source::Nothing),
-    ("ComposerSort", Source::Nothing),
-    ("Performer", Source::Nothing),
-    ("Conductor", Source::Nothing),
-    ("Work", Source::Nothing),
-    ("Movement", Source::Nothing),
-    ("MovementNumber", Source::Nothing),
-    ("ShowMovement", Source::Nothing),
-    ("Ensemble", Source::Nothing),
-    ("Location", Source::Nothing),
-    ("Grouping", Source::Nothing),
-    ("Comment", Source::Nothing),
-    ("Disc", Source::Nothing),
-    ("DiscSubtitle", Source::Nothing),
-    ("Label", Source::Nothing),
-    ("MUSICBRAINZ_ARTISTID", Source::Nothing),
-    ("MUSICBRAINZ_ALBUMID", Source::Nothing),
-    ("MUSICBRAINZ_ALBUMARTISTID", Source::Nothing),
-    ("MUSICBRAINZ_TRACKID", Source::Nothing),
-    ("MUSICBRAINZ_RELEASETRACKID", Source::Nothing),
-    ("MUSICBRAINZ_RELEASEGROUPID", Source::Nothing),
-    ("MUSICBRAINZ_WORKID", Source::Nothing),
+/// Clients of MPD 0.24 sort by it without asking whether it exists.
+const TITLE_SORT: Tag = Tag::new("TitleSort", None, &[Field::Title]);
+
+/// The tags that clients may name, and that no song has here.
+const EMPTY: [&str; 23] = [
+    "Mood",
+    "OriginalDate",
+    "Composer",
+    "ComposerSort",
+    "Performer",
+    "Conductor",
+    "Work",
+    "Movement",
+    "MovementNumber",
+    "ShowMovement",
+    "Ensemble",
+    "Location",
+    "Grouping",
+    "Comment",
+    "DiscSubtitle",
+    "Label",
+    "MUSICBRAINZ_ARTISTID",
+    "MUSICBRAINZ_ALBUMID",
+    "MUSICBRAINZ_ALBUMARTISTID",
+    "MUSICBRAINZ_TRACKID",
+    "MUSICBRAINZ_RELEASETRACKID",
+    "MUSICBRAINZ_RELEASEGROUPID",
+    "MUSICBRAINZ_WORKID",
 ];
 
 impl Tag {
-    /// The tag of this name, in capitals or not.
-    pub(super) fn called(name: &str) -> Result<Tag, Ack> {
-        let mut known = NAMES.into_iter();
-        let found = known.find(|(known, _)| known.eq_ignore_ascii_case(name));
-        let found = found.map(|(name, source)| Tag { name, source });
-        found.ok_or_else(|| Ack::new(AckCode::Argument, format!("there is no tag {name}")))
+    /// A song's URI, which commands name like a tag.
+    pub const FILE: Tag = Tag::new("file", Some(Field::File), &[]);
+
+    const fn new(name: &'static str, field: Option<Field>, fallbacks: &'static [Field]) -> Tag {
+        Tag {
+            name,
+            field,
+            fallbacks,
+        }
     }
 
-    /// What a song has under it; nothing, if it has none.
-    pub fn of<'a>(&self, song: &Tags<'a>) -> &'a str {
-        match self.source {
-            Source::File => song.file,
-            Source::Title => song.title,
-            Source::Artist => song.artist,
-            Source::Album => song.album,
-            Source::Nothing => "",
-        }
+    /// The tags that `tagtypes` lists.
+    pub fn supported() -> impl Iterator<Item = Tag> {
+        SUPPORTED.into_iter()
+    }
+
+    /// The tag of this name, in any case.
+    pub(super) fn called(name: &str) -> Result<Tag, Ack> {
+        let name = if name.eq_ignore_ascii_case("filename") {
+            "file"
+        } else {
+            name
+        };
+        let empty = EMPTY.into_iter().map(|name| Tag::new(name, None, &[]));
+        let mut known = Tag::supported().chain([Tag::FILE, TITLE_SORT]).chain(empty);
+        let found = known.find(|known| known.name.eq_ignore_ascii_case(name));
+        found.ok_or_else(|| Ack::argument(format!("there is no tag {name}")))
+    }
+
+    /// A song's value, or that of the first fallback that it has; empty if it has none.
+    pub fn of<'a>(&self, song: &'a impl Tagged) -> Cow<'a, str> {
+        let fields = self.field.iter().chain(self.fallbacks);
+        let mut values = fields.map(|field| song.field(*field));
+        values.find(|value| !value.is_empty()).unwrap_or_default()
     }
 }

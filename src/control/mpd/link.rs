@@ -1,0 +1,246 @@
+//! One MPD client's way to the node: its password, its requests, and the news that it receives.
+
+use std::net::SocketAddr;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{FutureExt, StreamExt, stream};
+use tokio::time::timeout;
+
+use super::orders::Action;
+use super::protocol::{Ack, AckCode};
+use super::station::Station;
+use crate::control::error::{ErrorClass, RequestError};
+use crate::control::news::Watcher;
+use crate::control::request::{Answer, NodeHandle, RequestKind, SiteRequest};
+use crate::library::request::{Choice, Enqueue, Role, When};
+use lanradio_core::site::{Edit, Saved};
+use lanradio_sys::random;
+use lanradio_wire::TrackId;
+use lanradio_wire::command::{Change, Repeat};
+use lanradio_wire::keys::Password;
+
+/// How long the node may take to publish its state: it only has to be woken.
+const NEWS_WITHIN: Duration = Duration::from_secs(2);
+/// How long it may take to carry out a command: its leader does that, or the next one.
+const DONE_WITHIN: Duration = Duration::from_secs(6);
+/// How long it may take to add songs, which can mean starting a station.
+const ADDED_WITHIN: Duration = Duration::from_secs(15);
+/// Songs that are removed at a time: the node has room for more.
+const AT_A_TIME: usize = 16;
+
+/// Sends one client's requests.
+pub(super) struct Link {
+    pub(super) station: Rc<Station>,
+    from: SocketAddr,
+    /// The right password, once the client has sent one.
+    password: String,
+    news: Watcher,
+}
+
+impl Link {
+    pub(super) fn new(station: Rc<Station>, from: SocketAddr) -> Link {
+        let news = station.node.news.watch();
+        Link {
+            station,
+            from,
+            password: String::new(),
+            news,
+        }
+    }
+
+    /// Waits for the node's first news.
+    pub(super) async fn connect(&mut self) {
+        let news = timeout(NEWS_WITHIN, self.news.next()).await;
+        self.station.refresh(news.ok().flatten());
+    }
+
+    /// Waits until the node or the library reports a change. Returns false if the node is gone.
+    pub(super) async fn next_news(&mut self) -> bool {
+        let revision = self.station.view().revision();
+        let news = tokio::select! {
+            biased;
+            news = self.news.next() => match news {
+                None => return false,
+                news => news,
+            },
+            () = self.station.node.library.changed(revision) => None,
+        };
+        self.station.refresh(news);
+        true
+    }
+
+    /// Takes what has been published, so that the next response shows it.
+    pub(super) fn catch_up(&mut self) {
+        self.station
+            .refresh(self.news.next().now_or_never().flatten());
+    }
+
+    /// An open station takes any password.
+    pub(super) fn log_in(&mut self, password: &str) -> Result<(), Ack> {
+        let keys = self.station.node.keys();
+        if keys.is_some_and(|keys| !keys.has_password(Password::Mpd, password)) {
+            return Err(Ack::new(
+                AckCode::Password,
+                "wrong password: lanradio key mpd prints the right one",
+            ));
+        }
+        self.password = password.to_owned();
+        Ok(())
+    }
+
+    /// The node, if this client may use it. The password is checked each time, because it may have been retired.
+    pub(super) fn node(&self) -> Result<NodeHandle, Ack> {
+        let keys = self.station.node.keys();
+        let has_key = keys.is_some_and(|keys| keys.has_password(Password::Mpd, &self.password));
+        let node = self.station.node.for_client(has_key);
+        match node.is_locked() {
+            true => Err(Ack::new(
+                AckCode::Permission,
+                "this station needs a password: lanradio key mpd prints it",
+            )),
+            false => Ok(node),
+        }
+    }
+
+    pub(super) async fn ask(&self, kind: RequestKind) -> Result<Answer, Ack> {
+        accepted(self.node()?.ask(kind, self.from, DONE_WITHIN).await)
+    }
+
+    pub(super) async fn role(&self) -> Result<Role, Ack> {
+        match self.ask(RequestKind::Role).await? {
+            Answer::Role(role, _) => Ok(role),
+            _ => Err(ack(&RequestError::Internal("expected a role"))),
+        }
+    }
+
+    pub(super) async fn saved(&self) -> Result<Arc<Saved>, Ack> {
+        match self.ask(RequestKind::Saved).await? {
+            Answer::Saved(saved) => Ok(saved),
+            _ => Err(ack(&RequestError::Internal("expected the playlists"))),
+        }
+    }
+
+    /// Carries out actions in their order, up to the first that fails.
+    pub(super) async fn act(&mut self, actions: Vec<Action>) -> Result<(), Ack> {
+        let are_independent = actions.iter().all(Action::stands_alone);
+        let asks = actions.into_iter().map(|action| self.carry_out(action));
+        if are_independent {
+            let asked = stream::iter(asks).buffer_unordered(AT_A_TIME);
+            let answers: Vec<Result<(), Ack>> = asked.collect().await;
+            answers.into_iter().collect::<Result<(), Ack>>()?;
+        } else {
+            for ask in asks {
+                ask.await?;
+            }
+        }
+        self.catch_up();
+        Ok(())
+    }
+
+    /// Adds music to the queue, and returns the new entries once the view lists them, because the next command may name their positions.
+    pub(super) async fn enqueue(
+        &mut self,
+        choice: Choice,
+        when: When,
+    ) -> Result<Vec<TrackId>, Ack> {
+        // Clients expect `add` to append. In a loop, only a song that repeats goes to the end of the list.
+        let repeat = when == When::End && self.station.view().queue().repeat != Repeat::Off;
+        let enqueue = Enqueue {
+            when,
+            repeat,
+            ..Enqueue::new(number()?, choice)
+        };
+        let kind = RequestKind::Enqueue(Box::new(enqueue));
+        let Answer::Enqueued(added) =
+            accepted(self.node()?.ask(kind, self.from, ADDED_WITHIN).await)?
+        else {
+            return Err(ack(&RequestError::Internal("expected the new entries")));
+        };
+        let ids = Vec::from_iter(added.ids.into_iter().map(TrackId::from));
+        if let Some(last) = ids.last() {
+            let is_listed = |link: &Link| {
+                link.station
+                    .view()
+                    .queue()
+                    .songs
+                    .iter()
+                    .rev()
+                    .any(|song| song.id == *last)
+            };
+            let listed = async { while !is_listed(self) && self.next_news().await {} };
+            let _added_all_the_same = timeout(DONE_WITHIN, listed).await;
+        }
+        Ok(ids)
+    }
+
+    async fn carry_out(&self, action: Action) -> Result<(), Ack> {
+        let (number, node) = (number()?, self.node()?);
+        let ask = |kind| node.ask(kind, self.from, DONE_WITHIN);
+        let answer = match action {
+            Action::Queue(change) => {
+                match (change, ask(RequestKind::Change { number, change }).await) {
+                    // Clients send these before they add music, and MPD accepts them while it is stopped.
+                    (
+                        Change::Clear
+                        | Change::Pause
+                        | Change::Resume
+                        | Change::Toggle
+                        | Change::Shuffle
+                        | Change::Repeat(Repeat::Off),
+                        Answer::Refused(RequestError::NothingOnAir),
+                    ) => return Ok(()),
+                    (_, answer) => answer,
+                }
+            }
+            Action::Discard(song) => {
+                let change = Change::Remove(song);
+                let _may_be_gone_already = ask(RequestKind::Change { number, change }).await;
+                return Ok(());
+            }
+            Action::Room(room, change) => {
+                let room = Some(room.to_string());
+                ask(RequestKind::Volume {
+                    number,
+                    room,
+                    change,
+                })
+                .await
+            }
+            Action::AllRooms(change) => {
+                node.turn_all_rooms(number, change, self.from, DONE_WITHIN)
+                    .await
+            }
+            Action::Saved(edit) => {
+                let edit = Edit::Saved(edit);
+                ask(RequestKind::Site(SiteRequest::Edit { number, edit })).await
+            }
+        };
+        accepted(answer).map(drop)
+    }
+}
+
+/// A number that identifies a request.
+fn number() -> Result<u64, Ack> {
+    random::node_id().map_err(|error| Ack::new(AckCode::System, error.to_string()))
+}
+
+fn accepted(answer: Answer) -> Result<Answer, Ack> {
+    match answer {
+        Answer::Refused(error) => Err(ack(&error)),
+        answer => Ok(answer),
+    }
+}
+
+fn ack(error: &RequestError) -> Ack {
+    let code = match error.class() {
+        _ if matches!(error, RequestError::TooManyWishes(_)) => AckCode::Permission,
+        ErrorClass::Invalid => AckCode::Argument,
+        ErrorClass::Forbidden => AckCode::Permission,
+        ErrorClass::NotFound => AckCode::NotThere,
+        ErrorClass::Conflict => AckCode::NothingPlays,
+        ErrorClass::Unavailable | ErrorClass::Internal => AckCode::System,
+    };
+    Ack::new(code, error.to_string())
+}
