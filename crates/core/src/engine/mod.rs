@@ -292,6 +292,13 @@ impl Engine {
         self.askers.note(from, now);
     }
 
+    /// Makes the node outlast its stations, as a listener's does. Unless the player chooses the next one, the node joins the first it hears.
+    pub fn keep_running(&mut self) {
+        if !self.plays || self.node.config().sends {
+            self.node.join_any_station();
+        }
+    }
+
     /// A listener takes part in the station that is tuned in; who has something to send has a station.
     fn follow(&mut self) {
         if self.plays && !self.node.config().sends {

@@ -5,6 +5,7 @@
 //! * [`timeline`]: which frame of which song is due when
 //! * [`plan`]: the two together, under the name that the leader gives them
 //! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
+//! * [`undo`]: the songs that users have lately removed
 //! * [`replication`]: copying the plan and the packets; [`released`]: the formats of earlier releases
 //! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
@@ -52,6 +53,7 @@ pub(crate) mod room;
 pub mod roster;
 pub mod supplier;
 pub mod timeline;
+pub mod undo;
 
 pub use lanradio_wire::frames::Frames;
 pub use node::{Config, Event, Node, Output};

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry, Stamp};
 use super::released::{MAX_TRACKS, ReleasedPlan, Window};
 use super::timeline::{Span, Timeline};
+use super::undo::Edits;
 pub use joints::{append_ending, append_song, is_last_of_sound};
 use lanradio_wire::asset::Asset;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest};
@@ -55,6 +56,7 @@ pub struct Plan {
     origin: Origin,
     /// The state in which the leader last published it.
     published: Option<Published>,
+    edits: Edits,
 }
 
 #[derive(Clone, Debug)]
@@ -122,7 +124,13 @@ impl Plan {
 
     /// Applies an operation to the queue; see [`Queue::apply`].
     pub fn apply(&mut self, author: u64, op: Op) {
+        self.edits.note(&self.queue, &op);
         self.queue.apply(author, op);
+    }
+
+    /// What the operations since the last call mean for the undo history.
+    pub fn take_edits(&mut self) -> Edits {
+        std::mem::take(&mut self.edits)
     }
 
     /// Changes the timeline while reading the queue.

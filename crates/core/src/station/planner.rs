@@ -15,11 +15,11 @@ mod proposals;
 mod schedule;
 mod voices;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use super::plan::Plan;
-use super::queue::{EntryId, Op, Proposal, ProposalError, Queue};
+use super::queue::{Entry, EntryId, Op, Proposal, ProposalError, Queue};
 use super::random::Random;
 use super::replication::{Copier, Peers};
 pub use commands::heard_song;
@@ -49,6 +49,8 @@ pub struct Planner {
     awaited_until: Option<Instant>,
     /// Until when a resident may read a chosen song from its disk. No owner is recorded as gone meanwhile.
     awaits_loan_until: Instant,
+    /// The owners of picks that have dropped out, and until when the queue waits for another node to adopt their picks.
+    awaits_adoption_until: BTreeMap<NodeId, Instant>,
     /// The node whose songs are to replace those of senders that are gone.
     replaced_by: Option<NodeId>,
     notices: VecDeque<Notice>,
@@ -113,6 +115,7 @@ impl Planner {
             has_lost_music: false,
             awaited_until: None,
             awaits_loan_until: Instant::default(),
+            awaits_adoption_until: BTreeMap::new(),
             replaced_by: None,
             notices: VecDeque::new(),
         }
@@ -132,6 +135,15 @@ impl Planner {
     /// Records that some was.
     pub fn handle_lost_music(&mut self) {
         self.has_lost_music = true;
+    }
+
+    /// Whether this is a pick whose owner has only just dropped out, so that another node may be about to adopt it.
+    pub fn awaits_adoption(&self, entry: &Entry, now: Instant) -> bool {
+        entry.is_pick() && self.awaits_adopter_of(entry.owner, now)
+    }
+
+    fn awaits_adopter_of(&self, owner: NodeId, now: Instant) -> bool {
+        (self.awaits_adoption_until.get(&owner)).is_some_and(|until| now < *until)
     }
 
     /// Keeps a proposal for [`Planning::take_proposals`].

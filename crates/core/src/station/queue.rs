@@ -13,6 +13,7 @@ mod merge;
 mod op;
 mod order;
 mod proposal;
+mod removal;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -33,6 +34,7 @@ pub use log::Stamp;
 pub use op::{Op, Place, Presence, RequestId};
 pub use order::{Unavailable, UnavailableCounts};
 pub use proposal::{MAX_PROPOSED, Proposal, ProposalError};
+pub use removal::{Removal, Run};
 pub use snapshot::{Item, Snapshot};
 pub use tombstones::Tombstone;
 use tombstones::Tombstones;
@@ -160,6 +162,16 @@ impl Queue {
     /// The entries whose files are missing.
     pub fn missing(&self) -> impl Iterator<Item = &SharedEntry> {
         self.main.missing().chain(self.fallback.missing()).flatten()
+    }
+
+    /// The entries that are wishes, in their order, including those that were played.
+    pub fn wishes(&self) -> impl DoubleEndedIterator<Item = &SharedEntry> {
+        self.main.wishes(..)
+    }
+
+    /// The nodes that own picks.
+    pub fn pick_owners(&self) -> impl Iterator<Item = NodeId> {
+        self.main.pick_owners()
     }
 
     /// The tombstones, oldest first.

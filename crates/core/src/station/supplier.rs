@@ -6,11 +6,13 @@
 //!
 //! * `encodings`: the songs that are encoded here, and which one is next
 //! * `lending`: the songs that come from this node's disk
+//! * `picks`: adopting picks, and restoring removed songs
 //! * `proposing`: the next proposal
 //! * `resuming`: recognising the songs of this sender's previous run
 
 mod encodings;
 mod lending;
+mod picks;
 mod proposing;
 mod resuming;
 
@@ -35,7 +37,7 @@ const MAX_PENDING: usize = 2_000;
 pub struct NewSong {
     /// Drawn at random.
     pub id: EntryId,
-    /// Its file, if a restarted sender is to recognise it.
+    /// Its file, if a restarted sender or an adopter is to recognise it.
     pub source: Option<SourceId>,
     /// Whether it belongs to the list that this node was started with. `clear` ends that list, but does not affect later uploads.
     pub is_listed: bool,
@@ -73,6 +75,10 @@ pub struct Supplier {
     has_loop: bool,
     /// It encodes no further song, because it is leaving and has no room for one.
     has_stopped: bool,
+    /// It begins to encode no further pick, because it is leaving.
+    leaves_picks: bool,
+    /// The picks to adopt, each with whether it keeps its packets.
+    orphans: VecDeque<(EntryId, bool)>,
     /// The songs that may be in the queue already, from a previous run.
     undecided: VecDeque<(SharedEntry, Place)>,
     /// The entries to add: its own, and those rescued from a displaced queue.
@@ -109,6 +115,8 @@ impl Supplier {
             is_active: false,
             has_loop: false,
             has_stopped: false,
+            leaves_picks: false,
+            orphans: VecDeque::new(),
             undecided: VecDeque::new(),
             additions: VecDeque::new(),
             removals: BTreeSet::new(),
@@ -197,6 +205,7 @@ impl Supplier {
     /// Whether it has songs that only a leader can schedule.
     pub fn needs_leader(&self, plan: &Plan) -> bool {
         self.has_unplayed()
+            || !self.orphans.is_empty()
             || self.loan_updates(plan).next().is_some()
             || plan
                 .queue()
@@ -241,6 +250,15 @@ impl Supplier {
         (plan.queue().get(id)).or_else(|| pending.find(|entry| entry.id == id))
     }
 
+    /// The entry that waits to be added right after this one.
+    pub fn added_after(&self, id: EntryId) -> Option<&SharedEntry> {
+        let pending = self.additions.iter().chain(&self.undecided);
+        let mut pending = pending.map(|(entry, _)| entry);
+        pending
+            .find(|entry| entry.id == id)
+            .and_then(|_| pending.next())
+    }
+
     /// The entries that are waiting to be added. The packets of those that were rescued must be kept.
     pub fn additions(&self) -> impl Iterator<Item = &SharedEntry> {
         self.additions.iter().map(|(entry, _)| entry)
@@ -255,7 +273,7 @@ impl Supplier {
         let own = old
             .entries()
             .chain(old.fallback_entries())
-            .filter(|entry| entry.owner == self.me);
+            .filter(|entry| entry.owner == self.me && !entry.is_pick());
         for entry in own {
             if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
                 self.resuming.claim(other.owner, entry.clone());
@@ -294,7 +312,10 @@ impl Supplier {
     pub fn handle_station_end(&mut self, plan: &Plan, position: FrameIndex, now: Instant) {
         let queue = plan.queue();
         let is_unheard = |entry: &&SharedEntry| {
-            plan.is_to_come(entry.id, position) && !self.played.contains(&entry.id)
+            // A station that was founded for missing picks would end at once, again and again.
+            plan.is_to_come(entry.id, position)
+                && !self.played.contains(&entry.id)
+                && !(entry.is_missing && entry.is_pick())
         };
         let queued = queue
             .entries()
@@ -335,7 +356,7 @@ impl Supplier {
             }
         }
         (self.removals, self.resets, self.played, self.settled) = Default::default();
-        (self.loans, self.has_lent) = Default::default();
+        (self.loans, self.has_lent, self.orphans) = Default::default();
         self.resuming.enter_station(now);
         self.proposing.enter_station();
     }
@@ -347,6 +368,11 @@ impl Supplier {
             .entries()
             .filter(|entry| queue.unavailable(entry).is_none());
         self.played.extend(played.map(|entry| entry.id));
+    }
+
+    /// This node has ended its station for want of songs, so it has waited long enough for its missing files.
+    pub fn give_up_missing(&mut self, plan: &Plan) {
+        (self.played).extend(plan.queue().missing().map(|entry| entry.id));
     }
 
     /// A user has stopped the station, so its songs are not to be played anywhere.

@@ -109,10 +109,12 @@ impl Node {
         }
     }
 
-    /// Whether the queue waits for a node that is gone. Only a leader can mark its songs as unavailable.
+    /// Whether the queue waits for a node that is gone, or a picked radio must be reconnected. Only a leader can see to either.
     fn misses_owner(&self) -> bool {
-        let mut owners = self.session.plan.queue().awaited_owners();
+        let plan = &self.session.plan;
+        let mut owners = plan.queue().awaited_owners();
         owners.any(|owner| !self.peers().is_present(owner))
+            || (plan.scheduled(self.play_position())).any(|song| song.is_pick() && song.is_radio())
     }
 
     /// A lone survivor needs no term until a command or a new node arrives. This gives it one.

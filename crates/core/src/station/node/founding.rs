@@ -7,6 +7,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::picks::Afterwards;
 use super::resuming::Hold;
 use super::roles::{ASK_AGAIN_AFTER, LISTEN, Role};
 use super::{Event, MAX_WARNED_OF, Node};
@@ -54,6 +55,7 @@ impl Node {
                 Some((station, _)) if is_covered => {
                     self.tell(Event::Busy { station });
                     self.give_up_founding();
+                    self.timers.found_at = now + FOUND_AGAIN;
                 }
                 _ if !self.stays && !self.supplier.is_adding() && !self.session.is_resumed => {
                     self.give_up_founding()
@@ -66,11 +68,10 @@ impl Node {
 
     /// A sender is done then. A listener waits for a station again, and tries again later if it has songs.
     fn give_up_founding(&mut self) {
-        if self.config.sends {
-            return self.become_gone();
+        match self.afterwards {
+            Afterwards::Leaves => self.become_gone(),
+            Afterwards::Listens | Afterwards::Joins => _ = self.become_waiting(None),
         }
-        self.become_waiting(None);
-        self.timers.found_at = self.latest + FOUND_AGAIN;
     }
 
     /// A waiting listener has songs to play, so it founds a station. Returns when it will, if that is later.
@@ -102,7 +103,7 @@ impl Node {
     }
 
     /// Founds a station with a new identity, listening from `at` on.
-    fn found_station(&mut self, at: Instant) {
+    pub(super) fn found_station(&mut self, at: Instant) {
         let station = StationId(self.random.bits() as u32);
         self.enter_station(station, self.config.first_frame);
         self.become_founding(at);
@@ -165,7 +166,10 @@ impl Node {
                 media_heard.take_if(|(station, _)| *station == beat.station);
             }
             Role::Founding { .. } => self.give_way(from, beat, arrived),
-            Role::Waiting { station, .. } if !over && *station == Some(beat.station) => {
+            Role::Waiting { station, .. }
+                if !over
+                    && (*station == Some(beat.station) || self.afterwards == Afterwards::Joins) =>
+            {
                 self.become_following(from, beat, arrived);
             }
             Role::Following(_) if beat.station == self.config.station => {

@@ -16,6 +16,7 @@
 //! * `transmit`, `heartbeat`, `payloads`, `live`: what a leader sends; `covering`: what a standby sends in its place
 //! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`: one leader at a time
 //! * `resuming`: founding from a stored queue, and songs from disk
+//! * `picks`: adoption and undo
 //! * `delivery`: behaviour without multicast; `commands`: delivery of users' commands
 //! * `planning`, `supplying`, `replicating`, `election`, `repairing`, `clock_sync`, `reporting`, `rooms`, `plausibility`: the connections
 
@@ -36,6 +37,7 @@ mod leader_lease;
 mod live;
 mod membership;
 mod payloads;
+mod picks;
 mod planning;
 mod plausibility;
 mod queries;
@@ -73,6 +75,7 @@ pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
 use super::room::Room;
 use super::supplier::Supplier;
+use super::undo::History;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
@@ -112,6 +115,8 @@ pub struct Node {
     timers: Timers,
     rate_limits: RateLimits,
     supplier: Supplier,
+    history: History,
+    afterwards: picks::Afterwards,
     unheeded: supplying::Unheeded,
     told: Told,
     /// When this node started.
@@ -175,6 +180,11 @@ impl Node {
             timers: Timers::new(now, !config.sends),
             rate_limits: RateLimits::default(),
             supplier: Supplier::new(config.node, !config.seed, config.sends, now),
+            history: History::default(),
+            afterwards: match config.sends {
+                true => picks::Afterwards::Leaves,
+                false => picks::Afterwards::Listens,
+            },
             unheeded: supplying::Unheeded::default(),
             told: Told::default(),
             born: now,
@@ -319,6 +329,7 @@ impl Node {
         }
         let relieved = self.keep_relieved();
         self.lead(frames);
+        self.record_edits();
         self.wind_up();
         let member = self.keep_membership(frames);
         let reports = self.tick_reporting();

@@ -164,6 +164,9 @@ impl Node {
             .filter(|_| !self.flaws.has(Flaw::DropsLosingEdits))
         {
             self.supplier.rescue(&displaced, &session.plan);
+            let queue = session.plan.queue();
+            let removal = (displaced.queue).removal_in(queue, |id| displaced.on_air.contains(&id));
+            self.history.handle_queue(queue, removal, self.latest);
         }
         if session.plan.has_whole_queue() && !session.removed.is_empty() {
             let removed = std::mem::take(&mut session.removed);
@@ -205,6 +208,7 @@ impl Node {
             }
             session.copier.handle_change();
             self.timers.is_due = true;
+            self.record_edits();
             self.rescue_edits();
             self.notice_queue();
         } else if following.election.has_begun() {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::picks::Afterwards;
 use super::resuming::Hold;
 use super::roles::Role;
 use super::{Event, Frames, Node, Output, ProposalFormat};
@@ -152,7 +153,8 @@ impl Node {
     pub(super) fn tick_supplier(&mut self) -> Option<Instant> {
         let following = match &self.role {
             Role::Waiting { .. }
-                if !self.config.sends && (self.stays || self.supplier.has_unplayed()) =>
+                if self.afterwards != Afterwards::Leaves
+                    && (self.stays || self.supplier.has_unplayed()) =>
             {
                 return self.found_when_due();
             }

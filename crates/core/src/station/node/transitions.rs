@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::follower::Follower;
 use super::leader::{Leader, Lease, Phase};
+use super::picks::Afterwards;
 use super::roles::Role;
 use super::session::{Ended, Session};
 use super::{Event, HEARTBEAT, Node, Output};
@@ -96,14 +97,20 @@ impl Node {
         } = self.role
             && now >= until
         {
-            if self.config.sends || self.departs || reason == EndReason::Left {
+            // A song may have been added while the last one was playing out.
+            let has_more = reason != EndReason::Stopped && self.supplier.has_unplayed();
+            let is_done = self.afterwards == Afterwards::Leaves && !has_more;
+            if is_done || self.departs || reason == EndReason::Left {
                 return self.become_gone();
             }
             // A listener that led is one again: it takes over the next programme as well.
             self.say_over(reason);
+            self.supplier.give_up_missing(&self.session.plan);
             self.become_waiting(Some(self.config.station));
             if reason == EndReason::Stopped {
                 self.supplier.handle_stop();
+            } else if has_more {
+                self.found_station(now);
             }
         }
     }

@@ -414,7 +414,13 @@ impl Node {
     fn is_awaited(&self, ready: FrameIndex) -> bool {
         let plan = &self.session.plan;
         match plan.timeline.span_at(ready) {
-            Some(span) => self.session.copier.may_continue(plan, self.peers(), span),
+            Some(span) => {
+                let entry = span.asset().and_then(|asset| plan.entry_of(asset));
+                self.session.copier.may_continue(plan, self.peers(), span)
+                    || (self.role.leader().zip(entry)).is_some_and(|(leader, entry)| {
+                        leader.planner.awaits_adoption(entry, self.latest)
+                    })
+            }
             None => self.stays || !plan.is_exhausted(),
         }
     }

@@ -16,6 +16,8 @@ use lanradio_wire::{FrameIndex, NodeId};
 
 /// A resident reads and verifies a song within this time, even from an SD card.
 const LENDS_WITHIN: Duration = Duration::from_secs(3);
+/// A follower offers to adopt picks within this time of the leader's noticing that their owner is gone.
+pub(super) const ADOPTS_WITHIN: Duration = Duration::from_millis(2_500);
 
 impl Planning<'_> {
     /// Restores the songs whose packets have returned, and gives up on lost ones if a sender is waiting to leave.
@@ -50,6 +52,7 @@ impl Planning<'_> {
 
     /// Records which of the owners are gone, and which are back.
     pub(super) fn review_owners(&mut self) {
+        self.review_pick_owners();
         let (queue, peers) = (self.plan.queue(), self.peers);
         let back = queue
             .state()
@@ -59,6 +62,7 @@ impl Planning<'_> {
             .find(|owner| peers.is_present(*owner));
         let gone = queue
             .awaited_owners()
+            .filter(|owner| !self.planner.awaits_adopter_of(*owner, peers.now))
             .find(|owner| !peers.is_present(*owner))
             .filter(|_| !peers.roster.is_incomplete(peers.now))
             .filter(|_| peers.now >= self.planner.awaits_loan_until);
@@ -90,6 +94,18 @@ impl Planning<'_> {
             ),
         };
         self.planner.notices.push_back(Notice::Warning(what));
+    }
+
+    /// Starts the wait for an adopter when the owner of picks is gone.
+    fn review_pick_owners(&mut self) {
+        let (peers, known) = (self.peers, &self.planner.awaits_adoption_until);
+        let owners = self.plan.queue().pick_owners();
+        let deadline = |owner: NodeId| match known.get(&owner) {
+            Some(until) if !peers.is_present(owner) => (owner, *until),
+            _ => (owner, peers.now + ADOPTS_WITHIN),
+        };
+        let absent = owners.filter(|owner| peers.has_dropped_out(*owner));
+        self.planner.awaits_adoption_until = absent.map(deadline).collect();
     }
 
     /// If a resident may have this song of an absent owner on its disk, makes the queue wait for it a moment, and returns true.
@@ -252,11 +268,14 @@ impl Planning<'_> {
     }
 
     fn may_continue(&self, span: &Span) -> bool {
+        let entry = span.asset().and_then(|asset| self.plan.entry_of(asset));
         self.copier.may_continue(self.plan, self.peers, span)
+            || entry.is_some_and(|entry| self.planner.awaits_adoption(entry, self.peers.now))
     }
 
     pub(super) fn may_arrive(&self, entry: &Entry, asset: Asset) -> bool {
         self.copier.may_arrive(self.plan, self.peers, entry, asset)
+            || self.planner.awaits_adoption(entry, self.peers.now)
     }
 
     /// A span has been cut at `end` for want of packets. If the song is being encoded afresh, it continues from there.
@@ -286,7 +305,7 @@ impl Planning<'_> {
 
     /// Nobody can copy the frames of an entry from `end` on.
     fn lose(&mut self, entry: &Entry, end: u64) {
-        // Its sender was restarted, and can encode it again.
+        // Another node has adopted it, and can encode it again.
         if !entry.is_encoded_by(entry.owner) && self.peers.is_present(entry.owner) {
             return self.apply(Op::Update(
                 Entry {

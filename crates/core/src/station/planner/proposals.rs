@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::losses::ADOPTS_WITHIN;
 use super::{Notice, PLANNED_FRAMES, Planning};
 use crate::station::queue::{Entry, Op, Place, Presence, Proposal, RequestId, SharedEntry};
 use lanradio_wire::NodeId;
@@ -77,8 +78,8 @@ impl Planning<'_> {
         }
     }
 
-    /// Only its owner may change an entry. A restarted sender may take over the entries of an owner that is gone, and a resident may
-    /// lend their packets.
+    /// Only its owner may change an entry. Another node may adopt the entries of an owner that is gone, and a resident may lend their
+    /// packets.
     fn update(&mut self, node: NodeId, entry: SharedEntry) {
         let Some(known) = self
             .plan
@@ -89,6 +90,7 @@ impl Planning<'_> {
             return;
         };
         let is_allowed = match entry.owner == node {
+            true if known.is_pick() && self.peers.has_dropped_out(known.owner) => true,
             true => known.owner == node || !self.peers.is_present(known.owner),
             false => self.is_loan(node, known, &entry),
         };
@@ -96,6 +98,11 @@ impl Planning<'_> {
             return;
         }
         self.planner.has_lost_music &= known.owner == node; // a restarted sender continues its list
+        if known.owner != entry.owner
+            && let Some(until) = self.planner.awaits_adoption_until.get_mut(&known.owner)
+        {
+            *until = self.peers.now + ADOPTS_WITHIN; // a long list takes many proposals
+        }
         let (old, new) = (&known.label, &entry.label);
         if (&old.title, &old.artist) != (&new.title, &new.artist) {
             self.plan

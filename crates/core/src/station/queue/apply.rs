@@ -111,6 +111,12 @@ impl Queue {
     fn place(&self, place: Place, entry: &Entry) -> Key {
         let cursor = cursor_key(&self.main, self.state.cursor);
         let after = match place {
+            Place::Next if entry.id.wisher().is_some() => {
+                let is_waiting =
+                    |wish: &&SharedEntry| !self.is_spent(wish.id) && !self.repeats(wish);
+                let last = self.main.wishes(cursor + 1..).rfind(is_waiting);
+                last.map_or(Some(cursor), |last| self.main.key(last.id))
+            }
             Place::Next => Some(cursor),
             Place::Before(id) => self.main.key(id).map(|key| key - 1),
             Place::After(id) => self.main.key(id),

@@ -26,6 +26,33 @@ pub const MAX_FRAMES: u64 = 1 << 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EntryId(pub [u8; 16]);
 
+impl EntryId {
+    /// Bytes 8 to 11 of a wish's id. Its guest follows. An id is all that every release and every stored queue preserves.
+    const WISH: [u8; 4] = *b"wish";
+
+    /// This id, marked as the wish of the guest with this tag, or of the staff if the tag is 0.
+    pub fn wished_by(mut self, guest: u32) -> EntryId {
+        self.0[8..12].copy_from_slice(&EntryId::WISH);
+        self.0[12..].copy_from_slice(&guest.to_be_bytes());
+        self
+    }
+
+    /// The tag of the guest who has wished for the song, if it is a wish.
+    pub fn wisher(self) -> Option<u32> {
+        (self.0[8..12] == EntryId::WISH).then_some(u128::from_be_bytes(self.0) as u32)
+    }
+
+    /// The id under which an undo adds the song again. A wish stays one.
+    pub fn restored(self) -> EntryId {
+        EntryId((u128::from_be_bytes(self.0).wrapping_add(1 << 64)).to_be_bytes())
+    }
+
+    /// The id that the song had before, if an undo has added it.
+    pub fn before_restore(self) -> EntryId {
+        EntryId((u128::from_be_bytes(self.0).wrapping_sub(1 << 64)).to_be_bytes())
+    }
+}
+
 impl fmt::Display for EntryId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         TrackId::from(*self).fmt(f)
@@ -233,6 +260,11 @@ impl Entry {
     pub fn expected_frames(&self) -> Option<u64> {
         let expected = Some(self.label.expected_frames).filter(|frames| *frames > 0);
         self.frames().filter(|frames| *frames > 0).or(expected)
+    }
+
+    /// Whether it is a *pick*: a song that any node can look up by its source, and that belongs to no sender's list.
+    pub fn is_pick(&self) -> bool {
+        self.source.is_some() && self.list.is_none()
     }
 
     /// Whether it is encoded to its end, and none of its frames is lost.

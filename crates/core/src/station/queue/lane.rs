@@ -29,6 +29,9 @@ pub(super) struct Lane {
     unencoded: BTreeMap<NodeId, BTreeSet<Key>>,
     /// The entries without packets whose files are missing, by owner.
     missing: BTreeMap<NodeId, BTreeSet<Key>>,
+    wishes: BTreeSet<Key>,
+    /// The number of picks of each node that has some.
+    picks: BTreeMap<NodeId, usize>,
 }
 
 impl Lane {
@@ -90,6 +93,19 @@ impl Lane {
         self.encoded
             .range(keys)
             .filter_map(|key| self.entries.get(key))
+    }
+
+    /// The wishes within a range of keys, in order.
+    pub(super) fn wishes<R: RangeBounds<Key>>(
+        &self,
+        keys: R,
+    ) -> impl DoubleEndedIterator<Item = &SharedEntry> + use<'_, R> {
+        (self.wishes.range(keys)).filter_map(|key| self.entries.get(key))
+    }
+
+    /// The nodes that own picks.
+    pub(super) fn pick_owners(&self) -> impl Iterator<Item = NodeId> {
+        self.picks.keys().copied()
     }
 
     /// The entries whose files are missing: one iterator for each owner.
@@ -178,6 +194,12 @@ impl Lane {
         if entry.encoding != entry.id.into() {
             self.renamed.insert(entry.encoding, key);
         }
+        if entry.id.wisher().is_some() {
+            self.wishes.insert(key);
+        }
+        if entry.is_pick() {
+            *self.picks.entry(entry.owner).or_default() += 1;
+        }
         match (&entry.packets, entry.is_missing) {
             (Some(_), _) => self.encoded.insert(key),
             (None, true) => self.missing.entry(entry.owner).or_default().insert(key),
@@ -190,6 +212,13 @@ impl Lane {
         self.keys.remove(&entry.id);
         self.renamed.remove(&entry.encoding);
         self.encoded.remove(&key);
+        self.wishes.remove(&key);
+        if let Some(count) = self.picks.get_mut(&entry.owner).filter(|_| entry.is_pick()) {
+            *count -= 1;
+            if *count == 0 {
+                self.picks.remove(&entry.owner);
+            }
+        }
         for index in [&mut self.unencoded, &mut self.missing] {
             if let Some(keys) = index.get_mut(&entry.owner)
                 && keys.remove(&key)

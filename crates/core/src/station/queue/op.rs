@@ -49,7 +49,7 @@ pub enum Place {
     /// At the end. A loop has no end, so there a song that plays once goes after the scheduled songs and any that already wait.
     #[default]
     End,
-    /// After the current song.
+    /// After the current song. A wish also goes after the wishes that are waiting.
     Next,
     /// Before this entry, or at the end if it is gone.
     Before(EntryId),

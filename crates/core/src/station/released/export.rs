@@ -141,7 +141,11 @@ fn tracks(timeline: &Timeline, queue: &Queue, window: Window) -> (Vec<Track>, us
         // Released senders need the tombstones in order to stop submitting removed songs.
         let room = most.saturating_sub(seen.len()).max(SPARE_TRACKS / 2);
         let latest = queue.tombstones().rev().take(MAX_TRACKS);
-        let removed = latest.filter(|tombstone| tombstone.was_removed).take(room);
+        // The packets of a restored song may still go by the id of its old entry.
+        let is_removed = |tombstone: &&Tombstone| {
+            tombstone.was_removed && queue.by_encoding(tombstone.id.into()).is_none()
+        };
+        let removed = latest.filter(is_removed).take(room);
         tracks.splice(..0, removed.map(removed_track));
     }
     let cursor = tracks.len();

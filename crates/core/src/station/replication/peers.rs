@@ -30,6 +30,11 @@ impl Peers<'_> {
         node == self.me || self.roster.is_alive(node, self.now)
     }
 
+    /// Whether a node is gone, or has fallen silent as a leader and so is about to count as gone.
+    pub fn has_dropped_out(&self, node: NodeId) -> bool {
+        !self.is_present(node) || self.roster.get(node).is_some_and(|peer| peer.fell_silent)
+    }
+
     /// The node API of another node that is present.
     pub(super) fn api(&self, node: NodeId) -> Option<SocketAddr> {
         let peer = self.roster.get(node)?;

@@ -16,6 +16,8 @@ use lanradio_wire::{FrameIndex, TrackId};
 
 /// In a loop, a song that comes after this many frames can be dropped until then: 40 minutes.
 const LATE: u64 = 40 * 60 * 50;
+/// How many picks a leaving node looks past for other songs to encode, so that the cost does not depend on the length of the queue.
+const MAX_PASSED_PICKS: usize = 1_000;
 
 /// A song to encode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,18 +149,31 @@ impl Supplier {
         fallback: bool,
         is_read: impl Fn(TrackId) -> bool,
     ) -> Option<Job> {
+        // A song that a user has chosen does not wait for the one that it cuts short.
+        let queue = view.0.queue();
+        let cued = queue.cued().and_then(|(id, _)| queue.get(id));
+        let is_urgent = cued.is_some_and(|cued| {
+            !fallback && cued.owner == self.me && matches!(self.progress(cued), Progress::Unencoded)
+        });
+        let mut passed = 0;
         for (entry, ready) in self
             .coming(view, fallback)
             .take_while(|_| !self.has_stopped)
         {
             match self.progress(entry) {
+                Progress::Unencoded if self.is_left(entry) => {
+                    passed += 1;
+                    if passed == MAX_PASSED_PICKS {
+                        break;
+                    }
+                }
                 Progress::Unencoded => {
                     return Some(Job {
                         entry: entry.id,
                         ready,
                     });
                 }
-                Progress::Growing(encoding) if !is_read(encoding) => return None,
+                Progress::Growing(encoding) if !is_read(encoding) && !is_urgent => return None,
                 _ => {}
             }
         }
@@ -223,8 +238,9 @@ impl Supplier {
                 Progress::Unencoded | Progress::Growing(_)
             )
         };
-        let mut own = self.own_ahead(plan, position).chain(self.own_additions());
-        !self.has_stopped && (!self.undecided.is_empty() || own.any(is_open))
+        let own = self.own_ahead(plan, position).chain(self.own_additions());
+        let mut open = own.filter(|entry| is_open(entry)).take(MAX_PASSED_PICKS);
+        !self.has_stopped && (!self.undecided.is_empty() || open.any(|entry| !self.is_left(entry)))
     }
 
     /// If a loop starts again after this encoding with a song that this node has encoded: that song and its encoding.
@@ -290,6 +306,11 @@ impl Supplier {
             entry.label = entry.label.clipped();
             self.encodings.insert(entry.id, entry.into());
         }
+    }
+
+    /// Whether this node leaves a song to its adopter.
+    fn is_left(&self, entry: &Entry) -> bool {
+        self.leaves_picks && entry.is_pick() && !self.encodings.contains_key(&entry.id)
     }
 
     /// The leader's queue is a moment behind, so this node's own records come first.

@@ -113,7 +113,7 @@ impl Supplier {
         self.loans().filter(is_news).cloned().chain(over)
     }
 
-    fn keep_own(&mut self, entry: SharedEntry) {
+    pub(super) fn keep_own(&mut self, entry: SharedEntry) {
         self.used.insert(entry.id);
         self.resets.remove(&entry.id);
         self.encodings.insert(entry.id, entry);

@@ -120,6 +120,11 @@ impl Supplier {
         self.proposing.repeat_at
     }
 
+    /// Whether [`Supplier::poll_move`] has a song to move.
+    pub fn has_misplaced(&self) -> bool {
+        !self.proposing.misplaced.is_empty()
+    }
+
     /// A released leader can only append, so a song that belongs elsewhere is moved there by a command. `current` is the song on air.
     pub fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
         let (song, place) = self.proposing.misplaced.pop_front()?;
@@ -166,11 +171,13 @@ impl Supplier {
         if self.used.len() > 2 * queue.len() {
             self.used.retain(|id| !queue.has_dropped(*id));
         }
+        let was_adopted =
+            |id| (queue.get(id)).is_some_and(|entry| entry.is_pick() && entry.owner != self.me);
         let ids: Vec<EntryId> = self
             .encodings
             .keys()
             .copied()
-            .filter(|id| !self.supplies(plan, *id))
+            .filter(|id| !self.supplies(plan, *id) || was_adopted(*id))
             .collect();
         ids.iter().for_each(|id| _ = self.encodings.remove(id));
         if plan.is_released() && !self.has_loop {
@@ -249,6 +256,8 @@ impl Supplier {
         done.iter().for_each(|id| _ = self.resets.remove(id));
         let adoptions = self.adoptions(situation, MAX_PROPOSED - ops.len());
         ops.extend(adoptions.into_iter().map(Op::Update));
+        let picks = self.adopted_picks(situation, MAX_PROPOSED - ops.len());
+        ops.extend(picks.into_iter().map(Op::Update));
         ops
     }
 

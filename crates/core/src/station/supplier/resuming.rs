@@ -179,7 +179,8 @@ impl Supplier {
         situation: Situation<'_>,
     ) -> Option<Option<(ListId, EntryId)>> {
         let Situation { plan, position, .. } = situation;
-        let Some(source) = song.source.filter(|_| self.resuming.replaces.is_none()) else {
+        let may_resume = self.resuming.replaces.is_none() && !song.is_pick();
+        let Some(source) = song.source.filter(|_| may_resume) else {
             return Some(None);
         };
         let lists = self
@@ -309,7 +310,7 @@ impl Supplier {
 }
 
 /// The entry with `song`'s owner and file. It keeps its packets if they are usable.
-fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEntry {
+pub(super) fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEntry {
     let (owner, source, is_missing) = (song.owner, song.source, false);
     let adopted = Entry {
         owner,

@@ -1,0 +1,97 @@
+//! The node's interface for picks and undo, and for a node that outlasts its stations in order to take them.
+
+use super::Node;
+use super::roles::Role;
+use crate::station::queue::{Entry, EntryId, Place, Presence, SharedEntry};
+use crate::station::undo::History;
+use lanradio_wire::NodeId;
+
+/// What a node does when it has no station.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Afterwards {
+    /// A sender is done.
+    #[default]
+    Leaves,
+    /// A listener waits for its player to tune in, or for songs to found a station with.
+    Listens,
+    /// The same without a player to choose a station: it joins the first that it hears.
+    Joins,
+}
+
+impl Node {
+    /// Makes this node wait when it has no station, and join the next one by itself.
+    pub(crate) fn join_any_station(&mut self) {
+        self.afterwards = Afterwards::Joins;
+    }
+
+    /// The owners of picks that are gone. None while a released node leads, because it cannot change an entry's owner.
+    pub fn absent_pick_owners(&self) -> impl Iterator<Item = NodeId> {
+        let (plan, roster) = (&self.session.plan, &self.session.roster);
+        let is_absent = move |owner: &NodeId| {
+            let is_known = plan.queue().presence(*owner) == Presence::Gone
+                || roster.get(*owner).is_some()
+                || !roster.is_incomplete(self.latest);
+            is_known && self.peers().has_dropped_out(*owner)
+        };
+        let can_adopt = plan.has_whole_queue()
+            && !plan.is_released()
+            && matches!(self.role, Role::Leading(_) | Role::Following(_))
+            && !self.departs
+            && !self.is_leaving();
+        (plan.queue().pick_owners())
+            .take_while(move |_| can_adopt)
+            .filter(is_absent)
+    }
+
+    /// Whether a node is this one, or takes part in its station.
+    pub fn is_present(&self, node: NodeId) -> bool {
+        !self.peers().has_dropped_out(node)
+    }
+
+    /// See [`Supplier::adopt`](crate::station::supplier::Supplier::adopt).
+    pub fn adopt_pick(&mut self, pick: EntryId, keeps_packets: bool) {
+        self.supplier.adopt(pick, keeps_packets);
+        self.timers.is_due = true;
+    }
+
+    /// Whether another pick can be adopted or marked as missing now.
+    pub fn has_room_for_updates(&self) -> bool {
+        self.supplier.has_room_for_updates()
+    }
+
+    /// See [`Supplier::leave_picks`](crate::station::supplier::Supplier::leave_picks).
+    pub fn leave_picks(&mut self) {
+        self.supplier.leave_picks();
+    }
+
+    /// Whether a released leader has yet to move added songs from the end of the queue to their places.
+    pub fn is_placing(&self) -> bool {
+        self.session.plan.is_released() && (self.supplier.has_misplaced() || self.is_asking())
+    }
+
+    /// The song that this node is about to add right after this one.
+    pub fn added_after(&self, song: EntryId) -> Option<&SharedEntry> {
+        self.supplier.added_after(song)
+    }
+
+    /// The songs that users have lately removed, in this station or an earlier one.
+    pub fn history(&self) -> &History {
+        &self.history
+    }
+
+    /// Takes the latest edit off the history, because this node restores its songs.
+    pub fn begin_undo(&mut self) {
+        self.history.pop(self.latest);
+    }
+
+    /// See [`Supplier::restore`](crate::station::supplier::Supplier::restore).
+    pub fn restore_song(&mut self, entry: Entry, place: Place) {
+        self.supplier.restore(entry, place);
+        self.timers.is_due = true;
+    }
+
+    /// Moves the removals that the plan has seen into the history.
+    pub(super) fn record_edits(&mut self) {
+        (self.history).handle_edits(self.session.plan.take_edits(), self.latest);
+    }
+}

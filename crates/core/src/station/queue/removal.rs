@@ -1,0 +1,124 @@
+//! Records of the entries that an edit removes, and of their places, from which [`undo`](crate::station::undo) restores them.
+
+use super::{Entry, EntryId, Op, Queue, SharedEntry, Turn};
+
+/// The entries that one edit has removed.
+#[derive(Clone, Debug)]
+pub struct Removal {
+    /// In list order.
+    pub runs: Vec<Run>,
+    /// The edit was a `clear`.
+    pub is_clear: bool,
+    /// The ids of all entries, in ascending order.
+    ids: Vec<EntryId>,
+}
+
+/// Removed entries that were next to each other.
+#[derive(Clone, Debug)]
+pub struct Run {
+    /// Each with the turn that makes it repeat again if it did.
+    pub entries: Vec<(SharedEntry, Turn)>,
+    /// The entry that came before them.
+    pub previous: Option<EntryId>,
+    /// The entry that came after them.
+    pub next: Option<EntryId>,
+    /// They had had their turn.
+    pub was_played: bool,
+}
+
+impl Removal {
+    /// Whether it has this entry.
+    pub fn contains(&self, id: EntryId) -> bool {
+        self.ids.binary_search(&id).is_ok()
+    }
+
+    /// The number of entries.
+    pub fn count(&self) -> usize {
+        self.ids.len()
+    }
+
+    /// The entries, in list order.
+    pub fn entries(&self) -> impl Iterator<Item = &SharedEntry> {
+        let entries = self.runs.iter().flat_map(|run| &run.entries);
+        entries.map(|(entry, _)| entry)
+    }
+
+    fn of(runs: Vec<Run>, is_clear: bool) -> Option<Removal> {
+        let entries = runs.iter().flat_map(|run| &run.entries);
+        let mut ids: Vec<EntryId> = entries.map(|(entry, _)| entry.id).collect();
+        ids.sort_unstable();
+        (!ids.is_empty()).then_some(Removal {
+            runs,
+            is_clear,
+            ids,
+        })
+    }
+}
+
+impl Queue {
+    /// What `op` is about to remove from the main list, if it is an operation with which users remove songs.
+    pub fn removal_by(&self, op: &Op) -> Option<Removal> {
+        match *op {
+            Op::Clear(kept) => {
+                let goes = |entry: &Entry| Some(entry.id) != kept && self.is_upcoming(entry.id);
+                Removal::of(self.runs(goes), true)
+            }
+            Op::Remove(id) => {
+                let (entry, key) = self.main.get(id).zip(self.main.key(id))?;
+                // The leader passes over the current song before it removes it.
+                let was_current = self.passed().next().is_some_and(|last| last.id == id);
+                let run = Run {
+                    entries: vec![(entry.clone(), self.present_turn(entry))],
+                    previous: self.main.range(..key).next_back().map(|entry| entry.id),
+                    next: self.after(id).map(|entry| entry.id),
+                    was_played: !was_current && !self.is_upcoming(id),
+                };
+                Removal::of(vec![run], false)
+            }
+            _ => None,
+        }
+    }
+
+    /// The entries of the main list that have been removed from a `newer` queue before they were over. `is_on_air` names the scheduled ones.
+    pub fn removal_in(
+        &self,
+        newer: &Queue,
+        is_on_air: impl Fn(EntryId) -> bool,
+    ) -> Option<Removal> {
+        let mut removed: Vec<EntryId> = newer.removed().collect();
+        removed.sort_unstable();
+        let goes = |entry: &Entry| {
+            removed.binary_search(&entry.id).is_ok()
+                && (self.is_upcoming(entry.id) || is_on_air(entry.id))
+        };
+        Removal::of(self.runs(goes), false)
+    }
+
+    fn runs(&self, goes: impl Fn(&Entry) -> bool) -> Vec<Run> {
+        let (mut runs, mut previous) = (Vec::<Run>::new(), None);
+        for entry in self.entries() {
+            let open = runs.last_mut().filter(|run| run.next.is_none());
+            let removed = goes(entry).then(|| (entry.clone(), self.present_turn(entry)));
+            match (removed, open) {
+                (Some(removed), Some(run)) => run.entries.push(removed),
+                (Some(removed), None) => runs.push(Run {
+                    entries: vec![removed],
+                    previous,
+                    next: None,
+                    was_played: false,
+                }),
+                (None, Some(run)) => run.next = Some(entry.id),
+                (None, None) => {}
+            }
+            previous = Some(entry.id);
+        }
+        runs
+    }
+
+    fn present_turn(&self, entry: &Entry) -> Turn {
+        match self.repeats(entry) {
+            true => Turn::Looped,
+            false => Turn::Once,
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Songs that change hands: the picks of owners that are gone, and songs that an undo brings back.
+//!
+//! A pick names its file only by its source, which any node can look up in the site's library. Its owner is therefore replaceable.
+
+use super::Supplier;
+use super::proposing::Situation;
+use super::resuming::adopted;
+use crate::station::queue::{Entry, EntryId, MAX_PROPOSED, Place, SharedEntry};
+
+impl Supplier {
+    /// Offers to take over a pick whose owner is gone. The offer is made once. Unless the pick `keeps_packets`, it is encoded afresh.
+    pub fn adopt(&mut self, id: EntryId, keeps_packets: bool) {
+        self.orphans.push_back((id, keeps_packets));
+        self.used.insert(id);
+        (self.is_active, self.settled) = (true, None);
+    }
+
+    /// Whether another pick can be adopted or marked as missing without piling up here.
+    pub fn has_room_for_updates(&self) -> bool {
+        self.orphans.len() + self.resets.len() < MAX_PROPOSED
+    }
+
+    /// Adds an entry that was removed, for any owner. If it has packets, this node must own it and hold them.
+    pub fn restore(&mut self, entry: Entry, place: Place) {
+        let entry = SharedEntry::from(entry);
+        if entry.packets.is_some() {
+            self.keep_own(entry.clone());
+        }
+        self.is_active |= entry.owner == self.me;
+        self.additions.push_back((entry, place));
+        self.settled = None;
+    }
+
+    /// It begins to encode no further pick, because it is leaving and another node will adopt them.
+    pub fn leave_picks(&mut self) {
+        self.leaves_picks = true;
+    }
+
+    /// Up to `room` of the picks to adopt, as they will be under this node.
+    pub(super) fn adopted_picks(
+        &mut self,
+        situation: Situation<'_>,
+        room: usize,
+    ) -> Vec<SharedEntry> {
+        let (me, queue) = (self.me, situation.plan.queue());
+        let orphans = self.orphans.drain(..room.min(self.orphans.len()));
+        let adopt = |(id, keeps_packets)| {
+            let entry = queue.get(id).filter(|entry| entry.owner != me)?;
+            let own = Entry {
+                owner: me,
+                ..Entry::clone(entry)
+            };
+            Some(adopted(entry, &own, keeps_packets && entry.is_whole()))
+        };
+        orphans.filter_map(adopt).collect()
+    }
+}

@@ -1,0 +1,211 @@
+//! The undo history: the songs that users have lately removed from the queue.
+//!
+//! It is not replicated. Every node that follows the queue applies the same operations, and so keeps the same history by itself. To undo,
+//! a node adds the songs again under their [restored](EntryId::restored) ids, so the queue gets them once however many nodes do so.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use super::queue::{
+    EntryId, MAX_ENTRIES, Op, Place, Queue, Removal, RequestId, Run, SharedEntry, Turn,
+};
+use lanradio_wire::TrackId;
+use lanradio_wire::time::Instant;
+
+/// How many edits can be undone in a row.
+const MAX_LEVELS: usize = 8;
+/// Songs that are removed within this time of each other are restored together.
+const SAME_EDIT: Duration = Duration::from_millis(500);
+/// How long an edit can be undone.
+const UNDOABLE_FOR: Duration = Duration::from_secs(3_600);
+/// How long the owners keep what an undo needs once it has begun. A full queue is restored in less.
+const RESTORED_WITHIN: Duration = Duration::from_secs(60);
+/// How many times a song may have been restored, and still mark the place of its former neighbours.
+const MAX_RESTORES: usize = MAX_LEVELS + 1;
+
+/// A node's undo history.
+#[derive(Debug, Default)]
+pub struct History {
+    /// Oldest first. Together they have at most [`MAX_ENTRIES`] songs.
+    levels: VecDeque<Level>,
+}
+
+/// What one undo restores.
+#[derive(Debug)]
+struct Level {
+    /// Oldest first.
+    removals: Vec<Removal>,
+    /// The encodings that were whole.
+    encodings: Vec<TrackId>,
+    removed_at: Instant,
+    undone_at: Option<Instant>,
+}
+
+/// A song to add again.
+#[derive(Clone, Debug)]
+pub struct Restoration {
+    /// The entry as it was when it was removed.
+    pub entry: SharedEntry,
+    /// How often it is to play.
+    pub turn: Turn,
+    /// Where it goes, provided that the songs before it in the list are added first.
+    pub place: Place,
+}
+
+/// What a plan has seen of removals and restorations since its node last looked.
+#[derive(Clone, Debug, Default)]
+pub struct Edits {
+    /// It counts only if a command's receipt follows. Owners remove songs too, if they cannot play them.
+    unconfirmed: Option<Removal>,
+    removals: Vec<Removal>,
+    /// The first entry of each addition.
+    added: Vec<EntryId>,
+}
+
+impl Edits {
+    /// Looks at an operation that is about to be applied to `queue`.
+    pub(super) fn note(&mut self, queue: &Queue, op: &Op) {
+        match op {
+            Op::Remove(_) | Op::Clear(_) => self.unconfirmed = queue.removal_by(op),
+            Op::Receipt(RequestId::Command(_), _) => self.removals.extend(self.unconfirmed.take()),
+            Op::Receipt(RequestId::Proposal(..), _) => self.unconfirmed = None,
+            Op::Add(entries, _) => self.added.extend(entries.first().map(|entry| entry.id)),
+            _ => {}
+        }
+    }
+}
+
+impl History {
+    /// Records the latest edits, and forgets old ones.
+    pub fn handle_edits(&mut self, edits: Edits, now: Instant) {
+        for removal in edits.removals {
+            self.push(removal, now);
+        }
+        for id in edits.added {
+            self.mark_undone(|removal| removal.contains(id.before_restore()), now);
+        }
+        self.levels.retain(|level| match level.undone_at {
+            Some(at) => now.since(at) < RESTORED_WITHIN,
+            None => now.since(level.removed_at) < UNDOABLE_FOR,
+        });
+    }
+
+    /// Records what a `queue` that arrived whole shows: the songs that it lacks, and those that are back.
+    pub fn handle_queue(&mut self, queue: &Queue, removal: Option<Removal>, now: Instant) {
+        let is_back = |entry: &SharedEntry| queue.knows(entry.id.restored());
+        self.mark_undone(|removal| removal.entries().any(is_back), now);
+        if let Some(removal) = removal {
+            self.push(removal, now);
+        }
+    }
+
+    /// Whether there is an edit to undo.
+    pub fn can_undo(&self) -> bool {
+        self.levels.iter().any(|level| level.undone_at.is_none())
+    }
+
+    /// Whether this entry has been removed, and may yet return.
+    pub fn contains(&self, id: EntryId) -> bool {
+        let mut removals = self.levels.iter().flat_map(|level| &level.removals);
+        removals.any(|removal| removal.contains(id))
+    }
+
+    /// The whole encodings of the songs that may return, oldest first.
+    pub fn encodings(&self) -> impl Iterator<Item = TrackId> {
+        self.levels
+            .iter()
+            .flat_map(|level| &level.encodings)
+            .copied()
+    }
+
+    /// The songs of the latest edit that `can_restore` accepts, in the order in which to add them to `queue`, and the number of the others.
+    pub fn latest(
+        &self,
+        queue: &Queue,
+        can_restore: impl Fn(&SharedEntry) -> bool,
+    ) -> Option<(Vec<Restoration>, usize)> {
+        let level = (self.levels.iter()).rfind(|level| level.undone_at.is_none())?;
+        let (mut songs, mut returning) = (Vec::new(), BTreeSet::new());
+        // Each removal names the neighbours that the earlier ones had left.
+        for run in level
+            .removals
+            .iter()
+            .rev()
+            .flat_map(|removal| &removal.runs)
+        {
+            let mut place = place_of(run, |id| queue.get(id).is_some() || returning.contains(&id));
+            for (entry, turn) in run.entries.iter().filter(|(entry, _)| can_restore(entry)) {
+                let (entry, turn) = (entry.clone(), *turn);
+                let id = entry.id.restored();
+                songs.push(Restoration { entry, turn, place });
+                returning.insert(id);
+                place = Place::After(id);
+            }
+        }
+        let skipped = level.count() - songs.len();
+        Some((songs, skipped))
+    }
+
+    /// This node undoes the latest edit.
+    pub fn pop(&mut self, now: Instant) {
+        if let Some(level) = (self.levels.iter_mut()).rfind(|level| level.undone_at.is_none()) {
+            level.undone_at = Some(now);
+        }
+    }
+
+    fn push(&mut self, removal: Removal, now: Instant) {
+        let whole = removal.entries().filter(|entry| entry.is_whole());
+        let encodings: Vec<TrackId> = whole.map(|entry| entry.encoding).collect();
+        let continues = |level: &&mut Level| {
+            !removal.is_clear
+                && level.undone_at.is_none()
+                && now.since(level.removed_at) < SAME_EDIT
+        };
+        match self.levels.back_mut().filter(continues) {
+            Some(level) => {
+                level.removals.push(removal);
+                level.encodings.extend(encodings);
+                level.removed_at = now;
+            }
+            None => self.levels.push_back(Level {
+                removals: vec![removal],
+                encodings,
+                removed_at: now,
+                undone_at: None,
+            }),
+        }
+        while self.levels.len() > MAX_LEVELS
+            || self.levels.iter().map(Level::count).sum::<usize>() > MAX_ENTRIES
+        {
+            self.levels.pop_front();
+        }
+    }
+
+    fn mark_undone(&mut self, is_restored: impl Fn(&Removal) -> bool, now: Instant) {
+        for level in &mut self.levels {
+            if level.undone_at.is_none() && level.removals.iter().any(&is_restored) {
+                level.undone_at = Some(now);
+            }
+        }
+    }
+}
+
+impl Level {
+    fn count(&self) -> usize {
+        self.removals.iter().map(Removal::count).sum()
+    }
+}
+
+/// Next to a former neighbour, which may itself have been removed and restored since.
+fn place_of(run: &Run, is_there: impl Fn(EntryId) -> bool) -> Place {
+    let find = |id: Option<EntryId>| {
+        let ids = std::iter::successors(id, |id| Some(id.restored()));
+        ids.take(MAX_RESTORES).find(|id| is_there(*id))
+    };
+    match (find(run.previous), find(run.next)) {
+        _ if run.was_played => Place::Played,
+        (Some(previous), _) => Place::After(previous),
+        (None, Some(next)) => Place::Before(next),
+        (None, None) => Place::Next,
+    }
+}
