@@ -203,7 +203,11 @@ pub(super) fn check_rate(rate: u32) -> Result<(), SourceError> {
     }
 }
 
-fn length_of(format: &dyn FormatReader, track: &Track, params: &AudioCodecParameters) -> Length {
+pub(super) fn length_of(
+    format: &dyn FormatReader,
+    track: &Track,
+    params: &AudioCodecParameters,
+) -> Length {
     let kind = format.format_info().format;
     let known = track
         .num_frames

@@ -26,6 +26,8 @@ pub mod picture;
 pub mod resample;
 pub mod source;
 pub mod source_error;
+#[doc(hidden)]
+pub mod summary;
 pub mod tags;
 pub mod track;
 pub mod track_encoder;
@@ -38,6 +40,7 @@ mod decoder;
 mod edits;
 #[doc(hidden)]
 pub mod format_hints;
+mod genres;
 mod guard;
 mod matroska;
 mod passed_over;

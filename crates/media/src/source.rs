@@ -7,6 +7,7 @@
 mod external;
 mod opening;
 mod part;
+mod seekable;
 mod survey;
 
 use std::collections::VecDeque;
@@ -35,6 +36,7 @@ use super::tags::AllTags;
 pub use super::tags::Tags;
 pub use external::Description;
 use external::External;
+pub use survey::Survey;
 
 /// Packets in a row that cannot be decoded before a source counts as broken; single ones are skipped.
 pub const MAX_BAD_PACKETS: u32 = 50;

@@ -41,6 +41,10 @@ pub struct AllTags {
     pub disc: Option<u32>,
     /// Its number on that disc.
     pub track: Option<u32>,
+    /// Its genres, joined by commas.
+    pub genre: Option<String>,
+    /// The date or year of its recording or release, as written.
+    pub date: Option<String>,
     /// The front cover, or else another picture.
     pub cover: Option<Picture>,
     /// ReplayGain and R 128 tags.
@@ -87,6 +91,8 @@ impl AllTags {
             album_artist: self.album_artist.or(others.album_artist),
             disc: self.disc.or(others.disc),
             track: self.track.or(others.track),
+            genre: self.genre.or(others.genre),
+            date: self.date.or(others.date),
             cover: self.cover.or(others.cover),
             gains: self.gains.or(others.gains),
         }
@@ -107,6 +113,8 @@ pub(super) enum Field {
     /// A number, which may be followed by a slash and the total.
     DiscNumber,
     TrackNumber,
+    Genre,
+    Date,
     /// Any other, as `NAME=value`.
     Other,
 }
@@ -136,6 +144,8 @@ pub(super) fn revision(
             }
             Field::Title => StandardTag::TrackTitle(text.clone()),
             Field::WholeTitle | Field::Album => StandardTag::Album(text.clone()),
+            Field::Genre => StandardTag::Genre(text.clone()),
+            Field::Date => StandardTag::RecordingDate(text.clone()),
             Field::Artist => StandardTag::Artist(text.clone()),
             Field::WholeArtist | Field::AlbumArtist => StandardTag::AlbumArtist(text.clone()),
         };
@@ -192,6 +202,8 @@ struct Names {
     whole_artists: Vec<String>,
     album_artists: Vec<String>,
     albums: Vec<String>,
+    genres: Vec<String>,
+    dates: Vec<String>,
     disc: Option<u32>,
     track: Option<u32>,
     gains: GainTags,
@@ -210,6 +222,13 @@ impl Names {
             }
             (Some(StandardTag::AlbumArtist(text)), _) => (Field::AlbumArtist, text),
             (Some(StandardTag::Album(text)), _) => (Field::Album, text),
+            (Some(StandardTag::Genre(text)), _) => (Field::Genre, text),
+            (Some(StandardTag::RecordingDate(text) | StandardTag::ReleaseDate(text)), _) => {
+                (Field::Date, text)
+            }
+            (Some(StandardTag::RecordingYear(year) | StandardTag::ReleaseYear(year)), _) => {
+                return self.add_text(Field::Date, &year.to_string());
+            }
             (Some(StandardTag::DiscNumber(number)), _) => {
                 return self.add_text(Field::DiscNumber, &number.to_string());
             }
@@ -237,6 +256,8 @@ impl Names {
             "ALBUM_ARTIST" => self.add_text(Field::AlbumArtist, text),
             "DISCNUMBER" | "DISC" => self.add_text(Field::DiscNumber, text),
             "TRACKNUMBER" | "PART_NUMBER" => self.add_text(Field::TrackNumber, text),
+            "GENRE" => self.add_text(Field::Genre, text),
+            "DATE" | "YEAR" => self.add_text(Field::Date, text),
             _ => self.gains.read(key, text),
         }
     }
@@ -253,7 +274,7 @@ impl Names {
         texts.iter().for_each(|text| self.add_text(field, text));
     }
 
-    fn add_text(&mut self, field: Field, text: &str) {
+    fn add_text(&mut self, field: Field, mut text: &str) {
         let names = match field {
             Field::Title => &mut self.titles,
             Field::WholeTitle => &mut self.whole_titles,
@@ -261,6 +282,11 @@ impl Names {
             Field::WholeArtist => &mut self.whole_artists,
             Field::AlbumArtist => &mut self.album_artists,
             Field::Album => &mut self.albums,
+            Field::Genre => {
+                text = super::genres::name(text);
+                &mut self.genres
+            }
+            Field::Date => &mut self.dates,
             Field::DiscNumber => return self.disc = self.disc.or(number(text)),
             Field::TrackNumber => return self.track = self.track.or(number(text)),
             Field::Other => {
@@ -282,6 +308,8 @@ impl Names {
             (&mut self.whole_artists, later.whole_artists),
             (&mut self.album_artists, later.album_artists),
             (&mut self.albums, later.albums),
+            (&mut self.genres, later.genres),
+            (&mut self.dates, later.dates),
         ];
         for (names, later) in kinds {
             if !later.is_empty() {
@@ -308,6 +336,8 @@ impl Names {
             album_artist,
             disc: self.disc,
             track: self.track,
+            genre: joined(&self.genres),
+            date: self.dates.into_iter().next(),
             cover: None,
             gains: self.gains,
         }

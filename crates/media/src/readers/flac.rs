@@ -302,6 +302,8 @@ fn texts(comments: &[u8]) -> Vec<(Field, String)> {
             b"ARTIST" => Field::Artist,
             b"ALBUMARTIST" | b"ALBUM ARTIST" | b"ALBUM_ARTIST" => Field::AlbumArtist,
             b"ALBUM" => Field::Album,
+            b"GENRE" => Field::Genre,
+            b"DATE" | b"YEAR" => Field::Date,
             b"DISCNUMBER" | b"DISC" => Field::DiscNumber,
             b"TRACKNUMBER" | b"TRACK" => Field::TrackNumber,
             name if str::from_utf8(name).is_ok_and(GainTags::is_key) => {

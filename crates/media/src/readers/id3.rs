@@ -160,6 +160,8 @@ fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Fi
             b"TPE1" | b"TP1" => Field::Artist,
             b"TPE2" | b"TP2" => Field::AlbumArtist,
             b"TALB" | b"TAL" => Field::Album,
+            b"TCON" | b"TCO" => Field::Genre,
+            b"TDRC" | b"TYER" | b"TYE" => Field::Date,
             b"TPOS" | b"TPA" => Field::DiscNumber,
             b"TRCK" | b"TRK" => Field::TrackNumber,
             _ => return None,
@@ -263,6 +265,7 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
         (Field::Title, &tag[3..33]),
         (Field::Artist, &tag[33..63]),
         (Field::Album, &tag[63..93]),
+        (Field::Date, &tag[93..97]),
     ];
     // Padded with zeros, or with blanks, which are cut off where texts are shown.
     let texts =
@@ -271,7 +274,8 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
     let texts = texts.map(|(field, text)| (field, decode(text, page)));
     // ID3v1.1 ends the comment with a zero and the track number.
     let track = (tag[125] == 0).then(|| (Field::TrackNumber, tag[126].to_string()));
-    revision(VERSION_1, texts.into_iter().chain(track))
+    let genre = (Field::Genre, tag[127].to_string());
+    revision(VERSION_1, texts.into_iter().chain(track).chain([genre]))
 }
 
 /// What symphonia's probe finds before the sound.

@@ -422,6 +422,8 @@ fn info_texts(mut list: &[u8]) -> Vec<(Field, Vec<u8>)> {
             b"INAM" => Some(Field::Title),
             b"IART" => Some(Field::Artist),
             b"IPRD" => Some(Field::Album),
+            b"IGNR" => Some(Field::Genre),
+            b"ICRD" => Some(Field::Date),
             b"IPRT" | b"ITRK" => Some(Field::TrackNumber),
             _ => None,
         };

@@ -23,15 +23,41 @@ const SPREAD: f64 = 0.618_033_988_75;
 /// A survey that is this close to a tag, in LU, confirms it.
 const AGREEMENT_LU: f64 = 1.0;
 
+/// The result of a survey: the loudness in LUFS, and the peak.
+pub type Survey = (Option<f64>, Option<f32>);
+
 impl Source {
     /// Normalises the loudness from here on. `again` opens the same sound once more, if that is possible, so that it can be measured.
     pub fn even_out(&mut self, again: impl FnOnce() -> Option<Source>) {
+        self.even_out_by(false, || again()?.surveyed());
+    }
+
+    /// Like [`Source::even_out`], but with the album gain if the tags have one, so that the songs of an album keep their relative levels.
+    pub fn even_out_as_album(&mut self, again: impl FnOnce() -> Option<Source>) {
+        self.even_out_by(true, || again()?.surveyed());
+    }
+
+    /// Does either with a `survey` that may come from the computer that has the file. It is called only if the tags are not enough.
+    pub fn even_out_by(&mut self, as_album: bool, survey: impl FnOnce() -> Option<Survey>) {
+        match as_album {
+            true => self.level_album(survey),
+            false => self.level_track(survey),
+        }
+    }
+
+    /// Measures the source, for [`Source::even_out_by`].
+    pub fn surveyed(self) -> Option<Survey> {
+        let level = guarded(|| self.survey()).ok()?;
+        Some((level.lufs, level.peak))
+    }
+
+    fn level_track(&mut self, survey: impl FnOnce() -> Option<Survey>) {
         let (tagged, downmix_db) = (self.tags.gains.track(), self.downmix_db());
         let is_complete = tagged.lufs.is_some() && tagged.peak.is_some() && downmix_db == 0.0;
         let measured = if is_complete {
             Level::default()
         } else {
-            measure(again)
+            measure(survey)
         };
         // Most taggers measure mono as one channel, but some measure it as it is played, on two.
         let is_as_played = |lufs: f64| {
@@ -53,15 +79,14 @@ impl Source {
         self.leveller = Some(Box::new(Leveller::song(level.or(measured), false)));
     }
 
-    /// Like [`Source::even_out`], but with the album gain if the tags have one, so that the songs of an album keep their relative levels.
-    pub fn even_out_as_album(&mut self, again: impl FnOnce() -> Option<Source>) {
+    fn level_album(&mut self, survey: impl FnOnce() -> Option<Survey>) {
         let (album, track) = (self.tags.gains.album(), self.tags.gains.track());
         let Some(lufs) = album.lufs else {
-            return self.even_out(again);
+            return self.level_track(survey);
         };
         let level = Level {
             lufs: Some(lufs + self.downmix_db()),
-            peak: album.peak.or(track.peak).or_else(|| measure(again).peak),
+            peak: album.peak.or(track.peak).or_else(|| measure(survey).peak),
         };
         self.leveller = Some(Box::new(Leveller::song(level, true)));
     }
@@ -139,8 +164,11 @@ impl Source {
     }
 }
 
-/// Surveys the source that `again` opens. The level is unknown if there is none.
-fn measure(again: impl FnOnce() -> Option<Source>) -> Level {
-    let level = again().and_then(|source| guarded(|| source.survey()).ok());
-    level.unwrap_or_default()
+/// The level that a survey finds. It is unknown if there is none, or its figures are impossible.
+fn measure(survey: impl FnOnce() -> Option<Survey>) -> Level {
+    let (lufs, peak) = survey().unwrap_or_default();
+    Level {
+        lufs: lufs.filter(|lufs| lufs.is_finite()),
+        peak: peak.filter(|peak| peak.is_finite() && *peak >= 0.0),
+    }
 }

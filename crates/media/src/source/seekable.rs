@@ -1,0 +1,57 @@
+//! Decoding of a file that is not on this computer, but in which a reader can seek.
+
+use std::io::{self, Read, Seek, SeekFrom};
+use std::path::Path;
+
+use symphonia::core::io::MediaSource;
+
+use super::{Source, SourceError};
+use crate::format_hints::{FILE_HEAD_BYTES, read_head};
+use crate::guard::guarded;
+
+/// A file and its length.
+struct Seekable<F>(F, u64);
+
+impl Source {
+    /// Opens a file like [`Source::open`], without trying it as a pipe. `name` may end in an extension that helps to guess the format.
+    ///
+    /// # Errors
+    /// As [`Source::open`].
+    pub fn from_seekable(
+        mut file: impl Read + Seek + Send + Sync + 'static,
+        name: &str,
+    ) -> Result<Source, SourceError> {
+        let head = read_head(&mut file, FILE_HEAD_BYTES)?;
+        let edits = guarded(|| crate::edits::read(&mut file)).unwrap_or_default();
+        let bytes = file
+            .seek(SeekFrom::End(0))
+            .map_err(SourceError::Unreadable)?;
+        file.rewind().map_err(SourceError::Unreadable)?;
+        let extension = Path::new(name).extension().and_then(|text| text.to_str());
+        let mut source = Source::new(Box::new(Seekable(file, bytes)), &head, extension)?;
+        source.apply(&edits);
+        Ok(source)
+    }
+}
+
+impl<F: Read> Read for Seekable<F> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.0.read(buffer)
+    }
+}
+
+impl<F: Seek> Seek for Seekable<F> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.0.seek(to)
+    }
+}
+
+impl<F: Read + Seek + Send + Sync> MediaSource for Seekable<F> {
+    fn is_seekable(&self) -> bool {
+        true
+    }
+
+    fn byte_len(&self) -> Option<u64> {
+        Some(self.1)
+    }
+}

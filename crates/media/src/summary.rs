@@ -1,0 +1,85 @@
+//! A file's tags and length, read from its headers alone.
+//!
+//! Opening a [`Source`] also builds a decoder and a resampler, which takes many times as long. That matters when a library is scanned.
+
+use std::fs::{self, File};
+use std::io::Seek;
+use std::path::Path;
+use std::time::Duration;
+
+use symphonia::core::codecs::CodecParameters;
+use symphonia::core::formats::TrackType;
+
+use super::SAMPLE_RATE;
+use super::container::{check_rate, length_of, probe};
+use super::format_hints::{FILE_HEAD_BYTES, begins_like_mp4, read_head};
+use super::guard::guarded;
+use super::source::{Source, SourceError};
+use super::tags::AllTags;
+
+/// What a library lists about a file.
+#[derive(Clone, Debug)]
+pub struct Summary {
+    /// The tags, with the artwork.
+    pub tags: AllTags,
+    /// The length, if the file states it or it can be estimated.
+    pub length: Option<Duration>,
+}
+
+impl Summary {
+    /// Reads the headers of a file. That it succeeds does not prove that the sound can be decoded.
+    ///
+    /// # Errors
+    /// If the file cannot be read, or its headers do not describe an audio track. [`Source::open`] or ffmpeg may still play it.
+    pub fn read(path: &Path) -> Result<Summary, SourceError> {
+        // Opening a FIFO would block.
+        if !fs::metadata(path)
+            .map_err(SourceError::of_opening)?
+            .is_file()
+        {
+            return Err(SourceError::NotAFile);
+        }
+        let file = File::open(path).map_err(SourceError::of_opening)?;
+        let extension = path.extension().and_then(|extension| extension.to_str());
+        let summary = guarded(|| Summary::of_file(file, extension));
+        summary.unwrap_or_else(|what| Err(SourceError::NotAudio { what }))
+    }
+
+    /// The same for a source that is open already.
+    pub fn of(source: &Source) -> Summary {
+        let mut tags = source.all_tags().clone();
+        tags.cover = source.artwork();
+        let length = source
+            .known_samples()
+            .and_then(|samples| duration(samples, SAMPLE_RATE));
+        Summary { tags, length }
+    }
+
+    fn of_file(mut file: File, extension: Option<&str>) -> Result<Summary, SourceError> {
+        let head = read_head(&mut file, FILE_HEAD_BYTES)?;
+        let more = match begins_like_mp4(&head) || head.starts_with(b"caff") {
+            true => super::passed_over::read(&mut file),
+            false => AllTags::default(),
+        };
+        file.rewind().map_err(SourceError::Unreadable)?;
+        let mut format = probe(Box::new(file), &head, extension, None)?;
+        let track = format.default_track(TrackType::Audio);
+        let track = track.ok_or(SourceError::NoAudioTrack)?;
+        let Some(CodecParameters::Audio(params)) = &track.codec_params else {
+            return Err(SourceError::NoAudioTrack);
+        };
+        let (track_id, rate) = (track.id, params.sample_rate.unwrap_or(0));
+        check_rate(rate)?;
+        let samples = length_of(format.as_ref(), track, params).known;
+        let film = super::matroska::title(&head);
+        let (tags, _) = super::tags::read(format.as_mut(), track_id, film);
+        Ok(Summary {
+            tags: tags.or(more),
+            length: samples.and_then(|samples| duration(samples, rate)),
+        })
+    }
+}
+
+fn duration(samples: u64, rate: u32) -> Option<Duration> {
+    Duration::from_secs(samples).checked_div(rate)
+}
