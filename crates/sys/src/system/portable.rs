@@ -12,6 +12,9 @@ use super::wait::{Event, Source};
 use crate::adapter::Interface;
 use crate::thread;
 
+/// Does nothing: this system's allocator returns large blocks by itself.
+pub fn return_freed_memory() {}
+
 /// How often the interfaces are listed.
 const LOOK: Duration = Duration::from_secs(1);
 

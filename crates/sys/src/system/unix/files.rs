@@ -58,6 +58,16 @@ pub fn path_of(bytes: &[u8]) -> PathBuf {
     OsStr::from_bytes(bytes).into()
 }
 
+/// Tells a file or folder from another one that takes its place, as a mount point does after unmounting.
+pub fn identity(file: &std::fs::Metadata) -> [u64; 2] {
+    [file.dev(), file.ino()]
+}
+
+/// A number that changes with a file's contents, permissions or owner.
+pub fn change_time(file: &std::fs::Metadata) -> u64 {
+    (file.ctime() as u64) << 30 | file.ctime_nsec() as u64
+}
+
 /// Whether it is hidden by more than a dot before its name: never.
 pub fn is_marked_hidden(_: &DirEntry) -> bool {
     false

@@ -48,6 +48,21 @@ pub(crate) fn memory_bytes() -> Option<u64> {
         .map(|info| info.ram_total())
 }
 
+/// Makes the allocator return large blocks to the system when they are freed.
+///
+/// By default glibc raises its thresholds to the largest block freed so far, and then keeps several old copies of the library's index.
+#[cfg_attr(
+    target_env = "gnu",
+    expect(unsafe_code, reason = "nix does not wrap mallopt")
+)]
+pub fn return_freed_memory() {
+    // SAFETY: mallopt takes two numbers, and may be called at any time.
+    #[cfg(target_env = "gnu")]
+    unsafe {
+        nix::libc::mallopt(nix::libc::M_MMAP_THRESHOLD, 128 << 10);
+    }
+}
+
 /// Takes an open file out of its folder, and says where it can be opened now.
 pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
     fs::remove_file(path)?;

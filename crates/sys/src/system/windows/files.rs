@@ -38,6 +38,16 @@ pub fn path_of(bytes: &[u8]) -> PathBuf {
     String::from_utf8_lossy(bytes).into_owned().into()
 }
 
+/// Tells a file or folder from another one that takes its place, as a mount point does after unmounting.
+pub fn identity(file: &std::fs::Metadata) -> [u64; 2] {
+    [file.creation_time(), 0]
+}
+
+/// A number that changes with a file's contents. Windows keeps no time for its permissions.
+pub fn change_time(file: &std::fs::Metadata) -> u64 {
+    file.last_write_time()
+}
+
 /// Whether the Explorer hides it, as it does the recycle bin.
 pub fn is_marked_hidden(entry: &DirEntry) -> bool {
     let metadata = entry.metadata();
