@@ -17,6 +17,7 @@ mod decoded;
 mod ffmpeg;
 mod joints;
 mod layer1;
+mod library;
 mod long;
 mod loudness;
 mod measure;

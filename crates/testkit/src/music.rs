@@ -112,6 +112,25 @@ pub fn numbered_seconds(seconds: usize) -> Music {
     }
 }
 
+/// A silent MP3 of 0.78 s with an ID3v2.4 tag, whose text frames are named like `TIT2`. It takes no encoder, so a library of them is quick to write.
+pub fn tagged_mp3(tags: &[(&str, &str)]) -> Vec<u8> {
+    let size = |bytes: usize| [21, 14, 7, 0].map(|shift| (bytes >> shift) as u8 & 0x7F);
+    let frames = tags.iter().map(|(name, text)| {
+        // No flags, and UTF-8.
+        [
+            name.as_bytes(),
+            &size(1 + text.len()),
+            &[0, 0, 3],
+            text.as_bytes(),
+        ]
+        .concat()
+    });
+    let tag: Vec<u8> = frames.flatten().collect();
+    // Layer III at 32 kbit/s and 44.1 kHz.
+    let sound = [&[0xFF, 0xFB, 0x10, 0][..], &[0; 100]].concat().repeat(30);
+    [b"ID3\x04\0\0", &size(tag.len())[..], &tag, &sound].concat()
+}
+
 impl Music {
     /// The WAV file of it, in memory.
     pub fn wav(&self) -> Vec<u8> {

@@ -1,10 +1,12 @@
 //! Artwork in picture files beside a song, for songs whose tags have none.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use super::names::has_extension;
+use lanradio_catalog::disc_number;
 use lanradio_media::picture::Picture;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 
@@ -18,55 +20,116 @@ const NAMES: [&str; 6] = [
     "albumartsmall",
 ];
 const EXTENSIONS: [&str; 4] = ["jpg", "jpeg", "png", "webp"];
+/// Enough to recognise the type of a picture.
+const HEAD_BYTES: usize = 12;
 
-/// The best usable picture in the song's folder, or in the album's folder above `CD1` or `Disc 2`.
-///
-/// A picture with the song's own name ranks above `cover.jpg` and its kin. Letter case is ignored. Returns `None` if `song` is not a file.
+/// The picture files that may belong to the songs of one folder: its own, and those of the album's folder above `CD1` or `Disc 2`.
+pub(crate) struct Pictures {
+    folder: PathBuf,
+    /// For the folder and then the one above, the real paths by their lower-case names without the extension.
+    levels: Vec<BTreeMap<String, Vec<PathBuf>>>,
+    /// The picture that was last found to be usable. An album's songs mostly share it.
+    usable: Option<PathBuf>,
+}
+
+/// The best usable picture for a song. Returns `None` if `song` is not a file.
 pub(crate) fn beside(song: &Path) -> Option<Picture> {
-    if !song.is_file() {
-        return None;
+    best(song, None)
+}
+
+/// The same, of the pictures whose real paths are below the real path `top`.
+pub(crate) fn beside_within(song: &Path, top: &Path) -> Option<Picture> {
+    best(song, Some(top))
+}
+
+fn best(song: &Path, top: Option<&Path>) -> Option<Picture> {
+    let song = std::path::absolute(song)
+        .ok()
+        .filter(|song| song.is_file())?;
+    let pictures = Pictures::of(song.parent()?, top);
+    let mut candidates = pictures.candidates(&song).into_iter();
+    candidates.find_map(|path| read(path, MAX_COVER_BYTES + 1))
+}
+
+impl Pictures {
+    /// Lists the pictures. With a `top`, those whose real paths are not below it are left out.
+    pub(crate) fn of(folder: &Path, top: Option<&Path>) -> Pictures {
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        let album = folder.parent().filter(|_| disc_number(&name).is_some());
+        let levels = std::iter::once(folder).chain(album);
+        Pictures {
+            folder: folder.to_owned(),
+            levels: levels.map(|folder| list(folder, top)).collect(),
+            usable: None,
+        }
     }
-    let song = std::path::absolute(song).ok()?;
-    let (folder, stem) = (song.parent()?, song.file_stem()?.to_string_lossy());
-    let album = folder.parent().filter(|_| is_disc(folder));
-    best_in(folder, &stem).or_else(|| best_in(album?, &stem))
+
+    /// The folder of the songs.
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// True if one of them is usable for this song, going by its size and first bytes.
+    pub(crate) fn has_one_for(&mut self, song: &Path) -> bool {
+        let is_usable = |path: &&PathBuf| {
+            self.usable.as_ref() == Some(path) || read(path, HEAD_BYTES).is_some()
+        };
+        self.usable = self.candidates(song).into_iter().find(is_usable).cloned();
+        self.usable.is_some()
+    }
+
+    /// The best first. A picture with the song's own name ranks above `cover.jpg` and its kin.
+    fn candidates(&self, song: &Path) -> Vec<&PathBuf> {
+        let own = lower_case_stem(song);
+        let mut candidates = Vec::new();
+        for level in &self.levels {
+            let names = std::iter::once(own.as_str()).chain(NAMES);
+            candidates.extend(names.filter_map(|name| level.get(name)).flatten());
+        }
+        candidates
+    }
 }
 
-fn best_in(folder: &Path, song_stem: &str) -> Option<Picture> {
-    let rank = |path: &Path| {
-        let stem = path.file_stem()?;
-        let mut names = std::iter::once(song_stem).chain(NAMES);
-        names.position(|name| stem.eq_ignore_ascii_case(name))
-    };
-    let files = fs::read_dir(folder).ok()?.flatten();
-    let mut pictures: Vec<(usize, PathBuf)> = files
-        .map(|file| file.path())
+fn list(folder: &Path, top: Option<&Path>) -> BTreeMap<String, Vec<PathBuf>> {
+    let files = fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .map_while(Result::ok);
+    let paths = files.map(|file| file.path());
+    let mut paths: Vec<PathBuf> = paths
         .filter(|path| has_extension(path, &EXTENSIONS))
-        .filter_map(|path| Some((rank(&path)?, path)))
         .collect();
-    pictures.sort();
-    pictures.iter().find_map(|(_, path)| read(path))
+    paths.sort();
+    let mut pictures: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    for path in paths {
+        let name = lower_case_stem(&path);
+        let allowed = match top {
+            Some(top) => fs::canonicalize(path)
+                .ok()
+                .filter(|real| real.starts_with(top)),
+            None => Some(path),
+        };
+        pictures.entry(name).or_default().extend(allowed);
+    }
+    pictures
 }
 
-fn read(path: &Path) -> Option<Picture> {
+fn lower_case_stem(path: &Path) -> String {
+    let stem = path.file_stem().unwrap_or_default();
+    stem.to_string_lossy().to_ascii_lowercase()
+}
+
+/// Reads up to `max_bytes` of a picture.
+fn read(path: &Path, max_bytes: usize) -> Option<Picture> {
     // Opening a FIFO would block.
-    if !path.is_file() {
+    let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
+    if file.len() > MAX_COVER_BYTES as u64 {
         return None;
     }
     let mut bytes = Vec::new();
-    let mut file = File::open(path).ok()?.take(MAX_COVER_BYTES as u64 + 1);
+    let mut file = File::open(path).ok()?.take(max_bytes as u64);
     file.read_to_end(&mut bytes).ok()?;
     Picture::of(&bytes)
-}
-
-/// True for `CD1`, `Disc 2` or `disk_03 - Live`.
-fn is_disc(folder: &Path) -> bool {
-    let name = folder.file_name().unwrap_or_default();
-    let name = name.to_string_lossy().to_lowercase();
-    let mut words = ["cd", "disc", "disk"].into_iter();
-    let rest = words.find_map(|word| name.strip_prefix(word));
-    let number = rest.map(|rest| rest.trim_start_matches([' ', '_', '-', '.']));
-    number.is_some_and(|number| number.starts_with(|c: char| c.is_ascii_digit()))
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
 ///
 /// Programs hide a name behind a single dot. Music begins with more dots, or with a dot before a digit or a space: "...And Justice for All",
 /// ".38 Special".
-pub(super) fn is_clutter(name: &OsStr) -> bool {
+pub(crate) fn is_clutter(name: &OsStr) -> bool {
     match name.as_encoded_bytes() {
         [b'.', b'.' | b' ' | b'0'..=b'9', ..] => false,
         [b'.', ..] => true,

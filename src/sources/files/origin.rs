@@ -4,7 +4,7 @@
 //! reading a file takes as long as encoding it.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, Metadata};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -36,16 +36,33 @@ impl Origins {
     /// The fingerprint of the next item, or none if it is not a file. An item that occurs again gets another one.
     pub fn of(&mut self, item: &Item) -> Option<SourceId> {
         let path = fs::canonicalize(&item.path).ok()?;
-        let start = item
-            .part
-            .as_ref()
-            .map(|part| part.start)
-            .unwrap_or_default();
-        let times = self.times.entry((path.clone(), start)).or_default();
+        let times = self
+            .times
+            .entry((path.clone(), start_of(item)))
+            .or_default();
         *times += 1;
-        // The number of a whole file is that of the releases, so a restarted sender recognises their lists too.
-        let number = (start.as_millis() as u64) << 20 | *times;
-        origin(&self.machine, &path, number)
+        let file = fs::metadata(&path).ok()?;
+        origin(&self.machine, item, &path, &file, *times).map(|(_, source)| source)
+    }
+
+    /// The fingerprint of an item's first occurrence, after the whole hash of its place. `real` and `file` are its real path and metadata.
+    pub(crate) fn of_first(
+        &self,
+        item: &Item,
+        real: &Path,
+        file: &Metadata,
+    ) -> Option<(u64, SourceId)> {
+        origin(&self.machine, item, real, file, 1)
+    }
+
+    /// A hash of this machine and some paths, which need not exist.
+    pub(crate) fn of_paths<'a>(&self, paths: impl IntoIterator<Item = &'a Path>) -> u64 {
+        let machine = hash(&[self.machine.as_bytes()]);
+        paths.into_iter().fold(machine, |before, path| {
+            let path = std::path::absolute(path).unwrap_or_default();
+            let path: PathBuf = path.components().collect();
+            hash(&[&before.to_be_bytes(), path.as_os_str().as_encoded_bytes()])
+        })
     }
 
     /// The same for an address, which has no size or time.
@@ -63,17 +80,29 @@ impl Origins {
     }
 }
 
-fn origin(machine: &str, path: &Path, number: u64) -> Option<SourceId> {
-    let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
+fn start_of(item: &Item) -> Duration {
+    item.part.as_ref().map_or(Duration::ZERO, |part| part.start)
+}
+
+fn origin(
+    machine: &str,
+    item: &Item,
+    path: &Path,
+    file: &Metadata,
+    times: u64,
+) -> Option<(u64, SourceId)> {
+    if !file.is_file() {
+        return None;
+    }
+    // The number of a whole file is that of the releases, so a restarted sender recognises their lists too.
+    let number = (start_of(item).as_millis() as u64) << 20 | times;
     let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
     let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
     let changed = changed.unwrap_or_else(|before| before.duration());
     let changed = [changed.as_secs(), changed.subsec_nanos().into()].map(u64::to_be_bytes);
     let state = [&changed[0][..], &changed[1], &file.len().to_be_bytes()];
-    Some(SourceId::new(
-        hash(&[&place[..], &[&number.to_be_bytes()]].concat()),
-        hash(&state),
-    ))
+    let place = hash(&[place[0], place[1], &number.to_be_bytes()]);
+    Some((place, SourceId::new(place, hash(&state))))
 }
 
 fn hash(parts: &[&[u8]]) -> u64 {

@@ -15,7 +15,7 @@ pub(super) const MAX_FILES: usize = 100_000;
 /// A folder counts each time that a link or a playlist leads to it.
 pub(super) const MAX_FOLDERS: usize = 100_000;
 /// How deeply folders, and playlists, may be nested.
-pub(super) const MAX_DEPTH: usize = 32;
+pub(crate) const MAX_DEPTH: usize = 32;
 /// The size of one playlist: 100,000 entries with their titles.
 pub(super) const MAX_LIST_BYTES: usize = 16 << 20;
 /// A large library has a playlist or cue sheet for each album.

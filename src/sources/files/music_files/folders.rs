@@ -6,6 +6,7 @@ use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -22,6 +23,15 @@ use lanradio_sys::system::files::is_marked_hidden;
 /// The folders that have been read, by their real paths.
 #[derive(Default)]
 pub(super) struct Folders(HashMap<OsString, Rc<[Child]>>);
+
+/// What the library lists of one folder.
+#[derive(Default)]
+pub(crate) struct Contents {
+    /// The same songs as a `send` finds. They may be links to anywhere.
+    pub(crate) songs: Vec<Item>,
+    /// The subfolders, without links to folders.
+    pub(crate) folders: Vec<PathBuf>,
+}
 
 struct Child {
     name: OsString,
@@ -77,6 +87,38 @@ impl Folders {
     }
 }
 
+impl Contents {
+    /// Reads the folder with the real path `folder`. Cue sheets whose real paths are not below `top` are ignored.
+    pub(crate) fn within(folder: &Path, top: &Path) -> io::Result<Contents> {
+        fs::read_dir(folder)?;
+        let mut walk = Walk {
+            folders: &mut Folders::default(),
+            budget: &mut Budget::default(),
+            locator: &mut Locator::default(),
+            problems: &mut Problems::default(),
+            ancestors: Vec::new(),
+            items: Vec::new(),
+        };
+        let mut children = read(folder).map_err(io::Error::other)?;
+        children.retain(|child| {
+            let real = || fs::canonicalize(folder.join(&child.name));
+            !matches!(child.kind, ChildKind::CueSheet)
+                || real().is_ok_and(|real| real.starts_with(top))
+        });
+        let mut contents = Contents::default();
+        for child in walk.divided(folder, children).map_err(io::Error::other)? {
+            let path = folder.join(&child.name);
+            match child.kind {
+                ChildKind::Song => contents.songs.push(path.into()),
+                ChildKind::Image(tracks) => contents.songs.extend(tracks),
+                ChildKind::Folder => contents.folders.push(path),
+                ChildKind::CueSheet | ChildKind::Link(_) => {}
+            }
+        }
+        Ok(contents)
+    }
+}
+
 impl Walk<'_> {
     /// `folder` is the path by which the walk has reached `real`.
     fn visit(&mut self, folder: &Path, real: &Path) -> Result<(), MusicError> {
@@ -118,7 +160,13 @@ impl Walk<'_> {
         if let Some(children) = self.folders.0.get(real.as_os_str()) {
             return Ok(Rc::clone(children));
         }
-        let mut children = read(real)?;
+        let children: Rc<[Child]> = self.divided(real, read(real)?)?.into();
+        self.folders.0.insert(real.into(), Rc::clone(&children));
+        Ok(children)
+    }
+
+    /// The children of a folder, with its cue sheets applied to their files.
+    fn divided(&mut self, real: &Path, mut children: Vec<Child>) -> Result<Vec<Child>, MusicError> {
         let sheets = children.extract_if(.., |child| matches!(child.kind, ChildKind::CueSheet));
         let mut images = self.images(real, sheets.collect())?;
         for child in &mut children {
@@ -126,8 +174,6 @@ impl Walk<'_> {
                 child.kind = ChildKind::Image(tracks.into());
             }
         }
-        let children: Rc<[Child]> = children.into();
-        self.folders.0.insert(real.into(), Rc::clone(&children));
         Ok(children)
     }
 

@@ -1,0 +1,181 @@
+//! The scanner: a thread that keeps the volume of one offered folder up to date.
+//!
+//! It polls, because change notifications miss network shares and differ on every system. A poll only hashes the names, sizes and times
+//! of the files (`stamp`). If that hash has changed, a pass finds the songs (`walk`), and reads the tags of the new ones (`reading`).
+
+mod pass;
+mod reading;
+mod root;
+mod stamp;
+#[cfg(test)]
+mod tests;
+mod walk;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
+
+use crate::error::AppError;
+use lanradio_catalog::{Volume, VolumeBuilder};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::thread;
+use pass::{Memory, Outcome, Pass};
+pub use reading::{cover_of, record_of};
+pub use root::Root;
+
+/// Leaves half of the promised minute for reading the changes and sending them to the other nodes.
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
+/// The time until a long pass reports what it has found so far. It doubles with each report, because every node copies each one.
+const FIRST_REPORT: Duration = Duration::from_millis(500);
+const MAX_REPORT_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The state of an offered folder.
+#[derive(Clone, Debug)]
+pub struct Scan {
+    /// Its songs, as they were last seen.
+    pub volume: Arc<Volume>,
+    /// False while the folder is missing, unreadable, or an empty mount point.
+    pub is_available: bool,
+    /// True during the first pass, and during a later one that takes long.
+    pub is_scanning: bool,
+}
+
+/// The handle of a scanner's thread. Dropping it ends the thread without waiting for it, since a disk can hang.
+#[derive(Debug)]
+pub struct Scanner {
+    rescans: Sender<()>,
+}
+
+/// The state of the thread.
+struct Follower<R> {
+    root: Root,
+    rescans: Receiver<()>,
+    /// A rescan was requested since the latest pass began.
+    is_forced: bool,
+    report: R,
+    /// What was reported last.
+    scan: Scan,
+    memory: Memory,
+    /// The stamp from before the latest complete pass.
+    stamp: Option<u64>,
+}
+
+impl Scanner {
+    /// Starts following `root`. `report` is called on the thread: at once, and then after each change.
+    ///
+    /// The first report has the `stored` volume, whose files are read again only if their size or time has changed.
+    ///
+    /// # Errors
+    /// If the system refuses a thread.
+    pub fn start(
+        root: Root,
+        stored: Option<Arc<Volume>>,
+        report: impl FnMut(Scan) + Send + 'static,
+    ) -> Result<Scanner, AppError> {
+        Scanner::polling(root, stored, report, POLL_INTERVAL)
+    }
+
+    /// Checks the folder now, and tries the files again that could not be read.
+    pub fn rescan(&self) {
+        // If the channel is full, a rescan is already due.
+        let _ = self.rescans.try_send(());
+    }
+
+    fn polling(
+        root: Root,
+        stored: Option<Arc<Volume>>,
+        report: impl FnMut(Scan) + Send + 'static,
+        interval: Duration,
+    ) -> Result<Scanner, AppError> {
+        let (sender, rescans) = crossbeam_channel::bounded(1);
+        thread::spawn("library scan", move || {
+            let id = root.volume_id();
+            let stored = stored.filter(|stored| stored.id() == id);
+            let scan = Scan {
+                volume: stored.unwrap_or_else(|| Arc::new(VolumeBuilder::new(id).build())),
+                is_available: root.seems_present(),
+                is_scanning: true,
+            };
+            let follower = Follower {
+                root,
+                rescans,
+                is_forced: false,
+                report,
+                scan,
+                memory: Memory::default(),
+                stamp: None,
+            };
+            follower.run(interval)
+        })?;
+        Ok(Scanner { rescans: sender })
+    }
+}
+
+impl<R: FnMut(Scan)> Follower<R> {
+    /// Returns when the [`Scanner`] is dropped, as do the other methods that return `None`.
+    fn run(mut self, interval: Duration) -> Option<()> {
+        (self.report)(self.scan.clone());
+        // The first pass does without a stamp, which would delay its first songs.
+        self.pass(None)?;
+        loop {
+            if !self.is_forced {
+                self.is_forced = match self.rescans.recv_timeout(interval) {
+                    Ok(()) => true,
+                    Err(RecvTimeoutError::Timeout) => false,
+                    Err(RecvTimeoutError::Disconnected) => return None,
+                };
+            }
+            if std::mem::take(&mut self.is_forced) {
+                self.memory.forget_refusals();
+                self.stamp = None;
+            }
+            let stamp = Some(stamp::of(&self.root));
+            if stamp != self.stamp {
+                self.pass(stamp)?;
+            }
+        }
+    }
+
+    fn pass(&mut self, stamp: Option<u64>) -> Option<()> {
+        let (root, clock) = (self.root.clone(), Clock::new());
+        let mut pass = Pass::new(&root, Arc::clone(&self.scan.volume), &self.memory);
+        let (mut reported_at, mut interval) = (clock.now(), FIRST_REPORT);
+        while pass.step() {
+            match self.rescans.try_recv() {
+                Ok(()) => self.is_forced = true,
+                Err(TryRecvError::Empty) => {}
+                Err(TryRecvError::Disconnected) => return None,
+            }
+            if clock.now() >= reported_at + interval
+                && let Some(volume) = pass.progress()
+            {
+                self.publish(Some(volume), true, true);
+                (reported_at, interval) = (clock.now(), MAX_REPORT_INTERVAL.min(2 * interval));
+            }
+        }
+        let outcome = pass.finish(&mut self.memory);
+        self.stamp = stamp.filter(|_| matches!(outcome, Outcome::Complete(_)));
+        match outcome {
+            Outcome::Complete(volume) | Outcome::Incomplete(volume) => {
+                self.publish(Some(volume), true, false);
+            }
+            Outcome::Away => self.publish(None, false, false),
+        }
+        Some(())
+    }
+
+    /// Reports the state if it has changed. Without a `volume`, the songs stay as they are.
+    fn publish(&mut self, volume: Option<Volume>, is_available: bool, is_scanning: bool) {
+        let scan = &mut self.scan;
+        let changed = volume.filter(|volume| volume.digest() != scan.volume.digest());
+        if changed.is_some() || (scan.is_available, scan.is_scanning) != (is_available, is_scanning)
+        {
+            if let Some(volume) = changed {
+                scan.volume = Arc::new(volume);
+            }
+            (scan.is_available, scan.is_scanning) = (is_available, is_scanning);
+            (self.report)(scan.clone());
+        }
+    }
+}

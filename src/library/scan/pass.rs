@@ -1,0 +1,181 @@
+//! One pass over a root, which turns its previous volume into the next one.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::reading::{Failure, apply_sheet, describe, summary_of};
+use super::root::Root;
+use super::walk::{Found, Walk};
+use lanradio_catalog::{MAX_VOLUME_SONGS, Record, Volume, VolumeBuilder, VolumeError};
+use lanradio_media::summary::Summary;
+use lanradio_sys::system::files::identity;
+
+/// What one pass leaves for the next, beside the volume.
+#[derive(Clone, Default)]
+pub(super) struct Memory {
+    /// The source and change time of each file that is not music or may not be read.
+    refused: BTreeSet<(u64, u64)>,
+    /// The identity of the offered folder when it last had songs.
+    folder: Option<[u64; 2]>,
+}
+
+pub(super) enum Outcome {
+    Complete(Volume),
+    /// The disk has failed for some file, so the next poll has to try again.
+    Incomplete(Volume),
+    /// The folder or its disk is not there.
+    Away,
+}
+
+pub(super) struct Pass<'a> {
+    root: &'a Root,
+    walk: Walk<'a>,
+    previous: Arc<Volume>,
+    builder: VolumeBuilder,
+    remembered: Memory,
+    memory: Memory,
+    /// The file that was read last. The tracks of a cue sheet share it.
+    latest: Option<(PathBuf, Result<Summary, Failure>)>,
+    /// A song was read since the latest call of [`Pass::progress`].
+    has_news: bool,
+    has_disk_failed: bool,
+}
+
+impl Memory {
+    pub(super) fn forget_refusals(&mut self) {
+        self.refused.clear();
+    }
+}
+
+impl<'a> Pass<'a> {
+    pub(super) fn new(root: &'a Root, previous: Arc<Volume>, memory: &Memory) -> Pass<'a> {
+        Pass {
+            root,
+            memory: Memory {
+                refused: BTreeSet::new(),
+                folder: folder_identity(root),
+            },
+            walk: Walk::new(root),
+            builder: VolumeBuilder::new(previous.id()),
+            previous,
+            remembered: memory.clone(),
+            latest: None,
+            has_news: false,
+            has_disk_failed: false,
+        }
+    }
+
+    /// Adds the next song. Returns false at the end, or when the volume is full.
+    pub(super) fn step(&mut self) -> bool {
+        let Some(found) = self.walk.next() else {
+            return false;
+        };
+        let record = self.unchanged(&found).or_else(|| self.read(found));
+        record.is_none_or(|record| self.builder.push(&record) != Err(VolumeError::TooLarge))
+    }
+
+    /// The previous songs together with those read so far, if there are further ones since the latest call.
+    pub(super) fn progress(&mut self) -> Option<Volume> {
+        if !std::mem::take(&mut self.has_news) {
+            return None;
+        }
+        let mut builder = self.builder.clone();
+        add_all(&mut builder, self.previous.records());
+        Some(builder.build())
+    }
+
+    pub(super) fn finish(mut self, memory: &mut Memory) -> Outcome {
+        if self.is_away() {
+            return Outcome::Away;
+        }
+        // A folder that cannot be read keeps its songs, since they have not been deleted.
+        let unreadable: BTreeSet<&str> = self.walk.unreadable.iter().map(String::as_str).collect();
+        if !unreadable.is_empty() {
+            let is_kept = |record: &Record| {
+                let path = format!("{}/", record.path);
+                (path.match_indices('/')).any(|(end, _)| unreadable.contains(&path[..=end]))
+            };
+            add_all(&mut self.builder, self.previous.records().filter(is_kept));
+        }
+        *memory = self.memory;
+        match self.has_disk_failed {
+            true => Outcome::Incomplete(self.builder.build()),
+            false => Outcome::Complete(self.builder.build()),
+        }
+    }
+
+    /// An empty mount point looks like a folder whose songs were all deleted, except that it is another folder than before.
+    fn is_away(&self) -> bool {
+        let has_lost_all = self.builder.is_empty() && !self.previous.is_empty();
+        let Root::Folder(_) = self.root else {
+            return has_lost_all;
+        };
+        let folder = folder_identity(self.root);
+        folder.is_none()
+            || folder != self.memory.folder
+            || (has_lost_all
+                && (folder != self.remembered.folder || !self.walk.unreadable.is_empty()))
+    }
+
+    /// The previous record of a song, if neither its file nor its cue sheet has changed.
+    fn unchanged(&self, found: &Found) -> Option<Record> {
+        let new = &found.record;
+        let old = self.previous.record(new.id)?;
+        let mut renamed = old.clone();
+        apply_sheet(&mut renamed, &found.item);
+        let is_same = (old.source, old.modified_s) == (new.source, new.modified_s)
+            && old.locator == new.locator
+            && (found.item.part.is_none() || (old == renamed && old.track == new.track));
+        is_same.then(|| Record {
+            path: new.path.clone(),
+            has_cover_file: new.has_cover_file,
+            ..old
+        })
+    }
+
+    fn read(&mut self, found: Found) -> Option<Record> {
+        let (item, state) = (&found.item, (found.record.source, found.change_time));
+        self.latest.take_if(|(path, _)| *path != item.path);
+        let summary = match self.remembered.refused.contains(&state) {
+            true => &Err(Failure::Refused),
+            false => {
+                &self
+                    .latest
+                    .get_or_insert_with(|| (item.path.clone(), summary_of(item)))
+                    .1
+            }
+        };
+        match summary {
+            Ok(summary) => {
+                self.has_news = true;
+                Some(describe(found.record, item, summary))
+            }
+            Err(Failure::Disk) => {
+                self.has_disk_failed = true;
+                self.previous.record(found.record.id)
+            }
+            Err(Failure::Refused) => {
+                if self.memory.refused.len() < MAX_VOLUME_SONGS {
+                    self.memory.refused.insert(state);
+                }
+                None
+            }
+        }
+    }
+}
+
+/// Adds records until the volume is full. Those whose ids it already has do not count.
+fn add_all(builder: &mut VolumeBuilder, mut records: impl Iterator<Item = Record>) {
+    let _ = records.try_for_each(|record| builder.push(&record));
+}
+
+/// `None` unless the root is a folder that can be read.
+fn folder_identity(root: &Root) -> Option<[u64; 2]> {
+    let Root::Folder(folder) = root else {
+        return None;
+    };
+    fs::read_dir(folder).ok()?;
+    Some(identity(&fs::metadata(folder).ok()?))
+}

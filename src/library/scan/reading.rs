@@ -1,0 +1,128 @@
+//! Reading of a file's tags, length and artwork for the library.
+
+use std::fs::{self, Metadata};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
+
+use crate::sources::ffmpeg::{self, Trust};
+use crate::sources::files::artwork;
+use crate::sources::files::origin::Origins;
+use crate::sources::item::Item;
+use lanradio_catalog::{Record, SongId};
+use lanradio_media::picture::Picture;
+use lanradio_media::source::SourceError;
+use lanradio_media::summary::Summary;
+use lanradio_media::tags::clean;
+
+const FRAME: Duration = Duration::from_millis(20);
+
+/// Why a file is not listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Failure {
+    /// It is not music, or may not be read. Trying again is pointless until it changes.
+    Refused,
+    /// The disk has failed, perhaps only this once.
+    Disk,
+}
+
+/// Describes a single file, such as an upload, with `name` as its path in the library. `None` if it is not music. It blocks.
+pub fn record_of(item: &Item, name: &str) -> Option<Record> {
+    let real = fs::canonicalize(&item.path).unwrap_or_else(|_| item.path.clone());
+    let file = fs::metadata(&item.path).ok()?;
+    let mut record = identify(&Origins::new(), item, &real, &file)?;
+    record.path = name.to_owned();
+    record.has_cover_file = !item.is_upload && artwork::beside(&item.path).is_some();
+    Some(describe(record, item, &summary_of(item).ok()?))
+}
+
+/// The artwork in a file that the user has named or uploaded, or else beside it. It blocks.
+///
+/// It follows links anywhere. For a song of an offered folder, use [`Root::cover`](super::Root::cover).
+pub fn cover_of(item: &Item) -> Option<Picture> {
+    let beside = || artwork::beside(Some(&item.path).filter(|_| !item.is_upload)?);
+    embedded_cover(item).or_else(beside)
+}
+
+pub(super) fn embedded_cover(item: &Item) -> Option<Picture> {
+    summary_of(item).ok()?.tags.cover
+}
+
+/// A record with the fields that need no reading. `None` for anything but a regular file.
+pub(super) fn identify(
+    origins: &Origins,
+    item: &Item,
+    real: &Path,
+    file: &Metadata,
+) -> Option<Record> {
+    let (id, source) = origins.of_first(item, real, file)?;
+    let modified_s = match file.modified().ok()?.duration_since(UNIX_EPOCH) {
+        Ok(after) => i64::try_from(after.as_secs()),
+        Err(before) => i64::try_from(before.duration().as_secs()).map(|seconds| -seconds),
+    };
+    Some(Record {
+        id: SongId(id),
+        source: source.0,
+        modified_s: modified_s.unwrap_or(0),
+        ..Record::default()
+    })
+}
+
+/// Reads only the headers where that is enough. Other files are opened as for playing, which may run ffmpeg.
+pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
+    let trust = match item.is_upload {
+        true => Trust::Uploaded,
+        false => Trust::Named,
+    };
+    match Summary::read(&item.path) {
+        Ok(summary) => Ok(summary),
+        Err(SourceError::Unreadable(error)) if error.kind() != ErrorKind::PermissionDenied => {
+            Err(Failure::Disk)
+        }
+        Err(_) => match ffmpeg::open_file(&item.path, trust) {
+            Ok(source) => Ok(Summary::of(&source)),
+            Err(_) => Err(Failure::Refused),
+        },
+    }
+}
+
+/// Completes a record with its file's tags. For a part, the cue sheet overrules them.
+pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Record {
+    let tags = &summary.tags;
+    let text = |tag: &Option<String>| tag.clone().unwrap_or_default();
+    let number = |tag: Option<u32>| u16::try_from(tag?).ok();
+    let stem = || clean(&Path::new(&record.path).file_stem()?.to_string_lossy());
+    record.title = tags.names.title.clone().or_else(stem).unwrap_or_default();
+    (record.artist, record.album_artist) = (text(&tags.names.artist), text(&tags.album_artist));
+    (record.album, record.genre) = (text(&tags.album), text(&tags.genre));
+    (record.date, record.disc) = (text(&tags.date), number(tags.disc));
+    record.has_embedded_cover = tags.cover.is_some();
+    let mut length = summary.length;
+    match &item.part {
+        None => record.track = number(tags.track),
+        Some(part) => {
+            length = part
+                .end
+                .or(length)
+                .map(|end| end.saturating_sub(part.start));
+            apply_sheet(&mut record, item);
+        }
+    }
+    let frames = length.map_or(0, |length| length.as_nanos().div_ceil(FRAME.as_nanos()));
+    record.frames = u64::try_from(frames).unwrap_or(0);
+    record
+}
+
+/// Replaces the names in the record of a part with those that its cue sheet has.
+pub(super) fn apply_sheet(record: &mut Record, item: &Item) {
+    let Some(part) = &item.part else { return };
+    for (field, name) in [
+        (&mut record.title, &item.title),
+        (&mut record.artist, &item.artist),
+        (&mut record.album, &part.album),
+    ] {
+        if let Some(name) = name {
+            *field = name.to_string();
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! What a node offers, and the way from one of its songs back to the file.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
+
+use super::reading;
+use crate::sources::files::artwork;
+use crate::sources::files::origin::Origins;
+use crate::sources::item::{Item, Part};
+use lanradio_catalog::{Record, SongId, Volume, VolumeId};
+use lanradio_media::picture::Picture;
+use lanradio_sys::system::files::path_of;
+
+/// The bytes that are escaped in a locator, beside those that are not ASCII.
+const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b'#');
+
+/// The files of one volume.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Root {
+    /// The music in and below a folder. Links that lead out of it are not followed.
+    Folder(PathBuf),
+    /// Files that the user has named, wherever they are.
+    Files(Vec<Item>),
+}
+
+impl Root {
+    /// The same after a restart, and while the disk is away.
+    pub fn volume_id(&self) -> VolumeId {
+        let origins = Origins::new();
+        VolumeId(match self {
+            Root::Folder(folder) => origins.of_paths([folder.as_path()]),
+            // The empty path tells a list of one folder from that folder.
+            Root::Files(items) => {
+                let paths = items.iter().map(|item| item.path.as_path());
+                origins.of_paths(paths.chain([Path::new("")]))
+            }
+        })
+    }
+
+    /// What to play for a song of this root's volume. It does no I/O, so call [`Root::confine`] before opening the item.
+    pub fn item(&self, volume: &Volume, song: SongId) -> Option<Item> {
+        let record = volume.record(song)?;
+        match self {
+            Root::Folder(folder) => item_in(folder, &record),
+            Root::Files(items) => items.get(record.locator.parse::<usize>().ok()?).cloned(),
+        }
+    }
+
+    /// The real path of an item. It may block.
+    ///
+    /// # Errors
+    /// If the item is missing, is not a regular file, or is outside of what is offered, as after a file was replaced by a link.
+    pub fn confine(&self, item: &Item) -> io::Result<PathBuf> {
+        let real = fs::canonicalize(&item.path)?;
+        let is_offered = match self {
+            Root::Folder(folder) => real.starts_with(fs::canonicalize(folder)?),
+            Root::Files(items) => items.iter().any(|named| named.path == item.path),
+        };
+        if !is_offered || !real.is_file() {
+            let why = "it is not a file inside the library's folder; replace the link with the file itself";
+            return Err(io::Error::new(ErrorKind::PermissionDenied, why));
+        }
+        Ok(real)
+    }
+
+    /// The artwork in an item or beside it, if both are inside what is offered. It blocks.
+    pub fn cover(&self, item: &Item) -> Option<Picture> {
+        let real = Item::from(self.confine(item).ok()?);
+        let Root::Folder(folder) = self else {
+            return reading::cover_of(item);
+        };
+        let beside = || artwork::beside_within(&item.path, &fs::canonicalize(folder).ok()?);
+        reading::embedded_cover(&real).or_else(beside)
+    }
+
+    /// A quick guess at whether the files are there, for the time before the first pass ends.
+    pub(super) fn seems_present(&self) -> bool {
+        match self {
+            Root::Folder(folder) => fs::read_dir(folder).is_ok_and(|mut all| all.next().is_some()),
+            Root::Files(items) => items.iter().any(|item| item.path.is_file()),
+        }
+    }
+}
+
+/// The locator of a song in a folder: the escaped bytes of its `path`, and for a part `#START-END` in nanoseconds.
+///
+/// It is empty if the path in the library says the same, as it does for nearly all songs.
+pub(super) fn locator(path: &[u8], part: Option<&Part>) -> String {
+    let escaped = percent_encode(path, ESCAPED);
+    let Some(part) = part else {
+        let is_plain = str::from_utf8(path).is_ok_and(|path| !path.contains(char::is_control));
+        return if is_plain {
+            String::new()
+        } else {
+            escaped.to_string()
+        };
+    };
+    let end = part.end.map(|end| end.as_nanos().to_string());
+    format!(
+        "{escaped}#{}-{}",
+        part.start.as_nanos(),
+        end.unwrap_or_default()
+    )
+}
+
+fn item_in(folder: &Path, record: &Record) -> Option<Item> {
+    if record.locator.is_empty() {
+        return Some(folder.join(&record.path).into());
+    }
+    let (path, times) = (record.locator.split_once('#')).unwrap_or((&record.locator, ""));
+    let path: Vec<u8> = percent_decode_str(path).collect();
+    let mut item = Item::from(folder.join(path_of(&path)));
+    if let Some((start, end)) = times.split_once('-') {
+        let time = |nanos: &str| nanos.parse().ok().map(Duration::from_nanos);
+        let text = |text: &str| (!text.is_empty()).then(|| text.into());
+        (item.title, item.artist) = (text(&record.title), text(&record.artist));
+        item.part = Some(Box::new(Part {
+            start: time(start)?,
+            end: time(end),
+            album: text(&record.album),
+        }));
+    }
+    Some(item)
+}

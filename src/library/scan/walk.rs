@@ -1,0 +1,209 @@
+//! The songs of a root, one folder at a time, so that a large library is never in memory as a list of paths.
+
+use std::collections::VecDeque;
+use std::ffi::OsStr;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use super::reading::identify;
+use super::root::{Root, locator};
+use crate::sources::files::artwork::Pictures;
+use crate::sources::files::music_files::{Contents, MAX_DEPTH};
+use crate::sources::files::origin::Origins;
+use crate::sources::item::Item;
+use lanradio_catalog::Record;
+use lanradio_sys::system::files::change_time;
+
+/// A song, before its file is read.
+pub(super) struct Found {
+    /// With the real path.
+    pub(super) item: Item,
+    /// Without the fields that come from tags.
+    pub(super) record: Record,
+    /// Changes with the file's permissions too.
+    pub(super) change_time: u64,
+}
+
+pub(super) struct Walk<'a> {
+    origins: Origins,
+    /// The real path of the offered folder, or the folder that all named files are in or below.
+    top: PathBuf,
+    /// The folders still to be read, the next one last.
+    folders: Vec<PathBuf>,
+    /// The songs still to be found in the current folder, or in the list, each with its number in a cue sheet or the list.
+    songs: VecDeque<(Item, usize)>,
+    /// Songs that are links. They come last, so that a file is listed under its own name if possible.
+    links: VecDeque<(Item, usize)>,
+    /// The pictures of the latest song's folder.
+    pictures: Option<Pictures>,
+    root: &'a Root,
+    /// The paths in the library, with a final slash, of folders and files that exist but could not be examined.
+    pub(super) unreadable: Vec<String>,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn new(root: &'a Root) -> Walk<'a> {
+        let (top, folders, songs) = match root {
+            Root::Folder(folder) => {
+                let real = fs::canonicalize(folder).unwrap_or_else(|_| folder.clone());
+                (real.clone(), vec![real], VecDeque::new())
+            }
+            Root::Files(items) => {
+                let songs = items.iter().cloned().zip(0..).collect();
+                (common_folder(items), Vec::new(), songs)
+            }
+        };
+        Walk {
+            origins: Origins::new(),
+            top,
+            folders,
+            songs,
+            links: VecDeque::new(),
+            pictures: None,
+            root,
+            unreadable: Vec::new(),
+        }
+    }
+
+    fn enter(&mut self, folder: &Path) {
+        let contents = match Contents::within(folder, &self.top) {
+            Ok(contents) => contents,
+            Err(error) => return self.note(folder, &error),
+        };
+        for tracks in contents.songs.chunk_by(|a, b| a.path == b.path) {
+            self.songs.extend(tracks.iter().cloned().zip(1..));
+        }
+        if folder.components().count() + 1 < self.top.components().count() + MAX_DEPTH {
+            self.folders.extend(contents.folders.into_iter().rev());
+        }
+    }
+
+    /// Examines a song, unless it is a link and has to wait.
+    fn in_folder(&mut self, item: Item, number: usize) -> io::Result<Option<Found>> {
+        let file = fs::symlink_metadata(&item.path)?;
+        if file.is_symlink() {
+            self.links.push_back((item, number));
+            return Ok(None);
+        }
+        Ok(self.found(item.path.clone(), &file, item, number))
+    }
+
+    /// Examines a link, or a file that the user has named.
+    fn resolved(&mut self, mut item: Item, number: usize) -> Option<Found> {
+        item.path = std::path::absolute(&item.path).ok()?;
+        let real = fs::canonicalize(&item.path).ok()?;
+        if matches!(self.root, Root::Folder(_)) && !real.starts_with(&self.top) {
+            return None;
+        }
+        let file = fs::metadata(&real).ok()?;
+        self.found(real, &file, item, number)
+    }
+
+    fn found(
+        &mut self,
+        real: PathBuf,
+        file: &fs::Metadata,
+        mut item: Item,
+        number: usize,
+    ) -> Option<Found> {
+        let mut record = identify(&self.origins, &item, &real, file)?;
+        let path = self.relative(&item.path);
+        record.path = String::from_utf8_lossy(&path).into_owned();
+        let (number, within) = match self.root {
+            Root::Folder(_) => {
+                record.locator = locator(&path, item.part.as_deref());
+                (number, Some(self.top.as_path()))
+            }
+            Root::Files(items) => {
+                record.locator = number.to_string();
+                let earlier = items[..number].iter().rev();
+                let of_file = earlier.take_while(|other| other.path == items[number].path);
+                (
+                    1 + of_file.take_while(|other| other.part.is_some()).count(),
+                    None,
+                )
+            }
+        };
+        if item.part.is_some() {
+            record.track = u16::try_from(number).ok();
+            let extension = item
+                .path
+                .extension()
+                .map_or(0, |extension| extension.to_string_lossy().len() + 1);
+            (record.path).insert_str(record.path.len() - extension, &format!(" #{number}"));
+        }
+        let folder = item.path.parent()?;
+        self.pictures
+            .take_if(|pictures| pictures.folder() != folder);
+        let pictures = (self.pictures).get_or_insert_with(|| Pictures::of(folder, within));
+        record.has_cover_file = pictures.has_one_for(&item.path);
+        item.path = real;
+        Some(Found {
+            item,
+            record,
+            change_time: change_time(file),
+        })
+    }
+
+    /// The bytes of a path below the top, with `/` on every system.
+    fn relative(&self, path: &Path) -> Vec<u8> {
+        let below = path.strip_prefix(&self.top).ok();
+        let below = below.filter(|below| !below.iter().any(|name| name == ".."));
+        match below {
+            Some(below) => {
+                let names: Vec<&[u8]> = below.iter().map(OsStr::as_encoded_bytes).collect();
+                names.join(&b'/')
+            }
+            None => (path.file_name().unwrap_or_default().as_encoded_bytes()).to_vec(),
+        }
+    }
+
+    fn note(&mut self, path: &Path, error: &io::Error) {
+        if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) {
+            let path = self.relative(path);
+            (self.unreadable).push(format!("{}/", String::from_utf8_lossy(&path)));
+        }
+    }
+}
+
+impl Iterator for Walk<'_> {
+    type Item = Found;
+
+    fn next(&mut self) -> Option<Found> {
+        loop {
+            let found = if let Some((item, number)) = self.songs.pop_front() {
+                let path = item.path.clone();
+                match self.root {
+                    Root::Files(_) => self.resolved(item, number),
+                    Root::Folder(_) => self.in_folder(item, number).unwrap_or_else(|error| {
+                        self.note(&path, &error);
+                        None
+                    }),
+                }
+            } else if let Some(folder) = self.folders.pop() {
+                self.enter(&folder);
+                None
+            } else {
+                let (item, number) = self.links.pop_front()?;
+                self.resolved(item, number)
+            };
+            if found.is_some() {
+                return found;
+            }
+        }
+    }
+}
+
+/// The deepest folder that contains all the items.
+fn common_folder(items: &[Item]) -> PathBuf {
+    let paths = items
+        .iter()
+        .filter_map(|item| std::path::absolute(&item.path).ok());
+    let folders = paths.filter_map(|path| Some(path.parent()?.to_owned()));
+    let common = folders.reduce(|common, folder| {
+        let shared = common.ancestors().find(|above| folder.starts_with(above));
+        shared.map(Path::to_owned).unwrap_or_default()
+    });
+    common.unwrap_or_default()
+}

@@ -1,0 +1,323 @@
+//! The library's scanner on real folders: what it lists, how it follows changes, and that it stays inside the folder.
+
+use std::ffi::OsStr;
+use std::fs::{self, File, Permissions};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Arc, mpsc};
+
+use lanradio::library::scan::{Root, Scan, Scanner};
+use lanradio::sources::files::music_files;
+use lanradio::sources::files::origin::Origins;
+use lanradio::sources::item::Item;
+use lanradio_catalog::{Record, Volume};
+use nix::sys::stat::Mode;
+use testkit::music::tagged_mp3;
+use testkit::{Studio, TIMEOUT};
+
+const JPEG: &[u8] = b"\xFF\xD8\xFF picture";
+const SHEET: &str = "TITLE Live\nPERFORMER Band\nFILE image.mp3 MP3\nTRACK 01 AUDIO\nTITLE One\nINDEX 01 00:00:00\n\
+                     TRACK 02 AUDIO\nTITLE Two\nINDEX 01 00:00:15\n";
+
+/// A scanner and its reports.
+struct Watch {
+    root: Root,
+    scanner: Scanner,
+    scans: mpsc::Receiver<Scan>,
+}
+
+impl Watch {
+    fn start(root: Root, stored: Option<Arc<Volume>>) -> Watch {
+        let (sender, scans) = mpsc::channel();
+        let report = move |scan| drop(sender.send(scan));
+        let scanner = Scanner::start(root.clone(), stored, report).unwrap();
+        Watch {
+            root,
+            scanner,
+            scans,
+        }
+    }
+
+    fn music(studio: &Studio) -> Watch {
+        Watch::start(Root::Folder(studio.path("music")), None)
+    }
+
+    /// The next report of a finished pass.
+    fn settled(&self) -> Scan {
+        let mut scans = std::iter::repeat_with(|| self.scans.recv_timeout(TIMEOUT).unwrap());
+        scans.find(|scan| !scan.is_scanning).unwrap()
+    }
+
+    fn rescanned(&self) -> Scan {
+        self.scanner.rescan();
+        self.settled()
+    }
+
+    fn item(&self, scan: &Scan, title: &str) -> Item {
+        self.root
+            .item(&scan.volume, record(scan, title).id)
+            .unwrap()
+    }
+}
+
+fn put(studio: &Studio, name: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> PathBuf {
+    let path = studio.path("").join(name);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(&path, bytes).unwrap();
+    path
+}
+
+fn song(studio: &Studio, name: impl AsRef<Path>, title: &str) -> PathBuf {
+    put(studio, name, tagged_mp3(&[("TIT2", title)]))
+}
+
+/// Each song as `path=title`, sorted.
+fn listed(scan: &Scan) -> Vec<String> {
+    let records = scan.volume.records();
+    let mut songs: Vec<_> = records
+        .map(|song| format!("{}={}", song.path, song.title))
+        .collect();
+    songs.sort();
+    songs
+}
+
+fn record(scan: &Scan, title: &str) -> Record {
+    scan.volume
+        .records()
+        .find(|song| song.title == title)
+        .unwrap()
+}
+
+#[test]
+fn tags_and_lengths_of_the_common_formats_are_listed() {
+    let studio = Studio::new();
+    let formats = ["flac", "m4a", "mp3", "ogg", "opus", "wma"];
+    fs::create_dir(studio.path("music")).unwrap();
+    let mut ffmpeg = Command::new("ffmpeg");
+    ffmpeg.args("-nostdin -v error -f lavfi -i sine=d=1".split(' '));
+    for format in formats {
+        let tags = format!(
+            "title={format} artist=Édith album=A album_artist=B genre=Jazz date=1960 track=3 disc=2"
+        );
+        ffmpeg.args(tags.split(' ').flat_map(|tag| ["-metadata", tag]));
+        ffmpeg.arg(studio.path(&format!("music/song.{format}")));
+    }
+    testkit::require("ffmpeg");
+    testkit::run(&mut ffmpeg);
+    let scan = Watch::music(&studio).settled();
+    for song in formats.map(|format| record(&scan, format)) {
+        let texts = [
+            &song.artist,
+            &song.album,
+            &song.album_artist,
+            &song.genre,
+            &song.date,
+        ];
+        assert_eq!(texts, ["Édith", "A", "B", "Jazz", "1960"], "{song:?}");
+        assert_eq!((song.disc, song.track), (Some(2), Some(3)), "{song:?}");
+        assert!((48..=56).contains(&song.frames), "{song:?}");
+    }
+}
+
+#[test]
+fn songs_are_those_of_a_send_and_have_its_sources() {
+    let studio = Studio::new();
+    song(&studio, "music/a/01 untitled.mp3", "");
+    song(
+        &studio,
+        OsStr::from_bytes(b"music/caf\xE9/50% #1\n.mp3"),
+        "Odd",
+    );
+    song(&studio, "music/.hidden/x.mp3", "Hidden");
+    song(&studio, "music/live/image.mp3", "Whole");
+    put(&studio, "music/live/image.cue", SHEET);
+    let watch = Watch::music(&studio);
+    let scan = watch.settled();
+    let expected = [
+        "a/01 untitled.mp3=01 untitled",
+        "caf\u{FFFD}/50% #1 .mp3=Odd",
+        "live/image #1.mp3=One",
+        "live/image #2.mp3=Two",
+    ];
+    assert_eq!(listed(&scan), expected);
+    let sent = music_files::find(&[studio.path("music")]).unwrap().files;
+    let titles = ["01 untitled", "Odd", "One", "Two"];
+    assert_eq!(titles.map(|title| watch.item(&scan, title)), sent[..]);
+    let sources: Vec<u64> = sent
+        .iter()
+        .map(|item| Origins::new().of(item).unwrap().0)
+        .collect();
+    assert_eq!(titles.map(|title| record(&scan, title).source), sources[..]);
+    let two = record(&scan, "Two");
+    assert_eq!((two.track, two.frames, &*two.album), (Some(2), 30, "Live"));
+
+    put(
+        &studio,
+        "music/live/image.cue",
+        SHEET.replace("Two", "Second"),
+    );
+    assert_eq!(record(&watch.rescanned(), "Second").id, two.id);
+}
+
+#[test]
+fn new_changed_and_deleted_files_are_followed() {
+    let studio = Studio::new();
+    let [a, b] = ["a", "b"].map(|name| song(&studio, format!("music/{name}.mp3"), name));
+    put(
+        &studio,
+        "music/copying.mp3",
+        &tagged_mp3(&[("TIT2", "Copied")])[..20],
+    );
+    let watch = Watch::music(&studio);
+    let before = watch.settled();
+    assert_eq!(listed(&before), ["a.mp3=a", "b.mp3=b"]);
+    song(&studio, &a, "Retagged");
+    let copied = song(&studio, "music/copying.mp3", "Copied");
+    fs::remove_file(b).unwrap();
+    let after = watch.rescanned();
+    assert_eq!(listed(&after), ["a.mp3=Retagged", "copying.mp3=Copied"]);
+    assert_eq!(record(&before, "a").id, record(&after, "Retagged").id);
+    [a, copied]
+        .iter()
+        .for_each(|path| fs::remove_file(path).unwrap());
+    let emptied = watch.rescanned();
+    assert!(emptied.is_available && emptied.volume.is_empty());
+}
+
+#[test]
+fn stored_volume_comes_first_and_spares_reading_unchanged_files() {
+    let studio = Studio::new();
+    let path = song(&studio, "music/a.mp3", "Old");
+    let stored = Watch::music(&studio).settled().volume;
+    let modified = fs::metadata(&path).unwrap().modified().unwrap();
+    song(&studio, &path, "New");
+    File::open(path).unwrap().set_modified(modified).unwrap();
+    song(&studio, "music/b.mp3", "Added");
+    let watch = Watch::start(Root::Folder(studio.path("music/")), Some(stored));
+    let first = watch.scans.recv_timeout(TIMEOUT).unwrap();
+    assert!(first.is_available && listed(&first) == ["a.mp3=Old"]);
+    assert_eq!(listed(&watch.settled()), ["a.mp3=Old", "b.mp3=Added"]);
+}
+
+#[test]
+fn missing_folder_and_empty_mount_point_keep_their_songs() {
+    let studio = Studio::new();
+    let (music, away) = (studio.path("music"), studio.path("away"));
+    song(&studio, "music/a.mp3", "A");
+    let watch = Watch::music(&studio);
+    let stored = watch.settled().volume;
+    for leaves_mount_point in [false, true] {
+        fs::rename(&music, &away).unwrap();
+        if leaves_mount_point {
+            fs::create_dir(&music).unwrap();
+        }
+        let restarted = Watch::start(watch.root.clone(), Some(stored.clone()));
+        for scan in [watch.rescanned(), restarted.settled()] {
+            assert!(!scan.is_available && scan.volume == stored);
+        }
+        fs::rename(&away, &music).unwrap();
+        assert!(watch.rescanned().is_available);
+    }
+}
+
+#[test]
+fn unreadable_folders_keep_their_songs() {
+    let studio = Studio::new();
+    song(&studio, "music/a/a.mp3", "A");
+    let allow =
+        |name, mode| fs::set_permissions(studio.path(name), Permissions::from_mode(mode)).unwrap();
+    for name in ["", "music", "music/a", "music/a/a.mp3"] {
+        allow(name, 0o755);
+    }
+    // Root may read anything, so the scanner inherits another user from the thread that starts it.
+    let start = || {
+        nix::unistd::setfsuid(65_534.into());
+        Watch::music(&studio)
+    };
+    let watch = std::thread::scope(|scope| scope.spawn(start).join().unwrap());
+    assert_eq!(listed(&watch.settled()), ["a/a.mp3=A"]);
+    allow("music/a", 0);
+    song(&studio, "music/b.mp3", "B");
+    allow("music/b.mp3", 0o644);
+    assert_eq!(listed(&watch.rescanned()), ["a/a.mp3=A", "b.mp3=B"]);
+    allow("music/a", 0o755);
+    allow("music", 0);
+    let scan = watch.rescanned();
+    allow("music", 0o755);
+    assert!(!scan.is_available && scan.volume.len() == 2);
+}
+
+#[test]
+fn nothing_outside_the_folder_is_listed_and_a_fifo_does_not_block() {
+    let studio = Studio::new();
+    let link = |target: &str, name: &str| symlink(studio.path(target), studio.path(name)).unwrap();
+    song(&studio, "private/secret.mp3", "Secret");
+    put(&studio, "private/cover.jpg", JPEG);
+    put(&studio, "private/image.cue", SHEET);
+    song(&studio, "music/image.mp3", "Own");
+    song(&studio, "music/.store/1", "Annexed");
+    put(
+        &studio,
+        "music/outside.cue",
+        SHEET.replace("image.mp3", "../private/secret.mp3"),
+    );
+    link("private/secret.mp3", "music/file.mp3");
+    link("private", "music/folder");
+    link("private/cover.jpg", "music/cover.jpg");
+    link("private/image.cue", "music/image.cue");
+    link("music/image.mp3", "music/alias.mp3");
+    link("music/.store/1", "music/annexed.mp3");
+    link("music", "music/circle");
+    for name in ["music/fifo.mp3", "music/fifo.cue", "music/folder.jpg"] {
+        nix::unistd::mkfifo(&studio.path(name), Mode::S_IRWXU).unwrap();
+    }
+    let watch = Watch::music(&studio);
+    let scan = watch.settled();
+    assert_eq!(listed(&scan), ["annexed.mp3=Annexed", "image.mp3=Own"]);
+    let item = watch.item(&scan, "Own");
+    assert!(!record(&scan, "Own").has_cover_file && watch.root.cover(&item).is_none());
+    assert!(watch.root.confine(&item).is_ok());
+    for target in ["private/secret.mp3", "music/fifo.mp3"] {
+        fs::remove_file(&item.path).unwrap();
+        link(target, "music/image.mp3");
+        assert!(watch.root.confine(&item).is_err());
+    }
+}
+
+#[test]
+fn cover_above_a_disc_counts_only_inside_the_folder() {
+    let studio = Studio::new();
+    song(&studio, "music/CD1/a.mp3", "A");
+    let watch = Watch::music(&studio);
+    assert!(!record(&watch.settled(), "A").has_cover_file);
+    put(&studio, "music/Cover.jpg", JPEG);
+    let scan = watch.rescanned();
+    assert!(record(&scan, "A").has_cover_file);
+    let item = watch.item(&scan, "A");
+    assert_eq!(watch.root.cover(&item).unwrap().as_ref(), JPEG);
+    assert!(
+        Root::Folder(studio.path("music/CD1"))
+            .cover(&item)
+            .is_none()
+    );
+}
+
+#[test]
+fn named_files_are_listed_below_their_common_folder() {
+    let studio = Studio::new();
+    let [a, b] =
+        [("x/a.mp3", "A"), ("y/b.mp3", "B")].map(|(name, title)| song(&studio, name, title));
+    let items = [&a, &studio.path("missing.mp3"), &b, &a].map(|path| Item::from(path.clone()));
+    let watch = Watch::start(Root::Files(items.to_vec()), None);
+    let scan = watch.settled();
+    assert_eq!(listed(&scan), ["x/a.mp3=A", "y/b.mp3=B"]);
+    assert_eq!(watch.item(&scan, "B").path, b);
+    assert!(
+        watch
+            .root
+            .confine(&song(&studio, "x/c.mp3", "C").into())
+            .is_err()
+    );
+}
