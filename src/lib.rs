@@ -42,6 +42,8 @@ pub mod error;
 pub mod event_loop;
 #[doc(hidden)]
 pub mod key;
+#[doc(hidden)]
+pub mod library;
 mod notice;
 mod resident;
 mod storage;

@@ -5,5 +5,6 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    lanradio_sys::system::return_freed_memory();
     lanradio::cli::main()
 }

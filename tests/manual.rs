@@ -155,6 +155,7 @@ fn meant(expression: &str) -> Option<Amounts> {
 #[test]
 fn constants_of_the_protocol_are_those_of_the_code() {
     let pages = [
+        "docs/library-protocol.md",
         "docs/protocol.md",
         "docs/queue-protocol.md",
         "docs/resume-protocol.md",

@@ -51,6 +51,10 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
         | RequestKind::Clip(..)
         | RequestKind::CancelClips(_)
         | RequestKind::Site(_)
+        | RequestKind::Enqueue(_)
+        | RequestKind::Undo { .. }
+        | RequestKind::Saved
+        | RequestKind::Role
         | RequestKind::OnAir(_)
         | RequestKind::Metrics => {
             Answer::Refused(RequestError::Internal("the request was not dispatched"))

@@ -53,6 +53,29 @@ pub enum RequestError {
     Site(#[from] site::Refusal),
     #[error("this room is off; tune it to a station first, or use another computer")]
     RoomIsOff,
+    #[error("this computer holds no library; ask one that runs lanradio listen or send")]
+    NoLibrary,
+    #[error("{0} is not in the library; try lanradio search")]
+    NotInLibrary(String),
+    #[error("there is no playlist named {0:?}; lanradio playlist lists them")]
+    NoSuchPlaylist(String),
+    #[error("there is no radio named {0:?}; lanradio radio lists them")]
+    NoSuchRadio(String),
+    #[error(
+        "this music is unavailable, because its computer or disk is away; switch that on, or choose something else"
+    )]
+    Unavailable,
+    #[error(
+        "this computer already carries {0} stations; stop one with lanradio stop --station NAME, or use another computer"
+    )]
+    TooManyStations(usize),
+    #[error("there is nothing to undo")]
+    NothingToUndo,
+    #[error("you already have the most wishes that can wait ({0}); try again after one has played")]
+    TooManyWishes(u16),
+    /// The request can never succeed.
+    #[error("{0}")]
+    Invalid(String),
     /// A node of another station has refused the request.
     #[error("{why}")]
     Forwarded { status: u16, why: String },
@@ -92,16 +115,25 @@ impl RequestError {
         match self {
             Self::Proposal(ProposalError::Malformed(_))
             | Self::Site(site::Refusal::Invalid(_))
+            | Self::Invalid(_)
             | Self::Forwarded { status: 400, .. } => ErrorClass::Invalid,
             Self::Forbidden(_)
             | Self::Forwarded {
                 status: 401 | 403, ..
             } => ErrorClass::Forbidden,
             Self::NoStation
-            | Self::Site(site::Refusal::NoSuchRoom { .. } | site::Refusal::NoSuchStation(_))
+            | Self::Site(
+                site::Refusal::NoSuchRoom { .. }
+                | site::Refusal::NoSuchStation(_)
+                | site::Refusal::NoSuchPlaylist(_)
+                | site::Refusal::NoSuchRadio(_),
+            )
             | Self::Forwarded { status: 404, .. }
             | Self::NothingOnAir
             | Self::NotMissing
+            | Self::NotInLibrary(_)
+            | Self::NoSuchPlaylist(_)
+            | Self::NoSuchRadio(_)
             | Self::NoSuchPlan(_)
             | Self::NoSuchTrack(_)
             | Self::NoArtwork(_)
@@ -110,6 +142,7 @@ impl RequestError {
             | Self::TooManyRequests
             | Self::TooManyCommands
             | Self::Timeout
+            | Self::NoLibrary
             | Self::Site(site::Refusal::Busy)
             | Self::Forwarded { status: 500.., .. }
             | Self::System(_) => ErrorClass::Unavailable,
@@ -118,6 +151,10 @@ impl RequestError {
             | Self::QueueFull(_)
             | Self::Incomplete { .. }
             | Self::NoRooms
+            | Self::Unavailable
+            | Self::NothingToUndo
+            | Self::TooManyStations(_)
+            | Self::TooManyWishes(_)
             | Self::NoAnnouncement
             | Self::NoSuchAnnouncement
             | Self::CannotCancel
@@ -133,6 +170,13 @@ impl RequestError {
     /// The status of the HTTP response.
     pub fn http_status(&self) -> u16 {
         match self.class() {
+            _ if matches!(
+                self,
+                Self::TooManyWishes(_) | Self::Forwarded { status: 429, .. }
+            ) =>
+            {
+                429
+            }
             ErrorClass::Invalid => 400,
             ErrorClass::Forbidden => 403,
             ErrorClass::NotFound => 404,

@@ -5,10 +5,12 @@
 pub(crate) mod announce;
 pub(crate) mod answers;
 pub(crate) mod artwork;
+pub(crate) mod enqueue;
 pub mod error;
 pub(crate) mod everywhere;
 pub mod json_list;
 pub mod leader;
+pub(crate) mod library;
 pub(crate) mod listing;
 pub(crate) mod lobby;
 pub mod mpd;

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
@@ -14,8 +15,10 @@ use super::json_list::JsonList;
 use super::news::NewsBoard;
 use super::songs::Selection;
 use crate::key::passphrase::Passphrase;
+use crate::library::request::{Enqueue, Enqueued, Role};
+use crate::library::service::SiteLibrary;
 use crate::sources::upload::uploads::Upload;
-use lanradio_core::site::Edit;
+use lanradio_core::site::{Edit, Saved};
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
@@ -40,11 +43,13 @@ pub struct NodeHandle {
     waker: Waker,
     /// Change notifications.
     pub news: NewsBoard,
+    /// The site's music.
+    pub library: SiteLibrary,
     /// What this computer is called, in lower case, by those who do not use its address.
     pub names: Arc<[String]>,
     passphrase: Option<Passphrase>,
     /// People get in without the passphrase, too.
-    admits_guests: bool,
+    admits_guests: Arc<AtomicBool>,
     /// The client of this handle has authenticated.
     has_key: bool,
 }
@@ -58,9 +63,10 @@ impl NodeHandle {
             requests,
             waker,
             news,
+            library: SiteLibrary::default(),
             names: [host::full_name()].into(),
             passphrase: None,
-            admits_guests: true,
+            admits_guests: Arc::new(true.into()),
             has_key: false,
         };
         (handle, receiver)
@@ -79,9 +85,14 @@ impl NodeHandle {
     pub fn behind(self, passphrase: Option<Passphrase>, admits_guests: bool) -> NodeHandle {
         NodeHandle {
             passphrase,
-            admits_guests,
+            admits_guests: Arc::new(admits_guests.into()),
             ..self
         }
+    }
+
+    /// Says whether people get in without the passphrase, for this handle and all its clones.
+    pub(crate) fn set_admits_guests(&self, admits_guests: bool) {
+        self.admits_guests.store(admits_guests, Ordering::Relaxed);
     }
 
     /// The same one for a client that has shown the key, or has not.
@@ -99,7 +110,7 @@ impl NodeHandle {
 
     /// Whether this client has to show the key before it may ask anything.
     pub(crate) fn is_locked(&self) -> bool {
-        self.passphrase.is_some() && !self.admits_guests && !self.has_key
+        self.passphrase.is_some() && !self.admits_guests.load(Ordering::Relaxed) && !self.has_key
     }
 
     /// Asks, and waits for the answer, but no longer than `timeout`.
@@ -281,6 +292,17 @@ pub enum RequestKind {
     Clip(Box<Upload>, lanradio_core::clips::Address),
     /// Cancels one announcement to chosen rooms, or all. The answer is [`Answer::Announcements`], with those that were cancelled.
     CancelClips(Option<TrackId>),
+    /// `POST /api/v1/enqueue`: plays from the library, on any station.
+    Enqueue(Box<Enqueue>),
+    /// `POST /api/v1/undo`: puts back the songs that were removed last.
+    Undo {
+        /// Identifies the command across retries.
+        number: u64,
+    },
+    /// The saved playlists and radios.
+    Saved,
+    /// `GET /api/v1/me`: what the client may do.
+    Role,
     /// Something that concerns the whole site.
     Site(SiteRequest),
     /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
@@ -373,6 +395,12 @@ pub enum Answer {
     OnAir(Option<OnAir>),
     /// The room, command number and change for each room.
     Volumes(Vec<(NodeId, u64, VolumeChange)>),
+    /// Songs are in the queue.
+    Enqueued(Enqueued),
+    /// The saved playlists and radios.
+    Saved(Arc<Saved>),
+    /// The client's role, and how many wishes of one guest can wait.
+    Role(Role, u16),
     /// A picture.
     Picture(Picture),
     /// The frames of a file are all there; they are asked for piece by piece.

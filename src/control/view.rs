@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use super::artwork::Artwork;
+use crate::library::service::SiteLibrary;
 use lanradio_core::engine::Engine;
 use lanradio_media::library::Library;
 use lanradio_wire::time::Instant;
@@ -16,5 +17,6 @@ pub(crate) struct NodeView<'a> {
     pub(crate) addr: SocketAddr,
     /// The address of its web page.
     pub(crate) page: SocketAddr,
+    pub(crate) site_library: &'a SiteLibrary,
     pub(crate) now: Instant,
 }

@@ -10,13 +10,16 @@ mod commands;
 mod connection;
 mod cover;
 pub(crate) mod door;
+mod enqueue;
 mod events;
 mod guard;
+mod library;
 mod listening;
 mod pace;
 mod page;
 pub(crate) mod places;
 mod routes;
+mod saved;
 mod site;
 mod tracks;
 mod upload;
@@ -331,9 +334,11 @@ impl Client {
     /// Asks the node.
     async fn ask(&self, kind: RequestKind) -> Answer {
         let timeout = match kind {
-            RequestKind::Change { .. } | RequestKind::Volume { .. } | RequestKind::Site(_) => {
-                self.shared.limits.command
-            }
+            RequestKind::Change { .. }
+            | RequestKind::Volume { .. }
+            | RequestKind::Site(_)
+            | RequestKind::Enqueue(_)
+            | RequestKind::Undo { .. } => self.shared.limits.command,
             _ => self.shared.limits.answer,
         };
         let node = self.shared.node.for_client(self.has_key);
@@ -361,9 +366,16 @@ async fn respond(answer: Answer) -> Response {
         Answer::List(list) => long_json(list).await,
         Answer::Frames { bytes, .. } => content(BLOCKS, bytes),
         Answer::Picture(picture) => cover::picture(picture),
-        Answer::File { .. } | Answer::OnAir(_) | Answer::Volumes(_) | Answer::Announcements(_) => {
-            refused(500, "internal error: unexpected type of response")
-        }
+        Answer::Enqueued(enqueued) => content(JSON, enqueued.to_json().to_string()),
+        Answer::Role(role, wish_limit) => content(
+            JSON,
+            serde_json::json!({ "role": role, "wish_limit": wish_limit }).to_string(),
+        ),
+        Answer::Saved(_)
+        | Answer::File { .. }
+        | Answer::OnAir(_)
+        | Answer::Volumes(_)
+        | Answer::Announcements(_) => refused(500, "internal error: unexpected type of response"),
         Answer::Refused(error) => failed(&error),
     }
 }

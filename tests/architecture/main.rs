@@ -43,7 +43,10 @@ const IMPURE: &[&str] = &[
 const PURE: &[&str] = &[
     "crates/wire",
     "crates/core",
+    "crates/catalog",
     "src/control/mpd/protocol",
+    "src/library/service/manifest",
+    "src/library/service/replica",
     "src/discovery/mdns/probing",
     "src/discovery/mdns/responder",
     "src/output/device/clock",
@@ -189,6 +192,7 @@ fn sources() -> Vec<Source> {
         "src",
         "crates/wire/src",
         "crates/core/src",
+        "crates/catalog/src",
         "crates/media/src",
         "crates/sys/src",
     ];

@@ -9,6 +9,7 @@
 //! * `loopback`: runs on the loopback interface that `make test` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
 //! * `site`: rooms that move between stations, partitions and cloned cards
+//! * `library`: music that is shared between computers, and saved radios
 //! * `clips`: announcements to chosen rooms
 //! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
 //! * `sound`, `insync`: the output of a sound device
@@ -29,6 +30,7 @@ mod clips;
 mod friends;
 mod insync;
 mod interop;
+mod library;
 mod loopback;
 mod network;
 mod outlets;

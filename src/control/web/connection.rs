@@ -77,6 +77,7 @@ pub(super) async fn handle(
             has_key: pass.has_key(),
             ..client.clone()
         };
+        let visited = client.clone();
         let route = async |asked| {
             let Ok(response) = TowerToHyperService::new(router(client)).call(asked).await;
             response
@@ -84,7 +85,10 @@ pub(super) async fn handle(
         async move {
             Ok::<_, Infallible>(match is_full {
                 true => refusals.connection(TOO_MANY),
-                false => door.answer(pass, asked.map(Body::new), limits, route).await,
+                false => {
+                    let answer = async |asked| door.answer(pass, asked, limits, route).await;
+                    super::page::visitors::serve(&visited, pass, asked.map(Body::new), answer).await
+                }
             })
         }
     });

@@ -14,13 +14,12 @@ use super::places::is_for_nodes;
 use super::{Limits, body, content, refused};
 use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::request::NodeHandle;
+pub(super) use crate::node::http_client::NONCE;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_wire::keys::Password;
 use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 
-/// Where clients get what they sign with.
-pub(crate) const NONCE: &str = "/nonce";
 /// What is the same at every station.
 const PUBLIC: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
 
@@ -69,7 +68,7 @@ impl Door {
         };
         let (path, method) = (request.uri().path(), request.method());
         let reads = [Method::GET, Method::HEAD].contains(method);
-        if reads && PUBLIC.contains(&path) {
+        if reads && (PUBLIC.contains(&path) || path.starts_with("/page/")) {
             return Pass::Public;
         }
         let target = request

@@ -103,7 +103,10 @@ fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Place> {
 /// Whether other computers of the station ask for this: to copy music, and to hand theirs over.
 pub(super) fn is_for_nodes(path: &str) -> bool {
     let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
-    is_frames || path.starts_with("/plan/") || ["/programme", "/queue"].contains(&path)
+    is_frames
+        || path.starts_with("/plan/")
+        || path.starts_with("/library/")
+        || ["/programme", "/queue"].contains(&path)
 }
 
 #[cfg(test)]

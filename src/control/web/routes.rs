@@ -14,8 +14,8 @@ use axum::routing::{get, post, put};
 
 use super::body::{self, Unread};
 use super::{
-    Client, JSON, RequestKind, commands, cover, events, guard, listening, page, refused, site,
-    track_id, upload,
+    Client, JSON, RequestKind, commands, cover, enqueue, events, guard, library, listening, page,
+    refused, saved, site, track_id, upload,
 };
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
@@ -70,6 +70,14 @@ pub(super) fn router(client: Client) -> Router {
         .route("/api/v1/site/{command}", post(site::command))
         .route("/api/v1/stations/{station}/queue", get(site::queue))
         .route("/api/v1/stations/{station}/{command}", post(site::station_command))
+        .route("/api/v1/stations/{station}/enqueue", post(enqueue::at_station))
+        .route("/api/v1/stations/{station}/undo", post(enqueue::undo_at_station))
+        .route("/api/v1/enqueue", post(enqueue::here))
+        .route("/api/v1/undo", post(enqueue::undo))
+        .route("/api/v1/me", get(|client| ask(client, RequestKind::Role)))
+        .merge(library::routes())
+        .merge(saved::routes())
+        .merge(page::routes())
         .route("/api/v1/{command}", post(commands::command))
         .route("/plan/{digest}", get(plan))
         .route("/tracks/{id}", get(track))

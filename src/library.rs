@@ -1,0 +1,8 @@
+//! The site's music library: the folders that nodes offer, and what people choose from them.
+//!
+//! The index itself is `lanradio_catalog`. `docs/library.md` describes the feature, and `docs/library-protocol.md` its replication.
+
+pub mod offer;
+pub mod request;
+pub mod scan;
+pub mod service;

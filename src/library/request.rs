@@ -1,0 +1,228 @@
+//! Requests to play from the library, and the songs that they mean.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::control::error::RequestError;
+use lanradio_catalog::{AlbumId, Catalog, Song, SongId, fold};
+use lanradio_core::site::Saved;
+use lanradio_core::station::queue::EntryId;
+
+/// What a client may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Everything.
+    Staff,
+    /// Search, wish for songs and upload them.
+    Guest,
+    /// Only read.
+    Viewer,
+}
+
+/// What is to be played.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Choice {
+    /// These songs, in this order.
+    Songs(Vec<SongId>),
+    /// An album, by disc and track.
+    Album(AlbumId),
+    /// All songs of an artist.
+    Artist(String),
+    /// The songs in and below a folder.
+    Folder(String),
+    /// The best match for these words.
+    Find(String),
+    /// A saved playlist.
+    Playlist(String),
+    /// A saved radio.
+    Radio(String),
+    /// A stream or a file on the internet.
+    Address(String),
+}
+
+/// Where the songs go in the queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum When {
+    /// After the current song, which is then skipped.
+    Now,
+    /// After the current song.
+    Next,
+    /// At the end.
+    #[default]
+    End,
+    /// Before this entry.
+    #[serde(skip)]
+    Before(EntryId),
+    /// After the current song and the wishes that already wait.
+    Wish,
+}
+
+/// A request to add music to a station's queue.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Enqueue {
+    /// Identifies the request across retries.
+    pub number: u64,
+    /// What to add.
+    pub choice: Choice,
+    /// Where to add it.
+    pub when: When,
+    /// The songs go in random order.
+    pub shuffle: bool,
+    /// The songs repeat as a loop.
+    pub repeat: bool,
+    /// A tag for the guest who asks, by which their wishes are counted.
+    pub guest: Option<u32>,
+    /// The station, which is empty for the unnamed one; `None` means that of the answering node.
+    pub station: Option<String>,
+}
+
+/// The result of an [`Enqueue`], or of an undo.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Enqueued {
+    /// The new entries, in order.
+    pub ids: Vec<EntryId>,
+    /// How many unavailable songs were left out.
+    pub skipped: usize,
+    /// The title of the first song.
+    pub title: String,
+    /// Its artist.
+    pub artist: String,
+}
+
+impl Choice {
+    /// Checks that what is meant exists.
+    ///
+    /// # Errors
+    /// If it does not.
+    pub fn check(&self, catalog: &Catalog, saved: &Saved) -> Result<(), RequestError> {
+        match self {
+            Choice::Radio(name) if saved.radio(name).is_none() => {
+                Err(RequestError::NoSuchRadio(name.clone()))
+            }
+            Choice::Radio(_) | Choice::Address(_) => Ok(()),
+            _ => self.songs(catalog, saved).map(drop),
+        }
+    }
+
+    /// The songs that are meant, whether or not they are available. Those of a playlist may have left the library.
+    ///
+    /// # Errors
+    /// If there are none, as for a radio or an address.
+    pub fn songs(&self, catalog: &Catalog, saved: &Saved) -> Result<Vec<SongId>, RequestError> {
+        let (songs, wanted) = match self {
+            Choice::Songs(songs) => {
+                let has_any = songs.iter().any(|id| catalog.song(*id).is_some());
+                (has_any.then(|| songs.clone()), "this song".into())
+            }
+            Choice::Album(id) => (
+                catalog.album(*id).map(|album| ids(album.songs())),
+                "this album".into(),
+            ),
+            Choice::Artist(name) => (
+                catalog.artist(name).map(|artist| ids(artist.songs())),
+                format!("the artist {name:?}"),
+            ),
+            Choice::Folder(path) => (
+                catalog
+                    .folder(path.trim_matches('/'))
+                    .map(|folder| ids(folder.all_songs())),
+                format!("the folder {path:?}"),
+            ),
+            Choice::Find(words) => (best_match(catalog, words), format!("{words:?}")),
+            Choice::Playlist(name) => {
+                let playlist = saved
+                    .playlist(name)
+                    .ok_or_else(|| RequestError::NoSuchPlaylist(name.clone()))?;
+                if playlist.songs.is_empty() {
+                    return Err(RequestError::Invalid(
+                        "this playlist is empty; add some songs first".into(),
+                    ));
+                }
+                return Ok(playlist.songs.iter().copied().map(SongId).collect());
+            }
+            Choice::Radio(_) | Choice::Address(_) => {
+                return Err(RequestError::Invalid(
+                    "a radio has no songs; choose something from the library".into(),
+                ));
+            }
+        };
+        songs
+            .filter(|songs| !songs.is_empty())
+            .ok_or(RequestError::NotInLibrary(wanted))
+    }
+}
+
+impl Enqueue {
+    /// Adds the choice at the end of the answering node's queue.
+    pub fn new(number: u64, choice: Choice) -> Enqueue {
+        Enqueue {
+            number,
+            choice,
+            when: When::End,
+            shuffle: false,
+            repeat: false,
+            guest: None,
+            station: None,
+        }
+    }
+
+    /// The body of the same request to a node of the station.
+    pub(crate) fn to_json(&self) -> Value {
+        let mut body = json!(self.choice);
+        let (field, place) = match self.when {
+            When::Now => ("when", "now".into()),
+            When::Next => ("when", "next".into()),
+            When::End => ("when", "end".into()),
+            When::Wish => ("when", "wish".into()),
+            When::Before(entry) => ("before", entry.to_string()),
+        };
+        body[field] = json!(place);
+        body["id"] = json!(format!("{:x}", self.number));
+        (body["shuffle"], body["repeat"], body["guest"]) =
+            (json!(self.shuffle), json!(self.repeat), json!(self.guest));
+        body
+    }
+}
+
+impl Enqueued {
+    /// The body of the HTTP response.
+    pub(crate) fn to_json(&self) -> Value {
+        json!({
+            "done": true,
+            "added": self.ids.len(),
+            "skipped": self.skipped,
+            "first": self.ids.first().map(EntryId::to_string),
+            "title": self.title,
+            "artist": self.artist,
+        })
+    }
+}
+
+/// The song with exactly this title, or else the album or artist of exactly this name, or else the best song.
+fn best_match(catalog: &Catalog, words: &str) -> Option<Vec<SongId>> {
+    let (matches, wanted) = (catalog.search(words), fold(words.trim()));
+    let songs = || matches.songs.iter();
+    let song = songs()
+        .find(|song| song.is_available())
+        .or(songs().next())?;
+    let album = matches
+        .albums
+        .iter()
+        .find(|album| fold(album.title()) == wanted);
+    let artist = matches
+        .artists
+        .iter()
+        .find(|artist| fold(artist.name()) == wanted);
+    Some(match (album, artist) {
+        (Some(album), _) if fold(song.title()) != wanted => ids(album.songs()),
+        (_, Some(artist)) if fold(song.title()) != wanted => ids(artist.songs()),
+        _ => vec![song.id()],
+    })
+}
+
+fn ids<'a>(songs: impl Iterator<Item = Song<'a>>) -> Vec<SongId> {
+    songs.map(|song| song.id()).collect()
+}
