@@ -3,9 +3,15 @@
 //! One thread owns all of this. It sleeps until a deadline or until input arrives, and then handles everything in one turn. The
 //! other threads reach it through channels and a waker.
 
+mod access;
+mod audience;
 mod clips;
 mod config;
+mod forwarding;
+mod hosts;
+mod library;
 mod outputs;
+mod picks;
 mod publicity;
 mod relays;
 mod resident;
@@ -22,7 +28,9 @@ use super::participant::{Participant, Role, Sources, SpeakerState};
 use super::session::{Moved, Session};
 use crate::console::Console;
 use crate::control::publisher::Publisher;
+use crate::control::remotes::Control;
 use crate::error::AppError;
+use crate::library::offer::LibraryOptions;
 use crate::notice::{Line, Notice};
 use crate::output::loudspeaker::Loudspeaker;
 pub(crate) use config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
@@ -59,6 +67,11 @@ pub(crate) struct Driver<'a> {
     tuner: tuning::Tuner,
     residence: resident::Residence,
     clips: clips::Clips,
+    library: library::LibraryLink,
+    picks: picks::Picks,
+    forwarder: forwarding::Forwarder,
+    hosts: hosts::Hosts,
+    audience: audience::Audience,
     send_failed_at: Option<Instant>,
 }
 
@@ -74,11 +87,13 @@ impl<'a> Driver<'a> {
         sources: Sources,
         console: &'a mut dyn Console,
     ) -> Result<Driver<'a>, AppError> {
-        let servers = Servers::start(&session, &config.remotes)?;
         let client = Client::new(session.target.passphrase.clone());
         let (fetcher, fetched) =
             Fetcher::start(client, session.waiter.waker(), COPY_BYTES_PER_SECOND)?;
         let (site, link) = site::join(&session, (&config.site, config.speaker.as_ref()), &role)?;
+        let library =
+            library::LibraryLink::start(&session, &config.site.library, link.storage.as_ref())?;
+        let servers = Servers::start(&session, &config.remotes, library.handle())?;
         let residence =
             resident::Residence::new(link.storage.clone(), config.site.disk_cache_bytes)?;
         let member = new_member(&session, &servers, &config, role.sends())?;
@@ -103,8 +118,17 @@ impl<'a> Driver<'a> {
             requests: site_requests::SiteRequests::default(),
             residence,
             clips: clips::Clips::default(),
+            library,
+            picks: picks::Picks::default(),
+            forwarder: forwarding::Forwarder::default(),
+            hosts: hosts::Hosts::default(),
+            audience: audience::Audience::default(),
             send_failed_at: None,
         };
+        let is_thread = matches!(driver.config.site.library, LibraryOptions::Shared(_));
+        driver.link.announces_guests =
+            !is_thread && driver.config.remotes.control == Control::Guests;
+        driver.follow_guests();
         driver.update_activity();
         driver.report_servers();
         driver.read_keyboard();
@@ -155,6 +179,8 @@ impl<'a> Driver<'a> {
             self.participant.handle_stop(self.now());
         }
         self.run_residence();
+        self.run_library();
+        self.run_picks();
         self.participant.handle_sources(self.now());
         if let Err(error) = self.run_relays() {
             self.participant.end(Err(error));
@@ -162,6 +188,8 @@ impl<'a> Driver<'a> {
         self.take_from_threads();
         self.watch_link();
         self.run_site();
+        self.run_hosts();
+        self.watch_audience();
         let now = self.now();
         if !self.session.sockets.is_behind(now) {
             self.participant.handle_timeout(now);
@@ -191,6 +219,8 @@ impl<'a> Driver<'a> {
     pub(crate) fn finish(mut self) -> Result<(), AppError> {
         self.end_relays();
         self.leave_station(true);
+        self.end_hosts();
+        self.leave_library();
         self.leave_site();
         self.console.finish();
         let finished = self.speaker.take().map(|speaker| speaker.output.finish());
@@ -228,6 +258,7 @@ impl<'a> Driver<'a> {
                 .poll_timeout()
                 .filter(|_| !self.tuner.is_moving()),
             self.clips.poll_timeout(),
+            self.picks.poll_timeout(),
         ];
         deadlines
             .into_iter()
@@ -331,6 +362,7 @@ impl<'a> Driver<'a> {
         self.keep_searching();
         self.check_listing();
         self.tick_site();
+        self.follow_guests();
     }
 
     fn watch_link(&mut self) {

@@ -88,6 +88,10 @@ pub(crate) struct Extras {
     pub(crate) items: Vec<Item>,
     /// The same for [`Options::fallback`].
     pub(crate) fallback: Vec<Item>,
+    /// The folders from which the items came, as canonical paths.
+    pub(crate) folders: Vec<PathBuf>,
+    /// The same for the fallback.
+    pub(crate) fallback_folders: Vec<PathBuf>,
     /// The items are in random order.
     pub(crate) is_shuffled: bool,
     /// The sample format of raw PCM in a live pipe.
@@ -105,6 +109,8 @@ impl Default for Extras {
         Extras {
             items: Vec::new(),
             fallback: Vec::new(),
+            folders: Vec::new(),
+            fallback_folders: Vec::new(),
             is_shuffled: false,
             live_format: SampleFormat::default(),
             live_idle: DEFAULT_IDLE,
@@ -143,7 +149,15 @@ pub(crate) fn run_with_extras(
     extras: Extras,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    start(config, target, options, (Role::Send, None, extras), console)
+    let has_music = !(config.files.is_empty()
+        && extras.items.is_empty()
+        && extras.fallback.is_empty()
+        && options.live.is_none());
+    let role = match extras.site.offers_folders() && !has_music {
+        true => Role::Host,
+        false => Role::Send,
+    };
+    start(config, target, options, (role, None, extras), console)
 }
 
 /// Adds the files to the queue, and returns when other nodes have copied them. If nothing is on air, it starts a station.
@@ -211,6 +225,8 @@ fn start(
     let songs = Songs {
         files: items(&config.files, extras.items),
         fallback: items(&options.fallback, extras.fallback),
+        folders: extras.folders,
+        fallback_folders: extras.fallback_folders,
         is_new: matches!(role, Role::Add(_)),
         is_looped: config.looped,
         is_shuffled: extras.is_shuffled,
@@ -221,7 +237,9 @@ fn start(
         ..options.encoding(config.encoder)
     };
     let mut sources = Sources::new(encoding, Rc::new(Threads));
-    sources.music.list(songs)?;
+    if role.sends() {
+        sources.music.list(songs)?;
+    }
     sources.announcement = announcement;
     let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::servers::Servers;
 use crate::control::remotes::Remotes;
 use crate::error::AppError;
+use crate::library::offer::LibraryOptions;
 use crate::node::member::{Member, MemberConfig, Network};
 use crate::node::session::Session;
 use crate::node::target::Station;
@@ -66,6 +67,17 @@ pub(crate) struct SiteOptions {
     pub(crate) delay_us: Option<i64>,
     /// `--channel`.
     pub(crate) channel: Option<Channel>,
+    /// What it offers to the library.
+    pub(crate) library: LibraryOptions,
+    /// `--allow-private-addresses`.
+    pub(crate) allows_private_addresses: bool,
+}
+
+impl SiteOptions {
+    /// Whether the command has `--library`.
+    pub(crate) fn offers_folders(&self) -> bool {
+        matches!(&self.library, LibraryOptions::Own(offer) if !offer.folders.is_empty())
+    }
 }
 
 /// A command's loudspeaker, as the site has to know it.
@@ -112,6 +124,8 @@ pub(super) fn new_member(
         seed: random::seed()?,
     };
     let mut member = Member::new(member, network(session, servers), session.clock.now());
+    member.site_library = servers.handle.library.clone();
+    member.keeps_running = config.site.offers_folders();
     if let Some(every) = crate::debug::renewal() {
         member.engine.multicast.set_renewal(every);
     }

@@ -13,6 +13,7 @@ use crate::control::request::{NodeHandle, Request};
 use crate::control::web::{HttpError, HttpServer, Limits};
 use crate::error::AppError;
 use crate::event_loop::EventLoop;
+use crate::library::service::SiteLibrary;
 use crate::node::session::Session;
 use crate::notice::Notice;
 use lanradio_sys::sockets::ports;
@@ -34,8 +35,13 @@ pub(super) struct Servers {
 }
 
 impl Servers {
-    pub(super) fn start(session: &Session, remotes: &Remotes) -> Result<Servers, AppError> {
-        let (handle, requests) = NodeHandle::new(session.waiter.waker());
+    pub(super) fn start(
+        session: &Session,
+        remotes: &Remotes,
+        library: SiteLibrary,
+    ) -> Result<Servers, AppError> {
+        let (mut handle, requests) = NodeHandle::new(session.waiter.waker());
+        handle.library = library;
         let admits_guests = remotes.control != Control::Key;
         let handle = (handle.called(&remotes.names))
             .behind(session.target.passphrase.clone(), admits_guests);

@@ -26,6 +26,8 @@ pub(super) struct SiteLink {
     file: Option<SiteFile>,
     /// What the speaker was last set to.
     pub(super) settings: Option<Settings>,
+    /// The node has `--control guests`, and is still starting.
+    pub(super) announces_guests: bool,
     /// The speakers that were last reported as online, with their names, and the site's revision then.
     online: (BTreeMap<SpeakerId, String>, u64),
 }
@@ -94,6 +96,9 @@ impl Driver<'_> {
                 Body::Resume(resume) => self.handle_resume(from, process, resume),
                 Body::Clip(clip) => self.handle_clip(from, process, clip, message.arrived),
                 body => {
+                    if body == Body::Goodbye {
+                        self.library.handle_goodbye(process);
+                    }
                     if let Err(reason) = self.site.handle_message(from, process, body, now) {
                         self.participant.member.engine.refuse(reason);
                     }
@@ -153,6 +158,7 @@ impl Driver<'_> {
                 Some(_) => Playback::Playing,
             },
             released: released_rooms(node),
+            library: self.library.digest(),
         });
     }
 

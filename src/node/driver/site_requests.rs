@@ -2,39 +2,31 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
 
-use crossbeam_channel::Receiver;
 use serde_json::json;
 
 use super::Driver;
 use crate::control::answers::{JSON, content};
 use crate::control::error::RequestError;
-use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::neighbours::is_neighbour;
 use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::control::site::backup;
-use crate::control::site::report::Report;
-use crate::node::http_client::{Client, FetchError, Fetched, Fetcher, Job};
+use crate::control::site::report::{self, Report};
+use crate::library::offer::LibraryOptions;
 use lanradio_core::site::{Confirmation, Edit};
-use lanradio_wire::at_port;
 
 /// The numbers of edits that are remembered, so that a repeated request is carried out once.
 const REMEMBERED: usize = 64;
-/// How long a node of another station has to answer.
-const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The requests that wait for other nodes.
 #[derive(Default)]
 pub(super) struct SiteRequests {
-    /// By ticket. The site and the forwarder each limit how many there are.
+    /// By ticket. The site limits how many there are.
     waiting: BTreeMap<u64, Request>,
     next_ticket: u64,
     /// The numbers of the latest edits, with their results once those are known.
     recent: VecDeque<(u64, u64, Option<Confirmation>)>,
-    /// Started for the first request to another station.
-    forwarder: Option<(Fetcher, Receiver<Fetched>)>,
-    /// The site's revision when its report was last published; `None` if that has to be renewed.
+    /// The sum of the site's and the library's revisions when its report was last published; `None` if that has to be renewed.
     pub(super) published: Option<u64>,
 }
 
@@ -42,39 +34,45 @@ impl Driver<'_> {
     /// Authorises a request, and passes it to whichever part it concerns.
     pub(super) fn dispatch(&mut self, mut request: Request) {
         let (from, now) = (request.from.ip(), self.now());
-        // Without a passphrase, a computer that runs a node may control all stations, and passes on the commands of its clients.
-        let spans_stations = matches!(
-            request.kind,
-            RequestKind::Site(_)
-                | RequestKind::Change { .. }
-                | RequestKind::Volume { .. }
-                | RequestKind::PlanVolumes { .. }
-        );
-        request.has_key |= self.session.target.passphrase.is_none()
-            && spans_stations
-            && self.site.neighbours().any(|node| node.addr.ip() == from);
         if let Some(edit) = self.as_edit(&request.kind) {
             request.kind = RequestKind::Site(edit);
         }
-        if let Some(error) = self
-            .participant
-            .member
-            .refusal(&request, || is_neighbour(from), now)
-        {
+        if let Err(error) = self.authorise(&mut request) {
             return request.answer(Answer::Refused(error));
         }
-        let Some(mut request) = self.take_clip_request(request) else {
+        let request = (self.take_clip_request(request))
+            .and_then(|request| self.take_station_request(request));
+        let Some(mut request) = request else {
             return;
         };
+        if let RequestKind::OnAir(_) = request.kind {
+            self.audience.streamed_at = Some(now);
+        }
         match &mut request.kind {
             RequestKind::Site(kind) => {
                 let kind = std::mem::replace(kind, SiteRequest::Show);
                 self.handle_site_request(kind, request);
             }
-            RequestKind::MayUpload | RequestKind::Upload(_) if self.tuner.is_off() => {
+            RequestKind::Saved => request.answer(Answer::Saved(self.site.saved())),
+            RequestKind::Role => {
+                let role = self.role(&request);
+                request.answer(Answer::Role(role, self.site.guests().wish_limit));
+            }
+            RequestKind::MayUpload | RequestKind::Upload(_) | RequestKind::Enqueue(_)
+                if self.tuner.is_off() =>
+            {
                 request.answer(Answer::Refused(RequestError::RoomIsOff));
             }
-            _ => (self.participant.member).handle_request(request, || is_neighbour(from), now),
+            RequestKind::Enqueue(_) | RequestKind::Undo { .. }
+                if matches!(self.config.site.library, LibraryOptions::None) =>
+            {
+                request.answer(Answer::Refused(RequestError::NoLibrary));
+            }
+            _ => {
+                if let Some(request) = self.take_pick_request(request) {
+                    (self.participant.member).handle_request(request, || is_neighbour(from), now);
+                }
+            }
         }
     }
 
@@ -94,28 +92,13 @@ impl Driver<'_> {
         }
     }
 
-    /// Passes on the answers of other stations.
-    pub(super) fn take_forwarded(&mut self) {
-        let requests = &mut self.requests;
-        for fetched in requests
-            .forwarder
-            .iter()
-            .flat_map(|(_, answers)| answers.try_iter())
-        {
-            if let Some(request) = requests.waiting.remove(&fetched.key) {
-                request.answer(forwarded(fetched));
-            }
-        }
-    }
-
     /// Renews the site's report for the clients that watch it.
     pub(super) fn publish_site(&mut self) {
-        let revision = self
-            .servers
-            .handle
-            .news
-            .is_watched()
-            .then(|| self.site.revision());
+        let revision = self.servers.handle.news.is_watched().then(|| {
+            self.site
+                .revision()
+                .wrapping_add(self.servers.handle.library.revision())
+        });
         if std::mem::replace(&mut self.requests.published, revision) != revision
             && revision.is_some()
         {
@@ -162,11 +145,9 @@ impl Driver<'_> {
                 bytes: backup::write(self.site.document()).into_bytes(),
             })),
             SiteRequest::Edit { number, edit } => self.edit(ticket, number, edit),
-            SiteRequest::Forward {
-                station,
-                path,
-                body,
-            } => self.forward(ticket, &station, path, body).map(|()| None),
+            SiteRequest::Forward { .. } => {
+                Err(RequestError::Internal("the request was not forwarded"))
+            }
         };
         match answer {
             Ok(None) => drop(self.requests.waiting.insert(ticket, request)),
@@ -196,48 +177,22 @@ impl Driver<'_> {
         Ok(None)
     }
 
-    fn forward(
-        &mut self,
-        ticket: u64,
-        station: &str,
-        path: String,
-        body: Option<Vec<u8>>,
-    ) -> Result<(), RequestError> {
-        let view = self.site.view();
-        let node = (view.station(station).and_then(|station| station.node))
-            .ok_or(RequestError::NothingOnAir)?;
-        let session = &self.session;
-        let job = Job {
-            key: ticket,
-            addr: at_port(
-                node.addr.unwrap_or(session.sockets.local_addr()),
-                node.http_port,
-            ),
-            path,
-            body,
-            limit_bytes: MAX_LIST_BYTES,
-            patience: FORWARD_TIMEOUT,
-        };
-        let (fetcher, _) = match &mut self.requests.forwarder {
-            Some(forwarder) => forwarder,
-            none => {
-                let client = Client::new(session.target.passphrase.clone());
-                let started = Fetcher::start(client, session.waiter.waker(), u32::MAX);
-                none.insert(started.map_err(|error| RequestError::System(error.to_string()))?)
-            }
-        };
-        (fetcher.submit(session.home(), job)).map_err(|_| RequestError::TooManyRequests)
-    }
-
     fn site_report(&self) -> Report {
         let (session, own) = (&self.session, self.site.presence());
         let here = (self.participant.member.network.page, own.station.as_deref());
+        let handle = &self.servers.handle.library;
+        let library = report::Library {
+            songs: handle.catalog().len(),
+            scanning: handle.is_scanning(),
+            revision: handle.revision(),
+        };
         Report::new(
             &self.site.view(),
             &session.directory,
             here,
             session.target.passphrase.is_some(),
         )
+        .with_music(&self.site, library)
     }
 }
 
@@ -245,14 +200,4 @@ fn confirmed(confirmation: Confirmation) -> Answer {
     content(
         json!({ "done": true, "applied": confirmation.is_applied, "stored": confirmation.is_stored }),
     )
-}
-
-fn forwarded(fetched: Fetched) -> Answer {
-    match fetched.result {
-        Ok(bytes) => Answer::Content { kind: JSON, bytes },
-        Err(FetchError::Refused { status, why, .. }) => {
-            Answer::Refused(RequestError::Forwarded { status, why })
-        }
-        Err(error) => Answer::Refused(RequestError::System(format!("{error}; try again"))),
-    }
 }

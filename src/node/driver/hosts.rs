@@ -1,0 +1,320 @@
+//! Hosts: nodes without a speaker, which carry the stations that people start from the library.
+//!
+//! A node belongs to one station, so a process that starts another one runs a further node on a thread. That node shares the process's
+//! library, and is an ordinary standby in every other respect. It exits when its station has had no music for a while.
+
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded};
+
+use super::{Driver, NodeConfig, SiteOptions};
+use crate::console::{Console, Status};
+use crate::control::error::RequestError;
+use crate::control::remotes::{Remotes, ServerAt};
+use crate::control::request::{Answer, Request, RequestKind};
+use crate::discovery::peers;
+use crate::error::AppError;
+use crate::library::offer::LibraryOptions;
+use crate::node::participant::{Role, Sources};
+use crate::node::session::{CommonConfig, Session};
+use crate::node::target::{Station, Target};
+use crate::notice::Notice;
+use crate::sources::encoder::Encoding;
+use lanradio_core::site::OFF;
+use lanradio_sys::thread;
+use lanradio_sys::wait::Waker;
+use lanradio_wire::NodeId;
+use lanradio_wire::control::MAX_NAME_BYTES;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Body, Field, Key};
+
+/// The most stations that one process hosts. Each takes threads, ports and memory for music.
+const MAX_HOSTS: usize = 8;
+/// The most requests that wait for a host, and the most warnings that wait for the console.
+const MAX_WAITING: usize = 64;
+/// How long a host stays after its music has ended, so that a `clear` can still be undone.
+const LINGERS_FOR: Duration = Duration::from_secs(60);
+/// How long an exiting process waits for a host to hand over.
+const LEAVES_WITHIN: Duration = Duration::from_secs(3);
+
+/// The hosts of this process.
+#[derive(Default)]
+pub(super) struct Hosts(Vec<Host>);
+
+struct Host {
+    station: String,
+    /// The host leaves when this is dropped.
+    requests: Sender<Request>,
+    /// `None` until it has started.
+    waker: Option<Waker>,
+    /// Disconnected once it has exited.
+    messages: Receiver<Message>,
+}
+
+/// What a host reports to the node that started it.
+enum Message {
+    Started(Waker),
+    Warning(String),
+}
+
+/// What a host starts from.
+struct Plan {
+    common: CommonConfig,
+    target: Target,
+    node: NodeConfig,
+    encoding: Encoding,
+    /// The starting node, and its copy of the site's document: the first request may name a playlist.
+    document: (NodeId, Vec<(Key, Field)>),
+}
+
+impl Host {
+    /// Returns its new warnings, and whether it is still running.
+    fn poll(&mut self) -> (Vec<String>, bool) {
+        let mut warnings = Vec::new();
+        loop {
+            match self.messages.try_recv() {
+                Ok(Message::Started(waker)) => self.waker.insert(waker).wake(),
+                Ok(Message::Warning(text)) => warnings.push(text),
+                Err(error) => return (warnings, error == TryRecvError::Empty),
+            }
+        }
+    }
+}
+
+impl Driver<'_> {
+    /// Has this process's host of the request's station add the songs, and starts one if necessary.
+    pub(super) fn pass_to_host(&mut self, mut request: Request) {
+        let RequestKind::Enqueue(enqueue) = &mut request.kind else {
+            return request.answer(Answer::Refused(RequestError::NothingOnAir));
+        };
+        let station = enqueue.station.take().unwrap_or_default();
+        request.has_key = true;
+        self.run_hosts();
+        // A host that is leaving takes no requests.
+        for host in (self.hosts.0.iter()).filter(|host| is_same_name(&host.station, &station)) {
+            match host.requests.try_send(request) {
+                Ok(()) => return host.waker.iter().for_each(Waker::wake),
+                Err(TrySendError::Full(request)) => {
+                    return request.answer(Answer::Refused(RequestError::TooManyRequests));
+                }
+                Err(TrySendError::Disconnected(returned)) => request = returned,
+            }
+        }
+        match self.start_host(&station, &request) {
+            Ok(host) => {
+                let _fails_only_if_the_host_has = host.requests.try_send(request);
+                self.hosts.0.push(host);
+            }
+            Err(error) => request.answer(Answer::Refused(error)),
+        }
+    }
+
+    /// Reports the hosts' warnings, and forgets those that have exited.
+    pub(super) fn run_hosts(&mut self) {
+        for mut host in std::mem::take(&mut self.hosts.0) {
+            let (warnings, is_running) = host.poll();
+            for text in warnings {
+                self.report(&Notice::Warning(text));
+            }
+            self.hosts.0.extend(is_running.then_some(host));
+        }
+    }
+
+    /// Ends the hosts, and gives them time to hand their stations over.
+    pub(super) fn end_hosts(&mut self) {
+        self.run_hosts();
+        let end = |Host {
+                       requests,
+                       waker,
+                       messages,
+                       ..
+                   }| {
+            drop(requests);
+            waker.iter().for_each(Waker::wake);
+            messages
+        };
+        let leaving: Vec<_> = self.hosts.0.drain(..).map(end).collect();
+        let until = self.now() + LEAVES_WITHIN;
+        for messages in leaving {
+            while messages.recv_timeout(until.since(self.now())).is_ok() {}
+        }
+    }
+
+    fn start_host(&self, station: &str, request: &Request) -> Result<Host, RequestError> {
+        if matches!(self.config.site.library, LibraryOptions::None) {
+            return Err(RequestError::NoLibrary);
+        }
+        if let RequestKind::Enqueue(enqueue) = &request.kind {
+            enqueue
+                .choice
+                .check(&self.library.handle().catalog(), &self.site.saved())?;
+        }
+        if self.hosts.0.len() >= MAX_HOSTS {
+            return Err(RequestError::TooManyStations(MAX_HOSTS));
+        }
+        let station = checked_name(station)?;
+        let plan = self.plan_host(&station);
+        let ((requests, inbox), (outbox, messages)) = (bounded(MAX_WAITING), bounded(MAX_WAITING));
+        let mut console = HostConsole {
+            station: station.clone(),
+            outbox,
+            waker: self.session.waiter.waker(),
+        };
+        let started = thread::spawn("host", move || {
+            if let Err(error) = run(plan, inbox, &mut console) {
+                console.warn(&error.to_string());
+            }
+        });
+        started.map_err(|error| RequestError::System(error.to_string()))?;
+        Ok(Host {
+            station,
+            requests,
+            waker: None,
+            messages,
+        })
+    }
+
+    fn plan_host(&self, station: &str) -> Plan {
+        let (session, remotes) = (&self.session, &self.config.remotes);
+        let fields = self.site.document().fields();
+        Plan {
+            common: CommonConfig {
+                name: Some(format!("{} (library)", session.name)),
+                events: None,
+                http: None,
+                quorum: None,
+                ..session.config.clone()
+            },
+            target: Target {
+                station: if station.is_empty() {
+                    Station::OfGroup
+                } else {
+                    Station::Named(station.into())
+                },
+                passphrase: session.target.passphrase.clone(),
+            },
+            node: NodeConfig {
+                cache_bytes: self.config.cache_bytes,
+                remotes: Remotes {
+                    page: ServerAt::Off,
+                    mpd: ServerAt::Off,
+                    ..remotes.clone()
+                },
+                buffer: self.config.buffer,
+                player: None,
+                site: SiteOptions {
+                    library: LibraryOptions::Shared(self.library.handle()),
+                    allows_private_addresses: self.config.site.allows_private_addresses,
+                    ..SiteOptions::default()
+                },
+                ..NodeConfig::passing_on(true)
+            },
+            encoding: Encoding {
+                levels: remotes.levels,
+                ..Encoding::default()
+            },
+            document: (
+                self.site.process(),
+                fields
+                    .map(|(key, field)| (key.clone(), field.clone()))
+                    .collect(),
+            ),
+        }
+    }
+}
+
+/// The name of a station that is to be started, as `tune` would accept it.
+fn checked_name(name: &str) -> Result<String, RequestError> {
+    let name = name.trim();
+    match name.len() <= MAX_NAME_BYTES
+        && !name.contains(char::is_control)
+        && !is_same_name(name, OFF)
+    {
+        true => Ok(name.into()),
+        false => Err(RequestError::Invalid(format!(
+            "a station's name has at most {MAX_NAME_BYTES} bytes of plain text, and cannot be {OFF:?}; choose another name"
+        ))),
+    }
+}
+
+/// A host's thread.
+fn run(plan: Plan, inbox: Receiver<Request>, console: &mut HostConsole) -> Result<(), AppError> {
+    let Some(session) = Session::await_network(
+        &plan.common,
+        &plan.target,
+        peers::configured(),
+        Some(LEAVES_WITHIN),
+        console,
+    )?
+    else {
+        return Ok(());
+    };
+    console.send(Message::Started(session.waiter.waker()));
+    let (own, (parent, fields)) = (session.sockets.local_addr(), plan.document);
+    let mut driver = Driver::start(
+        session,
+        plan.node,
+        Role::Host,
+        Sources::for_uploads(plan.encoding),
+        console,
+    )?;
+    let mut busy_at = driver.now();
+    let _cannot_be_rejected =
+        driver
+            .site
+            .handle_message(own, parent, Body::Fields(fields), busy_at);
+    let mut inbox = Some(inbox);
+    while !driver.participant.is_done() {
+        let now = driver.now();
+        match inbox.as_ref().map(Receiver::try_recv) {
+            Some(Ok(request)) => {
+                busy_at = now;
+                driver.dispatch(request);
+                driver.session.waiter.waker().wake();
+            }
+            Some(Err(TryRecvError::Empty)) if driver.participant.has_music_to_come() => {
+                busy_at = now
+            }
+            Some(Err(TryRecvError::Empty)) if now < busy_at + LINGERS_FOR => {}
+            Some(Err(_)) | None => {
+                inbox = None;
+                driver.participant.handle_stop(now);
+            }
+        }
+        driver.sleep();
+        driver.turn();
+    }
+    drop(inbox);
+    driver.finish()
+}
+
+/// A host's console, which passes only its warnings on.
+struct HostConsole {
+    station: String,
+    outbox: Sender<Message>,
+    waker: Waker,
+}
+
+impl HostConsole {
+    fn send(&self, message: Message) {
+        let _dropped_if_full = self.outbox.try_send(message);
+        self.waker.wake();
+    }
+}
+
+impl Console for HostConsole {
+    fn note(&mut self, _: &str) {}
+
+    fn detail(&mut self, _: &str) {}
+
+    fn warn(&mut self, text: &str) {
+        self.send(Message::Warning(match self.station.as_str() {
+            "" => text.into(),
+            station => format!("station {station}: {text}"),
+        }));
+    }
+
+    fn status(&mut self, _: &Status<'_>) {}
+
+    fn finish(&mut self) {}
+}

@@ -1,0 +1,6 @@
+//! The library across computers: sharing, playing from it, and saved radios.
+
+mod picks;
+mod saved;
+mod sharing;
+mod stations;
