@@ -8,6 +8,7 @@ use crate::control::error::RequestError;
 use crate::control::remotes::Control;
 use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::control::view::NodeView;
+use crate::library::request::Role;
 use crate::monitor::metrics;
 use crate::sources::upload::uploads::Place;
 use lanradio_core::station::queue;
@@ -71,11 +72,32 @@ impl Member {
         };
         let has_stopped =
             matches!(request.kind, RequestKind::Stop) && !matches!(answer, Answer::Refused(_));
-        if has_stopped && self.engine.node.config().sends {
+        if has_stopped && self.engine.node.config().sends && !self.keeps_running {
             self.emit(Output::ReleasePorts);
             return self.emit(Output::Answer(request, answer));
         }
         request.answer(answer);
+    }
+
+    /// Sets what clients may do that are not members.
+    pub(crate) fn set_control(&mut self, control: Control) {
+        self.control = control;
+    }
+
+    /// What the client of this request may do.
+    pub(crate) fn role(
+        &self,
+        request: &Request,
+        is_neighbour: impl FnOnce() -> bool,
+        now: Instant,
+    ) -> Role {
+        let (from, own) = (request.from.ip(), self.network.addr.ip());
+        match self.control {
+            _ if self.is_from_member(request) => Role::Staff,
+            _ if !self.engine.may_stop(from, own, now) && !is_neighbour() => Role::Viewer,
+            Control::Guests => Role::Guest,
+            Control::Key | Control::Everyone => Role::Staff,
+        }
     }
 
     /// Why the client may not make this request, if it may not.
@@ -96,6 +118,7 @@ impl Member {
         NodeView {
             engine: &mut self.engine,
             library: &self.library,
+            site_library: &self.site_library,
             artwork: &self.artwork,
             addr: self.network.addr,
             page: self.network.page,
@@ -144,7 +167,8 @@ impl Member {
             | RequestKind::Dismiss(_)
             | RequestKind::MayAnnounce
             | RequestKind::CancelClips(_)
-            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Forward { body: Some(_), .. })
+            | RequestKind::Undo { .. }
+            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Export | SiteRequest::Forward { body: Some(_), .. })
                 if is_guest =>
             {
                 Some("guests can only add songs; do this on a computer that sends or listens")
@@ -154,7 +178,9 @@ impl Member {
             | RequestKind::MayUpload
             | RequestKind::MayAnnounce
             | RequestKind::CancelClips(_)
-            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Forward { body: Some(_), .. })
+            | RequestKind::Enqueue(_)
+            | RequestKind::Undo { .. }
+            | RequestKind::Site(SiteRequest::Edit { .. } | SiteRequest::Export | SiteRequest::Forward { body: Some(_), .. })
             | RequestKind::Dismiss(_) => (!may_stop() && !is_neighbour()).then_some(
                 "only computers on the station's network can change the queue; run lanradio on one of them",
             ),

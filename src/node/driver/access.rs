@@ -1,0 +1,109 @@
+//! Authorisation of requests, and the site's setting for guests.
+//!
+//! The role of guests belongs to the site. A node with `--control guests` turns it on for all, so that one node without the flag does not
+//! let everybody skip songs.
+
+use std::net::IpAddr;
+
+use super::Driver;
+use crate::control::error::RequestError;
+use crate::control::neighbours::is_neighbour;
+use crate::control::remotes::Control;
+use crate::control::request::{Request, RequestKind};
+use crate::library::request::{Choice, Enqueue, Role, When};
+use lanradio_core::site::Edit;
+
+/// The ticket of an edit that no client waits for.
+const NO_TICKET: u64 = 0;
+
+impl Driver<'_> {
+    /// Checks that the client may make this request, and turns a guest's choice into a wish.
+    ///
+    /// # Errors
+    /// If the client lacks permission.
+    pub(super) fn authorise(&mut self, request: &mut Request) -> Result<(), RequestError> {
+        let (from, now) = (request.from.ip(), self.now());
+        // Without a passphrase, a computer that runs a node may control all stations, and passes on the commands of its clients.
+        let spans_stations = matches!(
+            request.kind,
+            RequestKind::Site(_)
+                | RequestKind::Change { .. }
+                | RequestKind::Volume { .. }
+                | RequestKind::PlanVolumes { .. }
+                | RequestKind::Enqueue(_)
+                | RequestKind::Undo { .. }
+                | RequestKind::Role
+        );
+        request.has_key |= self.session.target.passphrase.is_none()
+            && spans_stations
+            && self.site.neighbours().any(|node| node.addr.ip() == from);
+        self.apply_control();
+        if let Some(error) = (self.participant.member).refusal(request, || is_neighbour(from), now)
+        {
+            return Err(error);
+        }
+        let is_guest =
+            matches!(request.kind, RequestKind::Enqueue(_)) && self.role(request) == Role::Guest;
+        match &mut request.kind {
+            RequestKind::Enqueue(enqueue) if is_guest => self.make_wish(enqueue, from),
+            _ => Ok(()),
+        }
+    }
+
+    /// What the client of an authorised request may do.
+    pub(super) fn role(&self, request: &Request) -> Role {
+        (self.participant.member).role(request, || is_neighbour(request.from.ip()), self.now())
+    }
+
+    /// Follows the site's setting. While it starts, a node with `--control guests` turns that on.
+    pub(super) fn follow_guests(&mut self) {
+        let now = self.now();
+        if self.link.announces_guests && !self.site.guests().is_on {
+            let _own_flag_still_holds = self.site.handle_edit(NO_TICKET, Edit::Guests(true), now);
+        }
+        self.link.announces_guests &= !self.site.is_settled(now);
+        self.apply_control();
+    }
+
+    fn apply_control(&mut self) {
+        let control = match self.site.guests().is_on {
+            true => Control::Guests,
+            false => self.config.remotes.control,
+        };
+        self.participant.member.set_control(control);
+        self.servers
+            .handle
+            .set_admits_guests(control != Control::Key);
+    }
+
+    fn make_wish(&self, enqueue: &mut Enqueue, guest: IpAddr) -> Result<(), RequestError> {
+        const ONE_SONG: RequestError = RequestError::Forbidden(
+            "guests can wish for one song at a time; choose a song from the library",
+        );
+        match &enqueue.choice {
+            Choice::Songs(songs) if songs.len() == 1 => {}
+            Choice::Find(_) => {
+                let mut songs = enqueue
+                    .choice
+                    .songs(&self.library.handle().catalog(), &self.site.saved())?;
+                songs.truncate(1);
+                enqueue.choice = Choice::Songs(songs);
+            }
+            _ => return Err(ONE_SONG),
+        }
+        let view = self.site.view();
+        if enqueue
+            .station
+            .as_deref()
+            .is_some_and(|name| view.station(name).is_none())
+        {
+            return Err(RequestError::Forbidden(
+                "guests cannot start a new station; choose one that exists",
+            ));
+        }
+        let hash = blake3::hash(guest.to_string().as_bytes());
+        let tag = u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
+        (enqueue.when, enqueue.repeat, enqueue.guest) = (When::Wish, false, Some(tag));
+        Ok(())
+    }
+}
