@@ -130,6 +130,7 @@ look() {
             "chromium chromium-driver" "chromium chromedriver" chromium -
         # Apps for MPD control our station in the tests of the command line.
         { has mpc && has ncmpcpp && has tmux; } || need "clients for MPD" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" -
+        has mpd || need "MPD, to compare with" mpd mpd mpd -
         has_python_mpd || need "python-mpd2" python3-mpd python3-mpd2 python-mpd2 -
         # They find our station, check its metrics, and set its clock to 1970.
         { has avahi-browse && has avahi-daemon && has dbus-daemon; } || need Avahi "avahi-utils dbus" "avahi-tools dbus-daemon" avahi -
@@ -169,6 +170,7 @@ install_with_apt() { # true if apt-get could be run and did its work
     # Debian starts what it installs. The tests want these programs, and nobody has asked for their services.
     if [ -d /run/systemd/system ]; then
         case $apt in *prometheus*) hold_back prometheus ;; esac
+        case "$apt " in *" mpd "*) hold_back mpd ;; esac
         case $apt in *icecast2*) hold_back icecast2 ;; esac
         case $apt in *snapserver*) hold_back snapserver; hold_back snapclient ;; esac
         case $apt in *avahi*) has avahi-daemon || hold_back avahi-daemon ;; esac

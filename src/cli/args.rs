@@ -5,7 +5,9 @@
 mod care;
 mod common;
 mod examples;
+mod library;
 mod remotes;
+mod saved;
 mod site;
 mod sounds;
 
@@ -23,7 +25,9 @@ pub use common::{Color, CommonArgs};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
 use lanradio_wire::site::Channel;
+pub use library::{LibraryArgs, LibraryWhat, OfferArgs, SearchArgs};
 pub use remotes::RemoteArgs;
+pub use saved::{PlaylistArgs, PlaylistWhat, RadioArgs, RadioWhat, SavedArgs};
 pub use site::{ResidentArgs, RoomsArgs, RoomsWhat, SiteArgs, SiteWhat, TuneArgs};
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 
@@ -86,6 +90,18 @@ pub enum Command {
     Remove(RemoveArgs),
     /// Move a song to another position in the queue.
     Move(MoveArgs),
+    /// Search the library for songs.
+    #[command(before_help = examples::SEARCH_EXAMPLES)]
+    Search(SearchArgs),
+    /// List the library's folders, or check them for changes now.
+    #[command(before_help = examples::LIBRARY_EXAMPLES)]
+    Library(LibraryArgs),
+    /// List, save, edit or play the building's playlists.
+    #[command(before_help = examples::PLAYLIST_EXAMPLES)]
+    Playlist(PlaylistArgs),
+    /// List, save or play the building's internet radios.
+    #[command(before_help = examples::RADIO_EXAMPLES)]
+    Radio(RadioArgs),
     /// Show or change the volume of each room.
     #[command(before_help = examples::VOLUME_EXAMPLES)]
     Volume(VolumeArgs),
@@ -102,6 +118,8 @@ pub enum Command {
     Qr(PlainArgs),
     /// Empty the queue; the current song plays to its end.
     Clear(PlainArgs),
+    /// Put back the songs of the latest clear or remove.
+    Undo(PlainArgs),
     /// Shuffle the upcoming songs.
     Shuffle(PlainArgs),
     /// Repeat the queue or the current song.
@@ -166,6 +184,9 @@ pub struct SendArgs {
     /// Also play on this computer's default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub listen: bool,
+    /// What it offers to the library.
+    #[command(flatten)]
+    pub offer: OfferArgs,
     /// What it stores.
     #[command(flatten)]
     pub residence: ResidentArgs,
@@ -195,8 +216,14 @@ pub struct EncoderArgs {
 #[derive(Debug, Args)]
 pub struct AddArgs {
     /// Music files, folders, playlists or cue sheets.
-    #[arg(required = true, value_name = "FILE")]
+    #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
+    /// Add the library's best match for these words: a song, or an album or artist of this name.
+    #[arg(long, env = "LANRADIO_FIND", value_name = "TEXT")]
+    pub find: Option<String>,
+    /// With --find: play it now, and keep the songs that were waiting.
+    #[arg(long, env = "LANRADIO_NOW", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub now: bool,
     /// Insert the music after the current song.
     #[arg(long, env = "LANRADIO_NEXT", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
     pub next: bool,
@@ -260,6 +287,9 @@ pub struct ListenArgs {
     /// Whether all is made equally loud.
     #[command(flatten)]
     pub loudness: LoudnessArgs,
+    /// What it offers to the library.
+    #[command(flatten)]
+    pub offer: OfferArgs,
     /// What it stores.
     #[command(flatten)]
     pub residence: ResidentArgs,
@@ -419,6 +449,10 @@ impl Command {
             Command::Rooms(args) => &args.common,
             Command::Tune(args) => &args.common,
             Command::Site(args) => &args.common,
+            Command::Search(args) => &args.common,
+            Command::Playlist(args) => &args.common,
+            Command::Radio(args) => &args.common,
+            Command::Library(args) => &args.common,
             Command::Play(args) => &args.common,
             Command::Seek(args) => &args.common,
             Command::Remove(args) => &args.common,
@@ -433,6 +467,7 @@ impl Command {
             | Command::Pause(args)
             | Command::Toggle(args)
             | Command::Clear(args)
+            | Command::Undo(args)
             | Command::Shuffle(args) => &args.common,
         }
     }

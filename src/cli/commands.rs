@@ -1,27 +1,29 @@
 //! Dispatch from a parsed command line to the function and configuration of each command.
 
 use std::io::{IsTerminal, Write};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use super::args::{
-    Command, CommonArgs, EncoderArgs, ListenArgs, LoudnessArgs, RemoteArgs, ResidentArgs, SendArgs,
+    Command, CommonArgs, EncoderArgs, LibraryWhat, ListenArgs, LoudnessArgs, RemoteArgs,
+    ResidentArgs, SendArgs,
 };
 use super::conflicts::buffer_limits;
+use super::music::{self, fallback, find_music, shuffled_if};
 use super::settings::Source;
 use super::values::{self, Buffer};
-use super::{qr, site};
+use super::{qr, saved, site};
 use crate::console::Console;
 use crate::control::leader::{Form, Status};
 use crate::control::remotes::{Control, Remotes, ServerAt};
 use crate::control::site::commands as site_commands;
-use crate::control::{announce, leader, page_address, queue, rooms};
+use crate::control::{announce, enqueue, leader, library, page_address, queue, rooms};
 use crate::discovery::{describe, peers, stations};
 use crate::doctor::{self, devices};
 use crate::error::AppError;
 use crate::key::command;
 use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
+use crate::library::offer::{LibraryOptions, Offer};
 use crate::node::driver::SiteOptions;
 use crate::node::listen::{ListenConfig, Room};
 use crate::node::send::{Extras, Input, Options, Place, SendConfig, Speech};
@@ -30,21 +32,14 @@ use crate::node::target::{Station, Target};
 use crate::node::{listen, send};
 use crate::outlets::{bridge, relay};
 use crate::sources::encoder::Encoding;
-use crate::sources::files::music_files;
-use crate::sources::item::Item;
 use crate::sources::voice::Voice;
 use lanradio_core::playout::player::BufferChoice;
-use lanradio_core::station::random::Random;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
-use lanradio_sys::{random, standard_error};
+use lanradio_sys::standard_error;
 
 /// A station's buffer, unless its founder chooses another.
 const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
-/// Of what is left out, so many files are named.
-const NAMED: usize = 3;
-/// Songs of a fallback: they keep their places in the list, of which the queue needs most.
-const MAX_FALLBACK: usize = 1_000;
 
 /// Runs a command. `source` says where a flag has its value from.
 pub(super) fn run(
@@ -88,14 +83,23 @@ pub(super) fn run(
                 remotes: remotes(&args.remotes, &args.encoder.loudness),
                 ..options(&args.encoder)
             };
+            let fallback = fallback(args, console)?;
+            let items = shuffled_if(args.shuffle, find_music(&args.files, console)?)?;
+            let offer = music::offer(args, items.iter().chain(&fallback), console)?;
             let extras = Extras {
-                fallback: fallback(args, console)?,
-                items: shuffled_if(args.shuffle, find_music(&args.files, console)?)?,
+                fallback,
+                items,
+                folders: music::watched_folders(&args.files),
+                fallback_folders: music::watched_folders(order.fallback.as_slice()),
                 is_shuffled: args.shuffle,
                 live_format: order.live_format,
                 live_idle: order.live_idle,
                 is_unicast_only: args.unicast,
-                site: site_options(&args.remotes, &args.residence),
+                site: SiteOptions {
+                    library: LibraryOptions::Own(offer),
+                    allows_private_addresses: args.offer.allow_private_addresses,
+                    ..site_options(&args.remotes, &args.residence)
+                },
             };
             let config = SendConfig {
                 looped: args.r#loop,
@@ -150,6 +154,14 @@ pub(super) fn run(
                 (None, true) => Place::Next,
                 (None, false) => Place::End,
             };
+            if let (Some(words), []) = (&args.find, &args.files[..]) {
+                return enqueue::find(
+                    &mut connect(console)?,
+                    words,
+                    (!args.now).then_some(place),
+                    console,
+                );
+            }
             let extras = Extras {
                 items: find_music(&args.files, console)?,
                 ..Extras::default()
@@ -167,6 +179,11 @@ pub(super) fn run(
             let site = SiteOptions {
                 delay_us: args.delay,
                 channel: args.channel,
+                library: LibraryOptions::Own(Offer {
+                    folders: music::library_folders(&args.offer.library, console)?,
+                    ..Offer::default()
+                }),
+                allows_private_addresses: args.offer.allow_private_addresses,
                 ..site_options(&args.remotes, &args.residence)
             };
             listen::in_site(
@@ -196,6 +213,39 @@ pub(super) fn run(
             site_commands::tune(&mut connect(console)?, &args.room, &args.to, console)
         }
         Command::Site(args) => print(&site::run(args, connect, console)?),
+        Command::Search(args) => {
+            let page = (args.offset, args.limit);
+            print(&library::search(
+                &mut connect(console)?,
+                &args.words.join(" "),
+                page,
+                args.json,
+                console,
+            )?)
+        }
+        Command::Library(args) => match args.what {
+            None => print(&library::show(&mut connect(console)?, args.json)?),
+            Some(what) => library::rescan(&mut connect(console)?, what == LibraryWhat::Forget),
+        },
+        Command::Playlist(args) => {
+            let action = saved::playlist_action(args).map_err(AppError::Refused)?;
+            print(&saved::run(
+                action,
+                (&args.saved, source),
+                &mut connect(console)?,
+                console,
+            )?)
+        }
+        Command::Radio(args) => {
+            let action = saved::radio_action(args).map_err(AppError::Refused)?;
+            print(&saved::run(
+                action,
+                (&args.saved, source),
+                &mut connect(console)?,
+                console,
+            )?)
+        }
+        Command::Undo(_) => enqueue::undo(&mut connect(console)?, console),
         Command::Status(args) => {
             let form = match (args.json, verbose) {
                 (true, _) => Form::Json,
@@ -322,31 +372,6 @@ fn options(args: &EncoderArgs) -> Options {
     }
 }
 
-/// The files that `--fallback` means.
-fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
-    let Some(folder) = &args.order.fallback else {
-        return Ok(Vec::new());
-    };
-    let music = music_files::find(std::slice::from_ref(folder))?;
-    music.warnings.iter().for_each(|text| console.warn(text));
-    let mut files = shuffled_if(args.shuffle, music.files)?;
-    // Its absence would be noticed only when it is needed.
-    if !files.iter().any(|item| item.path.exists()) {
-        return Err(AppError::Files(format!(
-            "--fallback: there is no music in {}; name a folder on this computer",
-            folder.display()
-        )));
-    }
-    if files.len() > MAX_FALLBACK {
-        console.warn(&format!(
-            "the fallback plays only the first {MAX_FALLBACK} of {} songs",
-            files.len()
-        ));
-        files.truncate(MAX_FALLBACK);
-    }
-    Ok(files)
-}
-
 fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
     Remotes {
         levels: !loudness.no_loudness,
@@ -359,35 +384,6 @@ fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
             _ => Control::Key,
         },
     }
-}
-
-fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
-    if shuffles {
-        Random::new(random::node_id()?).shuffle(&mut items);
-    }
-    Ok(items)
-}
-
-/// The music that the arguments name. Reports what is left out.
-fn find_music(words: &[PathBuf], console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
-    if words.is_empty() {
-        return Ok(Vec::new());
-    }
-    let music = music_files::find(words)?;
-    music.warnings.iter().for_each(|text| console.warn(text));
-    if !music.left_out.is_empty() {
-        let names = music.left_out.iter().take(NAMED);
-        let names: Vec<_> = names.map(|path| path.display().to_string()).collect();
-        let more = match music.left_out.len() - names.len() {
-            0 => String::new(),
-            count => format!(" and {count} more"),
-        };
-        console.note(&format!(
-            "skipping files that are not music: {}{more}",
-            names.join(", ")
-        ));
-    }
-    Ok(music.files)
 }
 
 /// The settings that `send`, `add` and `announce` share. The music goes into [`Extras`].

@@ -82,6 +82,10 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
         Command::Sdp(_)
         | Command::Rooms(_)
         | Command::Site(_)
+        | Command::Search(_)
+        | Command::Playlist(_)
+        | Command::Radio(_)
+        | Command::Library(_)
         | Command::Status(_)
         | Command::Queue(_)
         | Command::Stations(_)
@@ -94,6 +98,12 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
         }
         Command::Rooms(args) => {
             super::site::room_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
+        }
+        Command::Playlist(args) => {
+            super::saved::playlist_action(args).map_or_else(|text| usage(&text), |_| Ok(()))
+        }
+        Command::Radio(args) => {
+            super::saved::radio_action(args).map_or_else(|text| usage(&text), |_| Ok(()))
         }
         Command::Site(args) => {
             super::site::site_edit(args).map_or_else(|text| usage(&text), |_| Ok(()))
@@ -111,9 +121,16 @@ pub(super) fn check_sources(
     let source = |flag| settings.source(matches, flag);
     let is_pipe = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
     let text = match command {
-        Command::Send(SendArgs { files, order, .. }) => match (&order.input, &order.live) {
-            (None, None) if files.is_empty() && order.fallback.is_none() => {
-                "a <FILE> is required, or --input, --live or --fallback. Name files or folders, for example: lanradio send Music/"
+        Command::Send(SendArgs {
+            files,
+            order,
+            offer,
+            ..
+        }) => match (&order.input, &order.live) {
+            (None, None)
+                if files.is_empty() && order.fallback.is_none() && offer.library.is_empty() =>
+            {
+                "a <FILE> is required, or --input, --live, --fallback or --library. Name files or folders, for example: lanradio send Music/"
             }
             (Some(_), Some(_)) if source("input") == source("live") => {
                 "--input and --live cannot be used together; start a separate `lanradio send` for each"
@@ -125,6 +142,19 @@ pub(super) fn check_sources(
                 "standard input is a terminal; use PROGRAM | lanradio send --live -"
             }
             _ if is_pipe(&order.fallback) => "a pipe cannot be repeated; give --fallback a folder",
+            _ => return Ok(()),
+        },
+        Command::Add(args) => match (&args.files[..], &args.find) {
+            ([], None) => {
+                "a <FILE> is required, or --find. Name files or folders, for example: lanradio add song.mp3"
+            }
+            ([], Some(_)) => return Ok(()),
+            _ if source("find") == Source::Typed => {
+                "give either a FILE or --find, not both; put several words in quotes"
+            }
+            _ if source("now") == Source::Typed => {
+                "--now works only with --find; for a file, use --next and then lanradio next"
+            }
             _ => return Ok(()),
         },
         Command::Announce(args) => match &args.file {

@@ -45,7 +45,7 @@ fn usual_flags(command: &str) -> Option<&'static [&'static str]> {
         ],
         "bridge" => &["station", "interface", "ttl", "quiet"],
         "doctor" => &["station", "group", "interface", "peer"],
-        "rooms" | "tune" | "site" => &["quiet"],
+        "rooms" | "tune" | "site" | "search" | "library" => &["quiet"],
         "stations" => &["group", "interface", "peer"],
         "devices" => &["group", "interface"],
         "status" => &["station", "verbose"],
@@ -81,6 +81,7 @@ fn with_heading(flag: Arg) -> Arg {
         "station" | "group" | "interface" | "peer" | "unicast" | "ttl" | "name" | "quorum"
         | "http" => "Network",
         "key_file" | "ask_key" | "no_key" => "Passphrase",
+        "library" | "allow_private_addresses" => "Library",
         "resident" | "disk_cache" => "Storage",
         "events" | "verbose" | "quiet" | "color" => "Logging",
         _ => return flag,

@@ -16,6 +16,29 @@ pub(super) const ADD_EXAMPLES: &str = "\
 Examples:
   lanradio add song.mp3                    at the end of the queue
   lanradio add --next song.mp3             after the current song
+  lanradio add --find 'take five'          from the library
+";
+pub(super) const SEARCH_EXAMPLES: &str = "\
+Examples:
+  lanradio search edith                    songs by Édith Piaf, among others
+  lanradio search --json blue rondo        for scripts
+";
+pub(super) const LIBRARY_EXAMPLES: &str = "\
+Examples:
+  lanradio listen --library ~/Music        offer a folder to the whole building
+  lanradio library                         list the folders of all computers
+  lanradio library rescan                  find new files now, instead of within a minute
+";
+pub(super) const PLAYLIST_EXAMPLES: &str = "\
+Examples:
+  lanradio playlist save Morning           save the queue
+  lanradio playlist add Morning take five  add a song from the library
+  lanradio playlist play Morning --loop    play it now, on repeat
+";
+pub(super) const RADIO_EXAMPLES: &str = "\
+Examples:
+  lanradio radio add Jazz https://ADDRESS  save an internet radio
+  lanradio radio play Jazz --station bar   play it now
 ";
 pub(super) const VOLUME_EXAMPLES: &str = "\
 Examples:

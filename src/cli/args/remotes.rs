@@ -17,7 +17,7 @@ pub struct RemoteArgs {
     /// The highest volume that anybody can set for this room, from any computer.
     #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
     pub max_volume: u16,
-    /// Who may control the music here from phones and other computers; guests can only add songs (default: key if there is a passphrase, otherwise everyone).
+    /// Who may control the music here from phones and other computers; guests can only search and add songs, and that holds for the whole site (default: key if there is a passphrase, otherwise everyone).
     #[arg(long, env = "LANRADIO_CONTROL", value_name = "WHO", value_parser = ["everyone", "guests", "key"], hide_short_help = true)]
     pub control: Option<String>,
     /// Let MPD clients, such as M.A.L.P. on a phone, control the music (default port: 6600).

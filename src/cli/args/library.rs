@@ -1,0 +1,61 @@
+//! The commands `search` and `library`, and the flags by which a node offers and plays music.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use super::common::CommonArgs;
+
+/// The flags of `send` and `listen` that concern the library.
+#[derive(Debug, Args)]
+pub struct OfferArgs {
+    /// Offer the music in this folder to the whole building; repeat the flag for more folders.
+    #[arg(long, env = "LANRADIO_LIBRARY", value_name = "FOLDER")]
+    pub library: Vec<PathBuf>,
+    /// Let saved radios, and addresses from phones and apps, lead this computer to servers on private networks.
+    #[arg(long, env = "LANRADIO_ALLOW_PRIVATE_ADDRESSES", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue, hide_short_help = true)]
+    pub allow_private_addresses: bool,
+}
+
+/// `lanradio search`.
+#[derive(Debug, Args)]
+pub struct SearchArgs {
+    /// Words from the title, artist, album or file name; case and accents do not matter.
+    #[arg(value_name = "TEXT", required = true)]
+    pub words: Vec<String>,
+    /// List at most this many songs.
+    #[arg(long, env = "LANRADIO_LIMIT", value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub limit: u16,
+    /// Skip this many songs.
+    #[arg(long, env = "LANRADIO_OFFSET", value_name = "N", default_value_t = 0)]
+    pub offset: u32,
+    /// Print JSON, for scripts.
+    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub json: bool,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio library`.
+#[derive(Debug, Args)]
+pub struct LibraryArgs {
+    /// What to do; omit it to list the library's folders.
+    #[arg(value_name = "WHAT")]
+    pub what: Option<LibraryWhat>,
+    /// Print JSON, for scripts.
+    #[arg(long, env = "LANRADIO_JSON", value_parser = clap::builder::BoolishValueParser::new(), num_args = 0, action = clap::ArgAction::SetTrue)]
+    pub json: bool,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// What `library` does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum LibraryWhat {
+    /// Look for new, changed and deleted files now.
+    Rescan,
+    /// Drop the folders whose computer or disk is away.
+    Forget,
+}

@@ -1,0 +1,151 @@
+//! The music that a command line names: the files to send, and the folders to offer.
+
+use std::path::{Path, PathBuf};
+
+use super::args::SendArgs;
+use crate::console::Console;
+use crate::error::AppError;
+use crate::library::offer::Offer;
+use crate::sources::encoder::is_stdin;
+use crate::sources::files::music_files;
+use crate::sources::item::Item;
+use crate::sources::radio::address_of;
+use lanradio_core::station::random::Random;
+use lanradio_sys::random;
+
+/// Of what is left out, so many files are named.
+const NAMED: usize = 3;
+/// Songs of a fallback: they keep their places in the list, of which the queue needs most.
+const MAX_FALLBACK: usize = 1_000;
+/// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
+const MAX_WATCHED: usize = 32;
+
+/// The folders of `--library`. One that is missing gets only a warning, because its disk may be mounted later.
+pub(super) fn library_folders(
+    words: &[PathBuf],
+    console: &mut dyn Console,
+) -> Result<Vec<PathBuf>, AppError> {
+    // A variable or a setting has one value, which may list several folders as PATH does.
+    let split = |word: &PathBuf| match word.exists() {
+        true => vec![word.clone()],
+        false => std::env::split_paths(word).collect(),
+    };
+    let mut folders = Vec::new();
+    for folder in words.iter().flat_map(split) {
+        let name = folder.display();
+        if folder.is_file() {
+            return Err(AppError::Files(format!(
+                "--library: {name} is a file; name the folder that holds the music"
+            )));
+        }
+        let path = folder.canonicalize().or_else(|error| {
+            console.warn(&format!("--library: cannot open {name} ({error}); its music appears once the folder is there"));
+            std::path::absolute(&folder)
+        });
+        folders.extend(path.ok().filter(|path| !folders.contains(path)));
+    }
+    Ok(folders)
+}
+
+/// The folders among a sender's arguments that it watches, as canonical paths.
+pub(super) fn watched_folders(words: &[PathBuf]) -> Vec<PathBuf> {
+    let folders = words.iter().filter(|word| word.is_dir());
+    let folders: Vec<_> = folders
+        .filter_map(|word| word.canonicalize().ok())
+        .collect();
+    if folders.len() > MAX_WATCHED {
+        Vec::new()
+    } else {
+        folders
+    }
+}
+
+/// What a sender offers to the library, if it sends `items`.
+pub(super) fn offer<'a>(
+    args: &SendArgs,
+    items: impl Iterator<Item = &'a Item>,
+    console: &mut dyn Console,
+) -> Result<Offer, AppError> {
+    let sent_folders = [
+        watched_folders(&args.files),
+        watched_folders(args.order.fallback.as_slice()),
+    ]
+    .concat();
+    let is_watched = |word: &&PathBuf| {
+        word.canonicalize()
+            .is_ok_and(|path| sent_folders.contains(&path))
+    };
+    let words: Vec<_> = args
+        .files
+        .iter()
+        .chain(&args.order.fallback)
+        .filter(is_watched)
+        .collect();
+    let is_loose = |path: &Path| {
+        !is_stdin(path)
+            && address_of(path).is_none()
+            && !words.iter().any(|word| path.starts_with(word))
+    };
+    Ok(Offer {
+        folders: library_folders(&args.offer.library, console)?,
+        sent_files: items.filter(|item| is_loose(&item.path)).cloned().collect(),
+        sent_folders,
+    })
+}
+
+/// The files that `--fallback` means.
+pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
+    let Some(folder) = &args.order.fallback else {
+        return Ok(Vec::new());
+    };
+    let music = music_files::find(std::slice::from_ref(folder))?;
+    music.warnings.iter().for_each(|text| console.warn(text));
+    let mut files = shuffled_if(args.shuffle, music.files)?;
+    // Its absence would be noticed only when it is needed.
+    if !files.iter().any(|item| item.path.exists()) {
+        return Err(AppError::Files(format!(
+            "--fallback: there is no music in {}; name a folder on this computer",
+            folder.display()
+        )));
+    }
+    if files.len() > MAX_FALLBACK {
+        console.warn(&format!(
+            "the fallback plays only the first {MAX_FALLBACK} of {} songs",
+            files.len()
+        ));
+        files.truncate(MAX_FALLBACK);
+    }
+    Ok(files)
+}
+
+pub(super) fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
+    if shuffles {
+        Random::new(random::node_id()?).shuffle(&mut items);
+    }
+    Ok(items)
+}
+
+/// The music that the arguments name. Reports what is left out.
+pub(super) fn find_music(
+    words: &[PathBuf],
+    console: &mut dyn Console,
+) -> Result<Vec<Item>, AppError> {
+    if words.is_empty() {
+        return Ok(Vec::new());
+    }
+    let music = music_files::find(words)?;
+    music.warnings.iter().for_each(|text| console.warn(text));
+    if !music.left_out.is_empty() {
+        let names = music.left_out.iter().take(NAMED);
+        let names: Vec<_> = names.map(|path| path.display().to_string()).collect();
+        let more = match music.left_out.len() - names.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        console.note(&format!(
+            "skipping files that are not music: {}{more}",
+            names.join(", ")
+        ));
+    }
+    Ok(music.files)
+}
