@@ -3,8 +3,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# These scripts predate the check, or are vendored. Every other script is checked.
-unchecked='/(add|announce|blake3|here|key|now|opus-decoder\.min|queue|rooms|show|station)\.js$'
+# These scripts predate the check, or are vendored; vendor.d.ts has their types. Every other script is checked.
+unchecked='/(blake3|vendor|.*\.min)\.js$'
 mapfile -t scripts < <(find src -name '*.js' | grep -Ev "$unchecked")
 # The tools are installed outside the source tree, because one of their packages has a Cargo.toml.
 tools=${CARGO_TARGET_DIR:-target}/page-lint
@@ -14,4 +14,4 @@ cp -p scripts/page/{.npmrc,package.json,package-lock.json,eslint.config.mjs} "$t
 set -x
 [ "$tools/node_modules" -nt "$tools/package-lock.json" ] || npm ci --prefix "$tools" --ignore-scripts --no-audit --no-fund
 "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" scripts/page/eslint.config.mjs
-"$tools/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 scripts/page/older-scripts.d.ts "${scripts[@]}"
+"$tools/node_modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --moduleResolution bundler "${scripts[@]}"

@@ -5,8 +5,7 @@ export default [
   js.configs.recommended,
   {
     files: ['src/**/*.js'],
-    languageOptions: { sourceType: 'script' },
-    // The type check finds undefined names, and knows the browser's and the other scripts'.
+    // The type check finds undefined names, and knows the browser's.
     rules: { 'no-undef': 'off', eqeqeq: 'error', 'prefer-const': 'error' },
   },
 ];

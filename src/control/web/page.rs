@@ -1,76 +1,177 @@
-//! The web page, where people control the queue and the volume.
+//! The web page, where people browse the library and control the stations and rooms.
 //!
-//! It is served as one file with inline script and style, assembled here from one source file per part, and uses only the HTTP API. The
-//! browser runs only code that carries the response's nonce, so HTML in a title cannot run even if the script fails to treat it as text.
+//! The page is a set of ES modules that use only the HTTP API. It loads all of them at once, so it keeps working when its node is gone.
+//! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
+//! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
+
+pub(super) mod visitors;
 
 use std::net::SocketAddr;
 use std::sync::LazyLock;
 
+use axum::Router;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Query, State};
-use axum::http::{HeaderValue, header};
-use axum::response::Response;
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Deserialize;
 
 use super::{Client, content, refused};
 use crate::control::qr_code;
-use lanradio_sys::random;
 
-/// All of it, but for the nonce and whether there is a key.
-static PAGE: LazyLock<String> = LazyLock::new(|| {
-    let script = concat!(
-        "'use strict';\n",
-        include_str!("page/show.js"),
-        include_str!("page/blake3.js"),
-        include_str!("page/key.js"),
-        include_str!("page/station.js"),
-        include_str!("page/now.js"),
-        include_str!("page/rooms.js"),
-        include_str!("page/site.js"),
-        include_str!("page/queue.js"),
-        include_str!("page/add.js"),
-        include_str!("page/announce.js"),
-        include_str!("page/here.js"),
-    );
-    include_str!("page/page.html")
-        .replace("{{style}}", include_str!("page/style.css"))
-        .replace("{{script}}", script)
+/// `connect-src http:` lets the page reach another node when its own is gone.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; \
+                      connect-src 'self' http:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
+/// zlib's default. The files are small, and a browser asks for each only once.
+const COMPRESSION_LEVEL: u8 = 6;
+
+macro_rules! files {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("page/", $name)))),*] };
+}
+
+/// The name and the source of each file that the page loads.
+const FILES: &[(&str, &str)] = files![
+    "blake3.js",
+    "htm.min.js",
+    "main.js",
+    "model/announcements.js",
+    "model/browser.js",
+    "model/clocks.js",
+    "model/commands.js",
+    "model/covers.js",
+    "model/events.js",
+    "model/hand-over.js",
+    "model/library.js",
+    "model/listening.js",
+    "model/node.js",
+    "model/player.js",
+    "model/queue.js",
+    "model/rooms.js",
+    "model/route.js",
+    "model/session.js",
+    "model/signing.js",
+    "model/stations.js",
+    "model/store.js",
+    "model/text.js",
+    "model/uploads.js",
+    "preact-hooks.min.js",
+    "preact.min.js",
+    "style.css",
+    "vendor.js",
+    "views/announce.js",
+    "views/app.js",
+    "views/browse.js",
+    "views/icons.js",
+    "views/items.js",
+    "views/library.js",
+    "views/loading.js",
+    "views/parts.js",
+    "views/play-menu.js",
+    "views/player.js",
+    "views/playing.js",
+    "views/queue.js",
+    "views/reorder.js",
+    "views/rooms.js",
+    "views/saved.js",
+    "views/sheet.js",
+    "views/volume.js",
+];
+
+/// The path below which `FILES` are served.
+static FOLDER: LazyLock<String> = LazyLock::new(|| {
+    let mut digest = blake3::Hasher::new();
+    for (name, source) in FILES {
+        digest.update(served(name, source).as_bytes());
+    }
+    format!("/page/{}", &digest.finalize().to_hex()[..12])
 });
+
+/// The routes of the page's modules and style.
+pub(super) fn routes() -> Router<Client> {
+    Router::new().route("/page/{digest}/{*name}", get(file))
+}
 
 /// `GET /`.
 pub(super) async fn page(State(client): State<Client>) -> Response {
-    let key = match &client.shared.node {
-        node if node.is_locked() => "needed",
-        node if node.keys().is_some() => "optional",
-        _ => "none",
+    let headers = [
+        (header::CONTENT_SECURITY_POLICY, POLICY),
+        (header::CACHE_CONTROL, "no-store"),
+    ];
+    let html = html(client.shared.node.keys().is_some());
+    (headers, content("text/html; charset=utf-8", html)).into_response()
+}
+
+fn html(has_passphrase: bool) -> String {
+    let modules = FILES.iter().filter(|(name, _)| name.ends_with(".js"));
+    let preloads: Vec<String> = modules
+        .map(|(name, _)| format!(r#"<link rel="modulepreload" href="{}/{name}">"#, *FOLDER))
+        .collect();
+    include_str!("page/page.html")
+        .replace("{{preloads}}", &preloads.join("\n"))
+        .replace("{{folder}}", &FOLDER)
+        .replace("{{key}}", if has_passphrase { "set" } else { "none" })
+}
+
+/// `GET /page/{digest}/{name}`.
+async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) -> Response {
+    let is_current = FOLDER.strip_prefix("/page/") == Some(&digest);
+    let Some((_, source)) = FILES.iter().find(|(known, _)| is_current && *known == name) else {
+        return refused(404, "this release has no such file; reload the web page");
     };
-    let (Ok(one), Ok(other)) = (random::node_id(), random::node_id()) else {
-        return refused(500, "cannot get random numbers from the operating system");
+    let kind = match name.ends_with(".css") {
+        true => "text/css; charset=utf-8",
+        false => JAVASCRIPT,
     };
-    let nonce = format!("{one:016x}{other:016x}");
-    // `http:` for the way to another node when this one is gone.
-    let policy = format!(
-        "default-src 'none'; script-src 'nonce-{nonce}' 'wasm-unsafe-eval'; style-src 'nonce-{nonce}'; img-src 'self' data:; connect-src 'self' http:; \
-         frame-ancestors 'none'; base-uri 'none'; form-action 'none'"
-    );
-    let mut response = content(
-        "text/html; charset=utf-8",
-        PAGE.replace("{{nonce}}", &nonce).replace("{{key}}", key),
-    );
-    let headers = response.headers_mut();
-    if let Ok(policy) = HeaderValue::from_str(&policy) {
-        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+    let caching = [
+        (header::CACHE_CONTROL, "max-age=31536000, immutable"),
+        (header::VARY, "accept-encoding"),
+    ];
+    let text = served(&name, source);
+    if !accepts_deflate(&headers) {
+        return (caching, content(kind, text)).into_response();
     }
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
+    let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
+    let encoding = [(header::CONTENT_ENCODING, "deflate")];
+    (caching, encoding, content(kind, compressed)).into_response()
+}
+
+/// Browsers list it without a weight. A client that gives it one may mean to refuse it, and gets plain text.
+fn accepts_deflate(headers: &HeaderMap) -> bool {
+    let accepted = headers
+        .get(header::ACCEPT_ENCODING)
+        .and_then(|value| value.to_str().ok());
+    accepted.is_some_and(|list| list.split(',').any(|coding| coding.trim() == "deflate"))
+}
+
+/// A file as the browser gets it. Those that are kept unchanged in the repository are adapted to the other modules here.
+fn served(name: &str, source: &str) -> String {
+    match name {
+        "blake3.js" => without_comments(source) + "export { blake3 };\n",
+        "preact-hooks.min.js" => source.replace(r#"from"preact""#, r#"from"./preact.min.js""#),
+        _ if name.ends_with(".min.js") => source.into(),
+        _ => without_comments(source),
+    }
+}
+
+/// Empties the lines that hold only a comment, and drops the indentation. Together they are a quarter of the page. Line numbers stay.
+fn without_comments(source: &str) -> String {
+    let is_comment = |line: &str| {
+        line == "*"
+            || ["//", "* ", "*/"].iter().any(|mark| line.starts_with(mark))
+            || line.starts_with("/*") && line.find("*/").is_none_or(|end| end + 2 == line.len())
+    };
+    let lines = source.lines().map(str::trim_start);
+    lines
+        .flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"])
+        .collect()
 }
 
 /// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when somebody wants to listen. See the licence beside it.
 pub(super) async fn decoder() -> Response {
-    content(
-        "text/javascript; charset=utf-8",
-        include_str!("page/opus-decoder.min.js"),
-    )
+    content(JAVASCRIPT, include_str!("page/opus-decoder.min.js"))
 }
 
 #[derive(Deserialize)]
@@ -94,16 +195,88 @@ pub(super) async fn qr_code(of: Result<Query<Of>, QueryRejection>) -> Response {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
+
     use super::*;
 
+    /// The first load may take 150 kB. The rest is for the HTTP headers and the first events.
+    const MAX_SENT_BYTES: usize = 90_000;
+
+    /// The status and the body that a client gets which accepts these encodings.
+    fn fetch(digest: &str, name: &str, encodings: &str) -> (u16, Vec<u8>) {
+        let headers = HeaderMap::from_iter([(header::ACCEPT_ENCODING, encodings.parse().unwrap())]);
+        let response = file(Path((digest.into(), name.into())), headers)
+            .now_or_never()
+            .unwrap();
+        let status = response.status().as_u16();
+        let body = axum::body::to_bytes(response.into_body(), usize::MAX).now_or_never();
+        (status, body.unwrap().unwrap().into())
+    }
+
+    fn digest() -> &'static str {
+        FOLDER.strip_prefix("/page/").unwrap()
+    }
+
     #[test]
-    fn the_page_is_whole_and_small_and_asks_for_nothing_elsewhere() {
-        let page = &*PAGE;
-        assert!(page.len() < 100_000, "{} bytes", page.len());
-        assert!(!page.contains("{{s"), "a part is missing");
-        assert_eq!(page.matches("{{nonce}}").count(), 3); // style, script, decoder
-        for elsewhere in ["src=\"http", "href=\"http", "@import", "innerHTML"] {
-            assert!(!page.contains(elsewhere), "{elsewhere}");
+    fn the_page_is_small() {
+        let mut sent_bytes = html(false).len();
+        for (name, _) in FILES {
+            let (_, compressed) = fetch(digest(), name, "gzip, deflate");
+            let inflated = miniz_oxide::inflate::decompress_to_vec_zlib(&compressed).unwrap();
+            assert_eq!(
+                fetch(digest(), name, "gzip, deflate;q=0"),
+                (200, inflated),
+                "{name}"
+            );
+            sent_bytes += compressed.len();
         }
+        assert!(sent_bytes < MAX_SENT_BYTES, "{sent_bytes} bytes");
+    }
+
+    #[test]
+    fn the_page_loads_nothing_from_elsewhere_and_nothing_later() {
+        let files = FILES.iter().map(|(name, source)| served(name, source));
+        let all = html(false) + &files.collect::<String>();
+        for elsewhere in ["src=\"http", "href=\"http", "@import", "url(", "import("] {
+            assert!(!all.contains(elsewhere), "{elsewhere}");
+        }
+        assert!(!html(false).contains("{{"), "a placeholder is left");
+    }
+
+    #[test]
+    fn no_module_inserts_html() {
+        for (name, source) in FILES.iter().filter(|(name, _)| *name != "preact.min.js") {
+            assert!(!source.to_lowercase().contains("innerhtml"), "{name}");
+        }
+    }
+
+    #[test]
+    fn every_imported_module_is_served() {
+        for (name, source) in FILES {
+            let folder = name.rfind('/').map_or("", |slash| &name[..=slash]);
+            for rest in served(name, source).split(" from '").skip(1) {
+                let (path, _) = rest.split_once('\'').unwrap();
+                let path = match path.strip_prefix("../") {
+                    Some(path) => path.to_owned(),
+                    None => path.replacen("./", folder, 1),
+                };
+                let is_served = FILES.iter().any(|(known, _)| *known == path);
+                assert!(is_served, "{name} imports {path}");
+            }
+        }
+    }
+
+    #[test]
+    fn files_of_another_release_are_not_found() {
+        assert_eq!(fetch(digest(), "model/node.js", "").0, 200);
+        assert_eq!(fetch(digest(), "../page.rs", "").0, 404);
+        assert_eq!(fetch("0123456789ab", "model/node.js", "").0, 404);
+    }
+
+    #[test]
+    fn only_whole_lines_of_comment_are_dropped() {
+        let source = "// a\n/**\n * b\n *\n */\n  /** c */\n  /** d */ (e) // f\n*, g {}\n";
+        let expected = "\n\n\n\n\n\n/** d */ (e) // f\n*, g {}\n";
+        assert_eq!(without_comments(source), expected);
     }
 }

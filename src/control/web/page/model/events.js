@@ -1,0 +1,127 @@
+// Keeps the state up to date: from the node's event stream, and by polling if another station is shown.
+
+/** @import { Queue, QueueJson, Room, Site } from './types.js' */
+
+import { now } from './browser.js';
+import { commands, settle } from './commands.js';
+import { call, findNode, Refusal, searches, urlOf } from './node.js';
+import { readRole } from './session.js';
+import { password, setPassword } from './signing.js';
+import { showsOwnStation, stationPath } from './stations.js';
+import { EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
+
+/** A node sends an event at least every 5 s. After this long without one, the page checks on it. */
+const SILENCE_MS = 8000;
+const POLL_MS = 2000;
+/** The most songs of a queue that are listed. The queue's search finds the others. */
+export const MOST_LISTED = 4000;
+
+/** @type {EventSource | null} */
+let stream = null;
+let heardAt = now();
+/** Counts the attempts to connect, so that one that has been overtaken gives up. */
+let attempts = 0;
+/** The path of the poll that is under way. */
+let polled = '';
+
+/** Two more than are listed, so that the last listed song can be moved down. */
+const windowQuery = () => `around=${state.listed + 2}`;
+
+/** Opens the event stream again. A hidden page has none, because a browser's pages share a few connections to each node. */
+export async function connect() {
+  const attempt = ++attempts;
+  stream?.close();
+  heardAt = now();
+  if (document.hidden) return;
+  try {
+    await readRole();
+    const url = await urlOf('GET', `/api/v1/events?${windowQuery()}&site`);
+    if (attempt === attempts) stream = open(url);
+  } catch (error) {
+    if (!(error instanceof Refusal && error.status === 401)) findNode();
+  }
+}
+
+/** @param {string} url */
+function open(url) {
+  const source = new EventSource(url);
+  /** @type {Record<string, (data: any) => void>} */
+  const handlers = {
+    queue: queue => update({ queue: received(queue) }),
+    rooms: ({ rooms }) => update({ peers: rooms }),
+    site: handleSite,
+    alive: () => {},
+  };
+  for (const [name, handle] of Object.entries(handlers)) {
+    source.addEventListener(name, event => {
+      heardAt = now();
+      handle(JSON.parse(event.data));
+      if (state.pending.length) settle();
+    });
+  }
+  source.onerror = () => {
+    source.close();
+    findNode();
+  };
+  return source;
+}
+
+/**
+ * @param {QueueJson} queue
+ * @returns {Queue}
+ */
+const received = queue => ({ ...queue, at: now(), beyond: queue.waiting - queue.songs.filter(song => song.state === 'waiting').length });
+
+/** @param {Site} site */
+function handleSite(site) {
+  const known = state.site;
+  // The site forgets a room that is not resident as soon as it drops out, which is when staff need to see it.
+  const isListed = (/** @type {Room} */ { id, name }) => site.rooms.some(room => room.name === name || room.speakers.some(speaker => speaker.id === id));
+  const gone = known.rooms.filter(room => (room.online || room.isGone) && !isListed(room));
+  update({ site: { ...EMPTY_SITE, ...site, rooms: [...site.rooms, ...gone.map(room => ({ ...room, online: false, isGone: true }))] } });
+  if (known !== EMPTY_SITE && known.guests !== state.site.guests) connect();
+  poll();
+}
+
+async function poll() {
+  const path = stationPath(`queue?${windowQuery()}`);
+  if (document.hidden || state.lock || showsOwnStation() || polled === path) return;
+  polled = path;
+  const queue = await call(path).then(received, error => error.status === 404 ? { ...EMPTY_QUEUE } : state.otherQueue);
+  if (polled !== path) return;
+  polled = '';
+  update({ otherQueue: queue });
+  settle();
+}
+
+/**
+ * Shows and controls this station from now on.
+ * @param {string | null} name
+ */
+export function chooseStation(name) {
+  for (const change of state.pending) if (change.topic === 'otherQueue') change.apply = () => false;
+  polled = '';
+  update({ chosen: name ?? '', otherQueue: EMPTY_QUEUE });
+  poll();
+}
+
+export function listMore() {
+  update({ listed: Math.min(state.listed * 4, MOST_LISTED) });
+  connect();
+}
+
+/** @param {string} typed */
+export async function signIn(typed) {
+  setPassword(typed);
+  update({ lock: 'needed' });
+  await connect();
+  // Where guests are let in, a wrong password gets no 401.
+  if (password && state.role && !isStaff()) update({ lock: 'wrong' });
+}
+
+searches.addEventListener('found', () => setTimeout(connect, 500));
+commands.addEventListener('answered', poll);
+setInterval(() => {
+  if (!document.hidden && !state.lock && now() - heardAt > SILENCE_MS) findNode();
+  poll();
+}, POLL_MS);

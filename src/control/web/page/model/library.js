@@ -1,0 +1,115 @@
+// Playing from the library, and editing playlists and radios.
+
+/** @import { Choice, Song } from './types.js' */
+
+import { command } from './commands.js';
+import { call } from './node.js';
+import { upcoming } from './queue.js';
+import { queueTopic, shownStation, showsOwnStation, stationLabel, stationPath } from './stations.js';
+import { notify, state } from './store.js';
+import { count, titleOf } from './text.js';
+
+/** @typedef {'now' | 'next' | 'end' | 'wish'} When */
+
+/** The most songs of another station's queue that are saved as a playlist. */
+const MOST_SAVED = 1000;
+
+/**
+ * Adds to the queue of the shown station.
+ * @param {Choice} choice
+ * @param {string} name What the user calls the choice.
+ * @param {When} when
+ * @param {boolean} shuffle
+ */
+export async function enqueue(choice, name, when, shuffle = false) {
+  const where = state.site.stations.length > 1 ? ` on ${stationLabel(shownStation()?.name ?? null)}` : '';
+  notify(`Adding “${name}”…`);
+  const response = await command(stationPath('enqueue'), { ...choice, when, ...shuffle && { shuffle } }, { topic: queueTopic() });
+  if (!response) return;
+  const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
+  const message = { now: `Playing ${what}`, next: `${what} plays next`, end: `Added ${what} to the queue`, wish: `Your wish ${what} is in the queue` };
+  notify(`${message[when]}${where}${response.skipped ? `. Left out ${count(response.skipped, 'unavailable song')}.` : ''}`);
+}
+
+/**
+ * Sends a command, and confirms it with `message`. Resolves to whether it succeeded.
+ * @param {string} path
+ * @param {Record<string, unknown>} body
+ * @param {string} message
+ * @param {() => unknown} [undo]
+ */
+async function edit(path, body, message, undo) {
+  const isDone = Boolean(await command(path, body));
+  if (isDone) notify(message, undo && { label: 'Undo', run: undo });
+  return isDone;
+}
+
+export const rescan = () => edit('library/rescan', {}, 'Checking the folders for changes');
+
+/** @param {string} name */
+export const createPlaylist = name => edit('playlists/save', { name, songs: [] }, `Created “${name}”`);
+
+/**
+ * @param {string} name
+ * @param {Choice} choice
+ */
+export const addToPlaylist = (name, choice) => edit('playlists/add', { name, ...choice }, `Added to “${name}”`);
+
+/** @param {string} name */
+export async function saveQueue(name) {
+  const message = `Saved the queue as “${name}”`;
+  if (showsOwnStation()) return edit('playlists/save', { name, queue: true }, message);
+  const queue = await call(stationPath(`queue?around=${MOST_SAVED}`)).catch(error => notify(error.message));
+  if (!queue) return false;
+  const songs = [...queue.songs.filter((/** @type {{ state: string }} */ song) => song.state === 'playing'), ...upcoming(queue)];
+  return edit('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }, message);
+}
+
+/**
+ * @param {string} name
+ * @param {number} position
+ * @param {number} to
+ */
+export const moveInPlaylist = (name, position, to) => command('playlists/move', { name, position, to });
+
+/**
+ * @param {string} name
+ * @param {number} position
+ * @param {Song} song
+ */
+export function removeFromPlaylist(name, position, song) {
+  const undo = async () => {
+    const list = await call(`playlists?name=${encodeURIComponent(name)}&limit=1`).catch(error => notify(error.message));
+    if (list && await addToPlaylist(name, { songs: [song.id] }) && position < list.total) moveInPlaylist(name, list.total, position);
+  };
+  return edit('playlists/remove', { name, position }, `Removed “${titleOf(song)}”`, song.title === undefined ? undefined : undo);
+}
+
+/**
+ * @param {string} name
+ * @param {string} new_name
+ */
+export const renamePlaylist = (name, new_name) => edit('playlists/rename', { name, new_name }, `Renamed to “${new_name}”`);
+
+/** @param {string} name */
+export const deletePlaylist = name => edit('playlists/delete', { name }, `Deleted “${name}”`);
+
+/**
+ * @param {string} name
+ * @param {string} address
+ */
+export const saveRadio = (name, address) => edit('radios/save', { name, address }, `Saved “${name}”`);
+
+/**
+ * @param {string} name
+ * @param {string} address
+ */
+export const deleteRadio = (name, address) => edit('radios/delete', { name }, `Deleted “${name}”`, () => saveRadio(name, address));
+
+/**
+ * Saves a radio under another name.
+ * @param {string} name
+ * @param {string} newName
+ * @param {string} address
+ */
+export const renameRadio = async (name, newName, address) => await saveRadio(newName, address) && Boolean(await command('radios/delete', { name }));

@@ -1,0 +1,115 @@
+// "Listen here": feeds a `Player` with the time and the sound of the node's station, from whichever node the page is using.
+
+/** @import { Decoder } from './player.js' */
+
+import { now, randomId, remember, sleep } from './browser.js';
+import { handOver } from './hand-over.js';
+import { findNode, isVisiting, nodeOrigin, PROBE_MS, Refusal, request } from './node.js';
+import { Player, RATE } from './player.js';
+import { notify, state, update } from './store.js';
+
+/** @typedef {{ context: AudioContext, decoder?: Decoder, player?: Player }} Session */
+
+/** Little is scheduled ahead, so that a skip is heard at once. The timers of a hidden page are slow, so it needs more. */
+const aheadMs = () => document.hidden ? 8000 : 400;
+
+/** @type {Session | null} */
+let session = null;
+
+/** Call this within a tap, or the browser may not allow sound. */
+export function toggleListening() {
+  if (!session) return startListening();
+  // A page that took over from another one starts suspended.
+  if (session.context.state !== 'running') return session.context.resume();
+  stopListening();
+  if (isVisiting()) handOver(nodeOrigin());
+}
+
+/** @param {number} earlierMs */
+export function setEarlier(earlierMs) {
+  update({ earlierMs });
+  remember('earlier', String(earlierMs));
+}
+
+export async function startListening() {
+  // Otherwise an iPhone's mute switch silences it.
+  if ('audioSession' in navigator) Object.assign(/** @type {object} */ (navigator.audioSession), { type: 'playback' });
+  /** @type {Session} */
+  const own = session = { context: new AudioContext({ sampleRate: RATE, latencyHint: 'playback' }) };
+  own.context.onstatechange = report;
+  report();
+  const decoder = own.decoder = await loadDecoder().catch(() => undefined);
+  if (!decoder) {
+    stopListening();
+    return notify(`This browser cannot play in sync. To listen in any media player, open ${nodeOrigin()}/stream.opus`);
+  }
+  repeat(own, () => readTime(own, decoder), () => (own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000);
+  // Live sound is never far ahead.
+  repeat(own, () => own.player && fetchSound(own.player), () => (own.player?.packets.size ?? 0) < 50 ? 50 : 250);
+  repeat(own, () => own.player?.schedule(aheadMs(), state.earlierMs), () => 40);
+}
+
+function stopListening() {
+  session?.context.close();
+  session?.decoder?.free();
+  session = null;
+  report();
+}
+
+function report() {
+  update({ listening: session && { isRunning: session.context.state === 'running', lagMs: session.player?.lagMs ?? 0 } });
+}
+
+/** @returns {Promise<Decoder>} */
+async function loadDecoder() {
+  if (!('opus-decoder' in window)) {
+    await new Promise((onload, onerror) => document.head.append(Object.assign(document.createElement('script'), { src: '/opus-decoder.js', onload, onerror })));
+  }
+  const decoder = new (Reflect.get(window, 'opus-decoder').OpusDecoder)({ preSkip: 0 });
+  await decoder.ready;
+  return decoder;
+}
+
+/**
+ * Repeats `work` for as long as the session lasts. The player has ten seconds of packets, which is enough to find another node.
+ * @param {Session} own
+ * @param {() => unknown} work
+ * @param {() => number} pauseMs
+ */
+async function repeat(own, work, pauseMs) {
+  while (session === own) {
+    try {
+      await work();
+    } catch (error) {
+      // A hidden page has no event stream that would notice the loss.
+      if (!(error instanceof Refusal)) await findNode();
+    }
+    await sleep(pauseMs());
+  }
+}
+
+/**
+ * @param {Session} own
+ * @param {Decoder} decoder
+ */
+async function readTime(own, decoder) {
+  const began = now();
+  performance.clearResourceTimings();
+  const response = await request(`/api/v1/time?${randomId()}`, { timeoutMs: PROBE_MS });
+  const { station, heard_us } = await response.json();
+  if (!own.player || own.player.station !== station) {
+    own.player?.stop();
+    own.player = new Player(station, own.context, decoder);
+  }
+  // The browser's own timestamps leave out the time that it took to connect.
+  const [timing] = /** @type {PerformanceResourceTiming[]} */ (performance.getEntriesByName(response.url));
+  const [askedAt, answeredAt] = timing?.requestStart ? [timing.requestStart, timing.responseStart] : [began, now()];
+  own.player.clock.add(heard_us / 1000, askedAt, answeredAt);
+}
+
+/** @param {Player} player */
+async function fetchSound(player) {
+  const response = await request(`/api/v1/sound?station=${player.station}&from=${player.wanted}`, { timeoutMs: PROBE_MS });
+  if (player.handleSound(new DataView(await response.arrayBuffer()))) await fetchSound(player);
+  if (player.lagMs !== state.listening?.lagMs) report();
+}

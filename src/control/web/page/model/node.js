@@ -1,0 +1,134 @@
+// Requests to the node, and failover to another node.
+//
+// When its node is gone, the page normally moves to another node's address, so that reloading and every release keep working. A browser
+// would not let the new page play without another tap, though. So a page that plays stays open and visits the other node across origins,
+// which that node allows if the request has its id (see visitors.rs). Such requests have no custom headers, and so need no preflight.
+
+import { sleep } from './browser.js';
+import { handOver } from './hand-over.js';
+import { password, sign } from './signing.js';
+import { notify, state, update } from './store.js';
+
+/** @typedef {{ origin: string, id?: string }} Node `id` is set while the page is a visitor. */
+
+/** How long a node may take to show that it is there. */
+export const PROBE_MS = 2000;
+/** How long any other request may take. A command takes up to 6 s during a takeover. */
+const TIMEOUT_MS = 10000;
+
+/** A response with an error status. */
+export class Refusal extends Error {
+  /**
+   * @param {number} status
+   * @param {string} reason
+   */
+  constructor(status, reason) {
+    super(reason.charAt(0).toUpperCase() + reason.slice(1));
+    this.status = status;
+  }
+}
+
+/** @type {Node} */
+let current = { origin: location.origin };
+/** @type {Promise<void> | null} */
+let search = null;
+
+/** Fires `found` when a search for a node has ended. */
+export const searches = new EventTarget();
+
+export const isVisiting = () => current.id !== undefined;
+export const nodeOrigin = () => current.origin;
+
+/**
+ * The URL for one request, signed if the site has a passphrase.
+ * @param {'GET' | 'POST'} method
+ * @param {string} path
+ * @param {{ body?: string, node?: Node, signal?: AbortSignal }} options
+ */
+export async function urlOf(method, path, { body, node = current, signal = AbortSignal.timeout(TIMEOUT_MS) } = {}) {
+  const at = (/** @type {string} */ path) => new URL(node.id ? `${path}${path.includes('?') ? '&' : '?'}node=${node.id}` : path, node.origin);
+  if (!state.hasPassphrase || !password) return at(path).href;
+  const nonce = await (await fetch(at('/nonce'), { cache: 'no-store', signal })).text();
+  return sign(method, at(path), nonce, body);
+}
+
+/**
+ * Makes one request, a POST if it has a body. Throws a `Refusal` for an error status, and any other error if the node does not answer.
+ * @param {string} path
+ * @param {{ body?: string | Blob, node?: Node, timeoutMs?: number }} options
+ */
+export async function request(path, { body, node, timeoutMs = TIMEOUT_MS } = {}) {
+  const [method, signal] = /** @type {const} */ ([body === undefined ? 'GET' : 'POST', AbortSignal.timeout(timeoutMs)]);
+  const url = await urlOf(method, path, { body: typeof body === 'string' ? body : undefined, node, signal });
+  const response = await fetch(url, { method, signal, body: body === undefined ? null : new Blob([body]) });
+  if (response.ok) return response;
+  if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
+  const reason = await response.json().then(({ error }) => error, () => null);
+  throw new Refusal(response.status, reason ?? `the request failed (HTTP ${response.status})`);
+}
+
+/**
+ * Makes a request to the API and returns its JSON. If the node does not answer, it tries twice more, each time after finding a node.
+ * @param {string} path The part after /api/v1/.
+ * @param {object} [body]
+ * @returns {Promise<any>}
+ */
+export async function call(path, body) {
+  for (let attempt = 0; attempt < 3; attempt++) {
+    try {
+      return await (await request(`/api/v1/${path}`, { body: body && JSON.stringify(body) })).json();
+    } catch (error) {
+      if (error instanceof Refusal) throw error;
+      await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
+    }
+  }
+  throw new Refusal(503, 'no computer responded. Try again.');
+}
+
+/** Checks that the node is still there, and otherwise switches to another one. Resolves once a node answers. */
+export function findNode() {
+  search ??= failOver().finally(() => {
+    search = null;
+    update({ outage: '' });
+    searches.dispatchEvent(new Event('found'));
+  });
+  return search;
+}
+
+async function failOver() {
+  const name = state.peers.find(peer => peer.is_here)?.name ?? location.host;
+  const peers = state.peers.flatMap(({ page, id, is_here }) => page && !is_here ? { origin: new URL(page).origin, id } : []);
+  const elsewhere = state.site.stations.flatMap(({ page, is_here }) => page && !is_here ? { origin: new URL(page).origin } : []);
+  const hope = peers.length ? 'The music keeps playing. Looking for another computer…' : 'Waiting for it to come back…';
+  while (!await firstOf([current], isVisiting() ? admitsVisit : answers)) {
+    update({ outage: `${name} is not responding. ${hope}` });
+    const host = state.listening?.isRunning && await firstOf(peers, admitsVisit);
+    if (host) {
+      current = host;
+      return notify(`${name} went offline. Switched to another computer.`);
+    }
+    const other = await firstOf(peers, answers) ?? await firstOf(isVisiting() ? [current, ...elsewhere] : elsewhere, answers);
+    if (other) {
+      handOver(other.origin);
+      await new Promise(() => {});
+    }
+    await sleep(1000);
+  }
+}
+
+/**
+ * The first node that passes `probe`, or null.
+ * @param {Node[]} nodes
+ * @param {(node: Node) => Promise<unknown>} probe
+ */
+const firstOf = (nodes, probe) => Promise.any(nodes.map(node => probe(node).then(() => node))).catch(() => null);
+
+/**
+ * Any response will do. It asks for a picture, because browsers block most other responses from another origin.
+ * @param {Node} node
+ */
+const answers = ({ origin }) =>
+  fetch(`${origin}/qr.svg?address=${new URL(origin).host}`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) });
+
+/** @param {Node} node */
+const admitsVisit = node => request('/api/v1/rooms', { node, timeoutMs: 2 * PROBE_MS });

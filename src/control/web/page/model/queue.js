@@ -1,0 +1,157 @@
+// Playback and queue commands for the shown station. They name songs by id, so two people who edit at once do not mix them up.
+
+/** @import { Entry, Queue } from './types.js' */
+
+import { now } from './browser.js';
+import { command, expected, pendingIf } from './commands.js';
+import { queueTopic, shownStation, stationPath } from './stations.js';
+import { notify } from './store.js';
+import { count, titleOf } from './text.js';
+
+export const shownQueue = () => expected(queueTopic());
+
+/** @param {Queue} queue */
+export const playingOf = queue => queue.songs.find(song => song.state === 'playing');
+
+/** @param {Queue} queue */
+export function positionOf(queue) {
+  const passed = queue.paused ? 0 : now() - queue.at;
+  return Math.min((queue.position_ms ?? 0) + passed, playingOf(queue)?.duration_ms ?? Infinity);
+}
+
+/**
+ * The waiting songs in the order in which they play. In a loop, some of them are listed before the current song.
+ * @param {Queue} queue
+ */
+export function upcoming({ songs }) {
+  const next = songs.findIndex(song => song.state === 'playing') + 1;
+  return [...songs.slice(next), ...songs.slice(0, next)].filter(song => song.state === 'waiting');
+}
+
+/** @param {string[]} names */
+export const pendingFor = (...names) => pendingIf(({ path }) => names.some(name => path === stationPath(name)));
+
+/**
+ * @param {string} name
+ * @param {Record<string, unknown>} [body]
+ * @param {(queue: Queue) => boolean} [apply]
+ */
+const send = (name, body, apply) => command(stationPath(name), body, { topic: queueTopic(), apply });
+
+/**
+ * Sends a command that ends the current song, and shows the song `to` until the node reports any other one.
+ * @param {string} name
+ * @param {Record<string, unknown>} body
+ * @param {string | undefined} to
+ */
+function switchSong(name, body, to) {
+  const from = playingOf(shownQueue())?.id;
+  return send(name, body, queue => {
+    const playing = playingOf(queue);
+    const at = queue.songs.findIndex(song => song.id === to);
+    if (playing && playing.id !== from || to && at < 0) return false;
+    queue.songs = queue.songs.map((song, n) => ({ ...song, state: n === at ? 'playing' : n < at || at < 0 ? 'played' : 'waiting' }));
+    Object.assign(queue, { position_ms: 0, at: now() });
+    return true;
+  });
+}
+
+export function skip() {
+  const queue = shownQueue();
+  const next = upcoming(queue).find(song => !song.unavailable) ?? (queue.repeat === 'all' ? queue.songs[0] : undefined);
+  switchSong('next', { song: playingOf(queue)?.id }, next?.id);
+}
+
+export function previous() {
+  const { songs } = shownQueue();
+  switchSong('previous', {}, songs[Math.max(0, songs.findIndex(song => song.state === 'playing') - 1)].id);
+}
+
+/**
+ * Plays a song of the queue at once. It is moved up first, because `play` alone would skip every song before it.
+ * @param {Entry} song
+ */
+export async function playNow(song) {
+  if (upcoming(shownQueue())[0]?.id !== song.id && playingOf(shownQueue())) move(song, 0);
+  if (await switchSong('play', { song: song.id }, song.id)) notify(`Playing “${titleOf(song)}”`);
+}
+
+/** @param {Entry} song */
+export async function playNext(song) {
+  if (await move(song, 0)) notify(`“${titleOf(song)}” plays next`);
+}
+
+export function togglePause() {
+  const queue = shownQueue();
+  const changes = { paused: !queue.paused, position_ms: positionOf(queue), at: now() };
+  send(changes.paused ? 'pause' : 'resume', {}, queue => queue.paused !== changes.paused && Boolean(Object.assign(queue, changes)));
+}
+
+/** @param {number} to_ms */
+export function seek(to_ms) {
+  const since = now();
+  send('seek', { to_ms }, queue => {
+    const position_ms = to_ms + (queue.paused ? 0 : now() - since);
+    const differs = Math.abs(positionOf(queue) - position_ms) > 2000;
+    Object.assign(queue, { position_ms, at: now() });
+    return differs;
+  });
+}
+
+export async function shuffle() {
+  if (await send('shuffle')) notify('Shuffled the upcoming songs');
+}
+
+export function cycleRepeat() {
+  const repeat = /** @type {const} */ ({ off: 'all', all: 'one', one: 'off' })[shownQueue().repeat];
+  send('repeat', { mode: repeat }, queue => queue.repeat !== repeat && Boolean(Object.assign(queue, { repeat })));
+}
+
+/**
+ * Gives a song this place among the upcoming ones.
+ * @param {Entry} song
+ * @param {number} place
+ */
+export function move({ id }, place) {
+  const queue = shownQueue();
+  // In a loop that has wrapped around, the last place is in front of the current song.
+  const playing = queue.songs.findIndex(song => song.state === 'playing');
+  const hasWrapped = queue.songs.some((song, n) => song.state === 'waiting' && n < playing);
+  const before = upcoming(queue).filter(song => song.id !== id)[place]?.id ?? (hasWrapped ? queue.songs[playing].id : undefined);
+  return send('move', { song: id, before }, queue => {
+    const from = queue.songs.findIndex(song => song.id === id);
+    const others = queue.songs.filter(song => song.id !== id);
+    const to = before ? others.findIndex(song => song.id === before) : others.length;
+    if (from < 0 || to < 0 || queue.songs[from].state === 'playing' || from === to && queue.songs[from].state === 'waiting') return false;
+    queue.songs = [...others.slice(0, to), { ...queue.songs[from], state: 'waiting' }, ...others.slice(to)];
+    return true;
+  });
+}
+
+/** @param {Entry} song */
+export const remove = song => discard('remove', { song: song.id }, [song], `Removed “${titleOf(song)}”`);
+
+export const clear = () => discard('clear', {}, upcoming(shownQueue()), 'Cleared the queue');
+
+/**
+ * Sends a command that removes songs, and offers to undo it.
+ * @param {string} name
+ * @param {Record<string, unknown>} body
+ * @param {Entry[]} songs
+ * @param {string} message
+ */
+async function discard(name, body, songs, message) {
+  const [station, ids] = [shownStation(), new Set(songs.map(song => song.id))];
+  const isDone = await send(name, body, queue => {
+    const before = queue.songs.length;
+    queue.songs = queue.songs.filter(song => !ids.has(song.id));
+    return queue.songs.length < before;
+  });
+  if (isDone) notify(message, { label: 'Undo', run: () => undo(station) });
+}
+
+/** Puts back the songs of the latest `clear` or `remove`. */
+export async function undo(station = shownStation()) {
+  const response = await command(stationPath('undo', station), {}, { topic: queueTopic() });
+  if (response) notify(`Put back ${count(response.added, 'song')}`);
+}

@@ -1,0 +1,49 @@
+// The current view, kept in the address as `#/library/albums/ID` so that the browser's Back button works.
+
+import { state, update } from './store.js';
+
+/** The scroll position of each address that was left. @type {Map<string, number>} */
+const scrolled = new Map();
+
+/** @param {string[]} route */
+export const linkTo = (...route) => `#/${route.map(encodeURIComponent).join('/')}`;
+
+/** @param {string[]} route */
+export function go(...route) {
+  history.pushState(null, '', linkTo(...route));
+  followAddress();
+}
+
+/**
+ * Changes the view without a new entry in the history.
+ * @param {string[]} route
+ */
+export function replace(...route) {
+  update({ route });
+  scrollTo(0, 0);
+  history.replaceState(history.state, '', linkTo(...route));
+}
+
+/** Goes back, but never out of the page. */
+export function goBack() {
+  if (history.state?.isFirst) replace('library'); else history.back();
+}
+
+/** Shows the view that the address names. A view that the user comes back to gets its scroll position again. */
+export function followAddress() {
+  const route = parse(location.hash);
+  const top = history.state ? scrolled.get(linkTo(...route)) ?? 0 : 0;
+  scrolled.set(linkTo(...state.route), scrollY);
+  history.replaceState(history.state ?? { isFirst: state.route.length === 0 }, '');
+  update({ route, sheet: null });
+  queueMicrotask(() => scrollTo(0, top));
+}
+
+/** @param {string} hash */
+function parse(hash) {
+  try {
+    return hash.startsWith('#/') ? hash.slice(2).split('/').map(decodeURIComponent) : ['playing'];
+  } catch {
+    return ['playing'];
+  }
+}

@@ -1,0 +1,10 @@
+// What this browser may do.
+
+import { call } from './node.js';
+import { state, update } from './store.js';
+
+/** Asks the node. Throws if it does not let this browser in. */
+export async function readRole() {
+  const { role, wish_limit } = await call('me');
+  update({ role, wishLimit: wish_limit, lock: state.lock === 'wanted' ? 'wanted' : null });
+}

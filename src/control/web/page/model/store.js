@@ -1,0 +1,92 @@
+// The page's state. Every change goes through `update`, which draws the page again.
+
+/** @import { View } from '../vendor.js' */
+/** @import { Peer, Queue, Site } from './types.js' */
+
+import { recall } from './browser.js';
+
+/**
+ * @typedef {'queue' | 'otherQueue' | 'site'} Topic
+ * @typedef {{ path: string, body: Record<string, unknown>, topic: Topic, lane: string, apply: (shown: any) => boolean,
+ *   isSent: boolean, answeredAt: number | null }} Change A command whose effect the node has not reported yet.
+ * @typedef {{ id: string, file: File, title: string, stage: 'waiting' | 'sending' | 'added' | 'done' | 'failed', note: string,
+ *   share: number | null, request?: XMLHttpRequest }} Upload
+ * @typedef {{ label: string, run: () => unknown }} Action
+ */
+
+/** Long enough to read a message and reach its Undo button. */
+const TOAST_MS = 8000;
+
+/** @type {Queue} */
+export const EMPTY_QUEUE = {
+  songs: [], position_ms: null, paused: false, repeat: 'off', announcements: 0, unavailable: {}, total: 0, waiting: 0, beyond: 0, at: 0,
+};
+/** @type {Site} */
+export const EMPTY_SITE = {
+  name: null, rooms: [], stations: [], playlists: [], radios: [], guests: false, library: { songs: 0, scanning: false, revision: 0 },
+};
+
+export const state = {
+  /** Null until the node has answered. */
+  role: /** @type {'staff' | 'guest' | 'viewer' | null} */ (null),
+  wishLimit: 0,
+  hasPassphrase: document.documentElement.dataset.key !== 'none',
+  /** Why the password form is shown. `wanted` means that a guest has opened it. */
+  lock: /** @type {'needed' | 'wanted' | 'wrong' | null} */ (null),
+  /** The queue of the node's own station. */
+  queue: EMPTY_QUEUE,
+  /** The queue of the chosen station, if that is another one. */
+  otherQueue: EMPTY_QUEUE,
+  /** How many songs of the queue are listed. It starts small to keep the first load small. */
+  listed: 25,
+  /** The computers of the node's own station. */
+  peers: /** @type {Peer[]} */ ([]),
+  site: EMPTY_SITE,
+  /** The station that the user picked; empty for the unnamed one. */
+  chosen: /** @type {string | null} */ (null),
+  pending: /** @type {Change[]} */ ([]),
+  uploads: /** @type {Upload[]} */ ([]),
+  listening: /** @type {{ isRunning: boolean, lagMs: number } | null} */ (null),
+  earlierMs: Number(recall('earlier')) || 0,
+  /** The parts of the address after `#/`. */
+  route: /** @type {string[]} */ ([]),
+  sheet: /** @type {(() => View) | null} */ (null),
+  toast: /** @type {{ text: string, action?: Action } | null} */ (null),
+  /** A message that stays while no node answers. */
+  outage: '',
+};
+
+let draw = () => {};
+let isDrawDue = false;
+let toastTimer = 0;
+
+/** @param {() => void} listener */
+export function subscribe(listener) {
+  draw = listener;
+}
+
+/** @param {Partial<typeof state>} changes */
+export function update(changes = {}) {
+  Object.assign(state, changes);
+  if (isDrawDue) return;
+  isDrawDue = true;
+  queueMicrotask(() => {
+    isDrawDue = false;
+    draw();
+  });
+}
+
+/**
+ * Shows a message for a few seconds.
+ * @param {string} text
+ * @param {Action} [action]
+ */
+export function notify(text, action) {
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(update, TOAST_MS, { toast: null });
+  update({ toast: { text, action } });
+}
+
+export const isStaff = () => state.role === 'staff';
+export const isGuest = () => state.role === 'guest';
+export const mayAdd = () => isStaff() || isGuest();

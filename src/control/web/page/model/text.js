@@ -1,0 +1,35 @@
+// Formatting of times, numbers and lists.
+
+/** @param {number} ms */
+export function duration(ms) {
+  const seconds = Math.floor(ms / 1000);
+  const two = (/** @type {number} */ number) => String(number % 60).padStart(2, '0');
+  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3600)];
+  return hours ? `${hours}:${two(minutes)}:${two(seconds)}` : `${minutes}:${two(seconds)}`;
+}
+
+/** @param {number} number */
+export const digits = number => number.toLocaleString('en');
+
+/**
+ * "1 song" or "1,200 songs".
+ * @param {number} number
+ * @param {string} noun
+ */
+export const count = (number, noun) => `${digits(number)} ${noun}${number === 1 ? '' : 's'}`;
+
+/**
+ * Joins the parts that are not empty.
+ * @param {unknown[]} parts
+ */
+export const dotted = (...parts) => parts.filter(Boolean).join(' · ');
+
+/** @param {{ title?: string }} song */
+export const titleOf = song => song.title || 'Untitled';
+
+/**
+ * Names of stations, playlists and radios ignore case. The unnamed station is null or empty.
+ * @param {string | null} one
+ * @param {string | null} other
+ */
+export const isSameName = (one, other) => (one ?? '').toLowerCase() === (other ?? '').toLowerCase();

@@ -1,0 +1,105 @@
+// Uploads of music files to the queue of the node's own station, one at a time.
+
+/** @import { Upload } from './store.js' */
+
+import { randomId } from './browser.js';
+import { findNode, isVisiting, urlOf } from './node.js';
+import { state, update } from './store.js';
+import { duration } from './text.js';
+
+/** @param {File[]} files */
+export function addFiles(files) {
+  /** @type {Upload[]} */
+  const added = files.map(file => ({ id: randomId(), file, title: file.name, stage: 'waiting', note: 'waiting', share: null }));
+  update({ uploads: [...state.uploads.filter(({ stage }) => stage !== 'done'), ...added] });
+  sendNext();
+}
+
+/** @param {DataTransfer} dropped */
+export async function addDropped(dropped) {
+  for (const entry of [...dropped.items].flatMap(item => item.webkitGetAsEntry() ?? [])) addFiles(await filesOf(entry));
+}
+
+/** @param {Upload} upload */
+export const retry = upload => change(upload, { stage: 'waiting', note: 'waiting' });
+
+/** @param {Upload} upload */
+export function dismiss(upload) {
+  upload.request?.abort();
+  update({ uploads: state.uploads.filter(other => other !== upload) });
+  sendNext();
+}
+
+/**
+ * @param {Upload} upload
+ * @param {Partial<Upload>} changes
+ */
+function change(upload, changes) {
+  Object.assign(upload, changes);
+  update();
+  sendNext();
+}
+
+async function sendNext() {
+  const upload = state.uploads.find(({ stage }) => stage === 'waiting');
+  if (!upload || state.uploads.some(({ stage }) => stage === 'sending' || stage === 'added')) return;
+  // Unlike fetch, this reports progress.
+  const request = new XMLHttpRequest();
+  change(upload, { stage: 'sending', note: 'uploading…', share: null, request });
+  const fail = async () => {
+    await findNode();
+    change(upload, { stage: 'failed', note: 'The connection was lost.' });
+  };
+  const url = await urlOf('POST', `/api/v1/songs?name=${encodeURIComponent(upload.file.name)}`).catch(fail);
+  if (!url || !state.uploads.includes(upload)) return;
+  // Progress events would make a visitor's request need a preflight.
+  if (!isVisiting()) {
+    request.upload.onprogress = ({ loaded, total }) =>
+      change(upload, loaded < total ? { share: loaded / total, note: `${Math.floor(loaded / total * 100)} %` } : { share: null, note: 'uploaded; processing…' });
+  }
+  request.onprogress = () => readResponse(upload, request.responseText.replace(/[^\n]*$/, ''));
+  request.onload = () => readResponse(upload, request.responseText, request.status);
+  request.onerror = fail;
+  request.open('POST', url);
+  request.send(new Blob([upload.file]));
+}
+
+/**
+ * The response has one line about the song, and later one about its copies.
+ * @param {Upload} upload
+ * @param {string} text
+ * @param {number} [status] Given once the response is complete.
+ */
+function readResponse(upload, text, status) {
+  const { id, title, duration_ms: length, safe_on: others, error } = merged(text);
+  if (error || status && !id) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
+  if (!id) return;
+  const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
+  const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
+  change(upload, { stage: status ? 'done' : 'added', title, note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}` });
+}
+
+/** @param {string} lines One JSON object on each. */
+function merged(lines) {
+  try {
+    return Object.assign({}, ...lines.split('\n').filter(Boolean).map(line => JSON.parse(line)));
+  } catch {
+    return {};
+  }
+}
+
+/**
+ * The files of something that was dropped, without the pictures and texts in its folders.
+ * @param {FileSystemEntry} entry
+ * @returns {Promise<File[]>}
+ */
+async function filesOf(entry) {
+  if (entry.isFile) return [await new Promise((found, failed) => /** @type {FileSystemFileEntry} */ (entry).file(found, failed))];
+  const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
+  const read = () => /** @type {Promise<FileSystemEntry[]>} */ (new Promise((found, failed) => reader.readEntries(found, failed)));
+  const [entries, files] = [/** @type {FileSystemEntry[]} */ ([]), /** @type {File[]} */ ([])];
+  for (let batch = await read(); batch.length; batch = await read()) entries.push(...batch);
+  entries.sort((one, other) => one.name.localeCompare(other.name, undefined, { numeric: true }));
+  for (const inner of entries) files.push(...await filesOf(inner));
+  return files.filter(({ type }) => !/^(image|text)\/|pdf$/.test(type));
+}

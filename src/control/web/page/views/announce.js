@@ -1,0 +1,44 @@
+// The card for making announcements, and the banner while one plays.
+
+import { announce, stopAnnouncements } from '../model/announcements.js';
+import { expected } from '../model/commands.js';
+import { stationLabel } from '../model/stations.js';
+import { isStaff, notify, state } from '../model/store.js';
+import { html, useState } from '../vendor.js';
+import { button, fileButton, withValue } from './parts.js';
+
+const stop = async () => await stopAnnouncements() && notify('Stopped the announcement');
+
+export function announcementBanner() {
+  const { announcements } = expected('queue');
+  return announcements > 0 && html`<p class="note banner" role="status">
+    <span>${announcements > 1 ? `${announcements} announcements are playing or waiting.` : 'An announcement is playing.'}</span>
+    ${isStaff() && button(null, 'Stop', stop, { id: 'cancel', class: 'filled' })}
+  </p>`;
+}
+
+export function Announce() {
+  const [target, setTarget] = useState('');
+  const [hasChime, setChime] = useState(false);
+  const [outcome, setOutcome] = useState('Play a voice memo of up to one minute over the music.');
+  const send = async (/** @type {File[]} */ [file]) => {
+    setOutcome(`Sending ${file.name}…`);
+    setOutcome(await announce(file, [target, hasChime ? 'chime' : ''].filter(Boolean)));
+  };
+  const { stations, rooms } = state.site;
+  return html`<section id="announce" class="card stack" aria-labelledby="announce-title">
+    <div class="words"><h2 id="announce-title">Announce</h2><small id="announced" aria-live="polite">${outcome}</small></div>
+    <div class="tools">
+      <select aria-label="Where to announce" value=${target} onChange=${withValue(setTarget)}>
+        <option value="">On ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
+        <option value="everywhere">Everywhere</option>
+        ${rooms.filter(room => room.online).map(room => html`<option key=${room.id} value="room=${encodeURIComponent(room.name)}">Only in ${room.name}</option>`)}
+      </select>
+      <label class="pill plain"><input type="checkbox" checked=${hasChime} onChange=${() => setChime(!hasChime)} />Chime</label>
+    </div>
+    <div class="tools">
+      ${fileButton('Choose a recording', send, { id: 'voice', accept: 'audio/*,video/*,.m4a,.mp3,.wav,.ogg,.opus' })}
+      ${button(null, 'Stop', stop, { id: 'stop-announcements', 'aria-label': 'Stop all announcements' })}
+    </div>
+  </section>`;
+}

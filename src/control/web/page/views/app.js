@@ -1,0 +1,117 @@
+// The frame of the page: the search field, the tabs and the mini player, or else the password form.
+
+/** @import { Icon } from './icons.js' */
+
+import { chooseStation, signIn } from '../model/events.js';
+import { go, goBack, linkTo, replace } from '../model/route.js';
+import { shownStation, stationLabel } from '../model/stations.js';
+import { isGuest, mayAdd, state } from '../model/store.js';
+import { dotted } from '../model/text.js';
+import { addDropped } from '../model/uploads.js';
+import { html, useEffect, useRef, useState } from '../vendor.js';
+import { announcementBanner } from './announce.js';
+import { Search } from './browse.js';
+import { icon } from './icons.js';
+import { Library } from './library.js';
+import { button, iconButton, withValue } from './parts.js';
+import { MiniPlayer } from './player.js';
+import { Playing } from './playing.js';
+import { Rooms } from './rooms.js';
+import { item, openSheet, Sheet, toast } from './sheet.js';
+
+/** @type {{ id: string, label: string, symbol: Icon, view: () => unknown, isHiddenFromGuests?: boolean }[]} */
+const TABS = [
+  { id: 'playing', label: 'Playing', symbol: 'song', view: Playing },
+  { id: 'library', label: 'Library', symbol: 'library', view: Library },
+  { id: 'rooms', label: 'Rooms', symbol: 'room', view: Rooms, isHiddenFromGuests: true },
+];
+
+const focusMain = () => document.querySelector('main')?.focus({ preventScroll: true });
+
+function Lock() {
+  const field = useRef(/** @type {HTMLInputElement | null} */ (null));
+  const onSubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (!field.current) return;
+    signIn(field.current.value);
+    field.current.value = '';
+  };
+  return html`<main class="lock"><form id="lock" class="card" onSubmit=${onSubmit}>
+    <h1>Enter the password</h1>
+    <p>On one of the station's computers, run <code>lanradio qr</code> for a QR code to scan, or <code>lanradio key page</code> for the password.</p>
+    <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder="Password" aria-label="Web page password" required />
+    ${state.lock === 'wrong' && html`<p id="wrong" class="note" role="alert">
+      The password is wrong or has changed. It has 16 letters and digits, and is not the six-word passphrase that the computers use.
+    </p>`}
+    <button class="pill filled">Open</button>
+    ${state.role && button(null, 'Continue without it', () => signIn(''), { class: 'plain' })}
+  </form></main>`;
+}
+
+const openStations = () => openSheet('Stations', 'Choose the station to show and to add music to.', () => state.site.stations.map(station =>
+  item(station === shownStation() ? 'check' : 'radio', dotted(stationLabel(station.name), station.on_air ? station.title : 'not on air'), () => chooseStation(station.name))));
+
+function topBar() {
+  const [place, text = '', name] = state.route;
+  const isSearching = place === 'search';
+  const station = stationLabel(shownStation()?.name ?? null);
+  const onSubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    // Puts a phone's keyboard away.
+    focusMain();
+  };
+  return html`<header id="top">
+    ${(isSearching || name) && iconButton('back', 'Back', goBack, { id: 'back' })}
+    <form role="search" onSubmit=${onSubmit}>
+      ${icon('search')}
+      <input id="search" type="search" placeholder="Search music" aria-label="Search the library" autocomplete="off" autocapitalize="off" spellcheck=${false}
+        enterkeyhint="search" value=${isSearching ? text : ''} onInput=${withValue(text => (state.route[0] === 'search' ? replace : go)('search', text))} />
+    </form>
+    ${state.site.stations.length > 1 && button('radio', station, openStations, { id: 'station', 'aria-label': `Station: ${station}`, 'aria-haspopup': 'dialog' })}
+  </header>`;
+}
+
+/** Lets files and folders be dropped anywhere on the page. */
+function DropZone() {
+  const [isOver, setOver] = useState(false);
+  useEffect(() => {
+    const hasFiles = (/** @type {DragEvent} */ event) => mayAdd() && Boolean(event.dataTransfer?.types.includes('Files'));
+    document.ondragover = event => {
+      if (hasFiles(event)) event.preventDefault();
+      setOver(hasFiles(event));
+    };
+    document.ondragleave = event => event.relatedTarget || setOver(false);
+    document.ondrop = event => {
+      setOver(false);
+      if (!event.dataTransfer || !hasFiles(event)) return;
+      event.preventDefault();
+      addDropped(event.dataTransfer);
+    };
+  }, []);
+  return isOver && html`<div class="drop">Drop music here to add it</div>`;
+}
+
+export function App() {
+  // Uploads show on the Playing tab.
+  const lastUpload = state.uploads[state.uploads.length - 1];
+  useEffect(() => { if (lastUpload?.stage.match(/waiting|sending/) && state.route[0] !== 'playing') go('playing'); }, [lastUpload]);
+  // A keyboard keeps its place in the page when the focused link or row disappears.
+  useEffect(() => { if (state.role && document.activeElement === document.body) focusMain(); }, [state.route, state.sheet]);
+  if (state.lock) return html`<${Lock} />`;
+  const tabs = TABS.filter(tab => state.role && !(isGuest() && tab.isHiddenFromGuests));
+  const current = state.route[0] === 'search' ? null : tabs.find(tab => tab.id === state.route[0]) ?? tabs[0];
+  return html`${topBar()}
+    <nav id="tabs" aria-label="Tabs">
+      <span class="brand">${icon('radio')}<span>${state.site.name ?? 'lanradio'}</span></span>
+      ${tabs.map(tab => html`<a href=${linkTo(tab.id)} aria-current=${tab === current ? 'page' : null}>${icon(tab.symbol)}${tab.label}</a>`)}
+    </nav>
+    <main tabindex="-1">
+      ${state.outage && html`<p id="outage" class="note banner" role="alert">${state.outage}</p>`}
+      ${announcementBanner()}
+      ${state.role ? html`<${current?.view ?? Search} />` : html`<p class="hint pending">Loading…</p>`}
+    </main>
+    <${MiniPlayer} />
+    ${toast()}
+    <${Sheet} />
+    <${DropZone} />`;
+}

@@ -1,0 +1,101 @@
+// The views of the library's albums, artists and folders, and of a search.
+
+/** @import { Album, Folder, Song } from '../model/types.js' */
+
+import { linkTo } from '../model/route.js';
+import { state } from '../model/store.js';
+import { count, dotted } from '../model/text.js';
+import { html } from '../vendor.js';
+import { albumGrid, artistList, songList, songRow } from './items.js';
+import { useList } from './loading.js';
+import { cover, empty, row } from './parts.js';
+import { heading, menuButton } from './play-menu.js';
+
+/**
+ * A list of the library, which is loaded again when the library changes.
+ * @param {string} path
+ * @param {string[]} fields
+ */
+const useLibrary = (path, ...fields) => useList(`library/${path}`, fields, state.site.library.revision);
+
+const untagged = html`These songs have no such tags. You can find them under <a href=${linkTo('library', 'folders')}>Folders</a>.`;
+
+export function Albums() {
+  const { list, footer } = useLibrary('albums', 'albums');
+  return [list && (list.total ? albumGrid(list.albums) : empty('album', 'No albums', untagged)), footer];
+}
+
+/** @param {{ name: string }} props `name` is the album's id. */
+export function AlbumView({ name: id }) {
+  const { list, footer } = useLibrary(`albums/${encodeURIComponent(id)}`, 'songs');
+  if (!list) return footer;
+  const { album, songs } = /** @type {{ album: Album, songs: Song[] }} */ (list);
+  const hasDiscs = songs.some(song => (song.disc ?? 1) > 1);
+  const number = (/** @type {Song} */ { disc, track }) => html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
+  const details = dotted(album.artist, album.date.slice(0, 4), count(album.songs, 'song'), !album.available && 'Unavailable');
+  return [
+    heading({ choice: { album: id }, name: album.title, details, art: cover('album', album.title, album.cover), isAvailable: album.available }),
+    html`<ol class="songs">${songs.map(song => songRow(song, { leading: number(song), details: song.artist === album.artist ? '' : song.artist }))}</ol>`,
+    footer,
+  ];
+}
+
+export function Artists() {
+  const { list, footer } = useLibrary('artists', 'artists');
+  return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged)), footer];
+}
+
+/** @param {{ name: string }} props */
+export function ArtistView({ name }) {
+  const albums = useLibrary(`albums?artist=${encodeURIComponent(name)}`, 'albums');
+  const { list, footer } = useLibrary(`songs?artist=${encodeURIComponent(name)}`, 'songs');
+  return [
+    heading({ choice: { artist: name }, name, details: list ? count(list.total, 'song') : '', art: cover('artist', name) }),
+    albums.list?.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
+    list && html`<h2>Songs</h2>${songList(list.songs)}`,
+    footer,
+  ];
+}
+
+/** @param {Folder} folder */
+function folderRow({ name, path, songs }) {
+  const details = count(songs, 'song');
+  const trailing = menuButton({ choice: { folder: path }, name, details });
+  return row({ key: path, open: linkTo('library', 'folders', path), leading: cover('folder', name), title: name, details, trailing });
+}
+
+/** @param {{ name?: string }} props `name` is the folder's path. */
+export function FolderView({ name: path = '' }) {
+  const { list, footer } = useLibrary(`folders?path=${encodeURIComponent(path)}`, 'folders', 'songs');
+  const parts = path.split('/');
+  return [
+    path && heading({ choice: { folder: path }, name: parts[parts.length - 1], details: parts.slice(0, -1).join(' / '), art: cover('folder', parts[parts.length - 1]) }),
+    list && html`<ul class="columns">${list.folders.map(folderRow)}</ul>${songList(list.songs)}`,
+    footer,
+  ];
+}
+
+/** @param {{ text: string }} props */
+function Results({ text }) {
+  const { list, footer } = useLibrary(`search?q=${encodeURIComponent(text)}`, 'songs');
+  if (!list) return footer;
+  const { songs, albums = [], artists = [] } = list;
+  if (!songs.length && !albums.length && !artists.length) {
+    return empty('search', 'No songs found', state.site.library.scanning ? 'The library is still being scanned.' : 'Try fewer or shorter words.');
+  }
+  // The best songs come first, but the endless rest of them must not bury the albums and artists.
+  const best = albums.length || artists.length ? 5 : Infinity;
+  return [
+    songs.length > 0 && html`<h2>Songs</h2>${songList(songs.slice(0, best))}`,
+    artists.length > 0 && html`<h2>Artists</h2>${artistList(artists)}`,
+    albums.length > 0 && html`<h2>Albums</h2>${albumGrid(albums)}`,
+    songs.length > best && html`<h2>More songs</h2>${songList(songs.slice(best))}`,
+    footer,
+  ];
+}
+
+export function Search() {
+  const text = state.route[1]?.trim();
+  return html`<h1 class="unseen">Search</h1>
+    ${text ? html`<${Results} text=${text} />` : empty('search', 'Search the library', 'Type a title, an artist or an album.')}`;
+}

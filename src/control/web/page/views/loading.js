@@ -1,0 +1,80 @@
+// Hooks that load JSON for a view. Each has one request under way at a time, and keeps showing what it has while it loads again.
+
+/** @import { View } from '../vendor.js' */
+
+import { sleep } from '../model/browser.js';
+import { call } from '../model/node.js';
+import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
+import { button, More } from './parts.js';
+
+const PAGE = 60;
+/** The most items that the API returns at once. */
+const LARGEST_PAGE = 1000;
+/** The pause between two loads of the same list. The library changes all the time during a scan. */
+const RELOAD_MS = 400;
+const MOST_REMEMBERED = 20;
+
+/** The latest lists by path, oldest first, so that going back shows a list at once and at its full length. @type {Map<string, any>} */
+const remembered = new Map();
+
+/**
+ * @param {string} key What to load; empty for nothing.
+ * @param {unknown[]} versions It is loaded again when one of these changes.
+ * @param {() => Promise<any>} load
+ */
+function useLoad(key, versions, load) {
+  const [result, setResult] = useState({ key: '', value: /** @type {any} */ (null), error: '' });
+  const [attempt, setAttempt] = useState(0);
+  const previous = useRef({ key: '', done: Promise.resolve() });
+  useLayoutEffect(() => {
+    let isWanted = Boolean(key);
+    const isRepeat = previous.current.key === key;
+    const done = previous.current.done.then(async () => {
+      if (!isWanted) return;
+      await load().then(value => setResult({ key, value, error: '' }), error => setResult({ key, value: null, error: error.message }));
+      if (isRepeat) await sleep(RELOAD_MS);
+    });
+    previous.current = { key, done };
+    return () => { isWanted = false; };
+  }, [key, attempt, ...versions]);
+  return { ...result, reload: () => setAttempt(attempt + 1) };
+}
+
+/**
+ * @param {string} path The part after /api/v1/; empty for nothing.
+ * @param {unknown} version
+ */
+export const useJson = (path, version) => useLoad(path, [version], () => call(path));
+
+/**
+ * A list that grows as the user scrolls. `footer` goes below it, and loads the next page or shows an error.
+ * @param {string} path The part after /api/v1/.
+ * @param {string[]} fields The arrays that make up the list, in their order.
+ * @param {unknown} version
+ * @returns {{ list: any, footer: View }} `list` is the first response with the arrays of all pages, or null.
+ */
+export function useList(path, fields, version) {
+  const lengthOf = (/** @type {any} */ list) => fields.reduce((sum, field) => sum + (list?.[field]?.length ?? 0), 0);
+  const [grown, setGrown] = useState({ path, length: 0 });
+  const loaded = useLoad(path, [version, grown], async () => {
+    const known = remembered.get(path);
+    const wanted = Math.max(PAGE, lengthOf(known), grown.path === path ? grown.length : 0);
+    let list = known?.version === version && lengthOf(known) < Math.min(wanted, known.total) ? known : null;
+    do {
+      const offset = lengthOf(list);
+      const page = await call(`${path}${path.includes('?') ? '&' : '?'}offset=${offset}&limit=${Math.min(wanted - offset, LARGEST_PAGE)}`);
+      const joined = Object.fromEntries(fields.map(field => [field, [...list?.[field] ?? [], ...page[field] ?? []]]));
+      list = { ...page, ...list, ...joined, total: lengthOf(page) ? page.total : offset, version };
+    } while (lengthOf(list) < Math.min(wanted, list.total));
+    remembered.delete(path);
+    remembered.set(path, list);
+    if (remembered.size > MOST_REMEMBERED) remembered.delete([...remembered.keys()][0]);
+    return list;
+  });
+  const list = loaded.key === path ? loaded.value : remembered.get(path) ?? loaded.value;
+  const length = lengthOf(list);
+  const footer = loaded.error && loaded.key === path ? html`<p class="hint" role="alert">${loaded.error}</p>${button(null, 'Try again', loaded.reload, { class: 'more' })}`
+    : !list ? html`<p class="hint pending">Loading…</p>`
+      : length < list.total && html`<${More} load=${() => setGrown({ path, length: length + PAGE })} length=${length} />`;
+  return { list, footer };
+}

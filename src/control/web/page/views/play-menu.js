@@ -1,0 +1,80 @@
+// The ways to play something from the library: its menu, and the buttons above an album, an artist, a folder or a playlist.
+
+/** @import { View } from '../vendor.js' */
+/** @import { Choice } from '../model/types.js' */
+
+import { chooseStation } from '../model/events.js';
+import { addToPlaylist, enqueue } from '../model/library.js';
+import { shownStation, stationLabel } from '../model/stations.js';
+import { isGuest, isStaff, notify, state } from '../model/store.js';
+import { isSameName } from '../model/text.js';
+import { html } from '../vendor.js';
+import { button, iconButton } from './parts.js';
+import { item, openForm, openSheet } from './sheet.js';
+
+/**
+ * Something that can be played. `extras` are further items of its menu.
+ * @typedef {{ choice: Choice, name: string, details?: string, art?: View, isAvailable?: boolean, extras?: () => View }} Playable
+ */
+
+/**
+ * Asks for a name that no playlist has yet.
+ * @param {string} title
+ * @param {string} verb
+ * @param {(name: string) => unknown} submit
+ * @param {string} value The current name.
+ */
+export const askPlaylistName = (title, verb, submit, value = '') => openForm(title, {
+  fields: [{ label: 'Name of the playlist', value }],
+  verb,
+  submit: name => !isSameName(name, value) && state.site.playlists.some(other => isSameName(other.name, name))
+    ? notify(`There is already a playlist “${name}”. Choose another name.`) : submit(name),
+});
+
+/**
+ * @param {Choice} choice
+ * @param {string} name
+ */
+export const openPlaylists = (choice, name) => openSheet('Add to a playlist', name, () => [
+  item('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', playlist => addToPlaylist(playlist, choice))),
+  state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
+]);
+
+const stationChoice = () => state.site.stations.length > 1 && html`<div class="chips" role="group" aria-label="Station">
+  <small>On</small>
+  ${state.site.stations.map(station =>
+    button(null, stationLabel(station.name), () => chooseStation(station.name), { 'aria-pressed': String(station === shownStation()) }))}
+</div>`;
+
+/** @param {Playable} playable */
+export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = true, extras }) => openSheet(name, details, () => [
+  !isAvailable && html`<p class="note">This is unavailable while its computer or disk is away.</p>`,
+  isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => enqueue(choice, name, 'wish'))],
+  isAvailable && isStaff() && [
+    stationChoice(),
+    item('play', 'Play now', () => enqueue(choice, name, 'now')),
+    item('next', 'Play next', () => enqueue(choice, name, 'next')),
+    item('end', 'Add to the end of the queue', () => enqueue(choice, name, 'end')),
+  ],
+  isStaff() && !('radio' in choice || 'playlist' in choice) && item('playlist', 'Add to a playlist', () => openPlaylists(choice, name)),
+  extras?.(),
+], art);
+
+/** @param {Playable} playable */
+export const menuButton = playable => isStaff() && iconButton('more', `More for ${playable.name}`, () => openPlayMenu(playable), { 'aria-haspopup': 'dialog' });
+
+/**
+ * The top of a view of several songs.
+ * @param {Playable} playable
+ */
+export function heading(playable) {
+  const { choice, name, details, art, isAvailable = true } = playable;
+  return html`<header class="heading">
+    <div class="hero">${art}<div><h1>${name}</h1><p>${details}</p></div></div>
+    ${isStaff() && html`<div class="tools">
+      ${button('play', 'Play', () => enqueue(choice, name, 'now'), { id: 'play', class: 'filled', disabled: !isAvailable })}
+      ${button('shuffle', 'Shuffle', () => enqueue(choice, name, 'now', true), { disabled: !isAvailable })}
+      ${menuButton(playable)}
+    </div>`}
+  </header>`;
+}

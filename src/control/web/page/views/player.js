@@ -1,0 +1,113 @@
+// The current song with its controls: large on the Playing tab, and as the mini player on every tab.
+
+/** @import { Queue } from '../model/types.js' */
+
+import { expected } from '../model/commands.js';
+import { coverOf } from '../model/covers.js';
+import { cycleRepeat, pendingFor, playingOf, positionOf, previous, seek, shownQueue, shuffle, skip, togglePause, upcoming } from '../model/queue.js';
+import { volumeOfStation } from '../model/rooms.js';
+import { linkTo } from '../model/route.js';
+import { shownStation } from '../model/stations.js';
+import { EMPTY_QUEUE, isStaff, mayAdd, state } from '../model/store.js';
+import { dotted, duration, titleOf } from '../model/text.js';
+import { html, useEffect, useRef, useState } from '../vendor.js';
+import { cover, iconButton, withValue, words } from './parts.js';
+import { VolumeSlider } from './volume.js';
+
+/** Arrow keys change the position many times in a row. It is sent once they have paused for this long. */
+const SEEK_DELAY_MS = 250;
+
+/** @param {Queue} queue */
+function describe(queue) {
+  const song = playingOf(queue);
+  const idle = queue.at === EMPTY_QUEUE.at ? ['Loading…', ''] : ['Nothing is playing', mayAdd() ? 'Pick from the library.' : ''];
+  const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && 'Paused', song.artist, song.album)] : idle;
+  return { song, title, details, art: cover(song?.duration_ms ? 'song' : 'radio', song ? song.album ?? title : '', coverOf(song)) };
+}
+
+/**
+ * Draws the calling component again twice a second while the music plays.
+ * @param {Queue} queue
+ */
+function usePosition(queue) {
+  const [, setTicks] = useState(0);
+  const isMoving = !queue.paused && Boolean(playingOf(queue));
+  useEffect(() => {
+    const timer = isMoving ? setInterval(() => document.hidden || setTicks(ticks => ticks + 1), 500) : 0;
+    return () => clearInterval(timer);
+  }, [isMoving]);
+  return playingOf(queue) ? positionOf(queue) : 0;
+}
+
+/** @param {{ queue: Queue }} props */
+function Position({ queue }) {
+  const [held, setHeld] = useState(/** @type {number | null} */ (null));
+  const timer = useRef(0);
+  const [moving, length] = [usePosition(queue), playingOf(queue)?.duration_ms];
+  const position = held ?? moving;
+  const release = (/** @type {string} */ seconds) => {
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => {
+      seek(Number(seconds) * 1000);
+      setHeld(null);
+    }, SEEK_DELAY_MS);
+  };
+  const style = { '--share': String(length ? position / length : 0) };
+  return html`<div class="position number ${pendingFor('seek')}">
+    <small>${duration(position)}</small>
+    ${isStaff() && length ? html`<input id="seek" type="range" min="0" max=${Math.floor(length / 1000)} value=${Math.floor(position / 1000)} style=${style}
+      aria-label="Position in the song" aria-valuetext="${duration(position)} of ${duration(length)}"
+      onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />` : html`<span class="bar" style=${style} />`}
+    <small>${length ? duration(length) : playingOf(queue) ? 'live' : '0:00'}</small>
+  </div>`;
+}
+
+/** @param {{ queue: Queue }} props */
+function Progress({ queue }) {
+  return html`<span class="bar" style=${{ '--share': String(usePosition(queue) / (playingOf(queue)?.duration_ms || Infinity)) }} />`;
+}
+
+/** @param {Queue} queue */
+function transport(queue) {
+  const disabled = !playingOf(queue);
+  const isStill = queue.paused || disabled;
+  return [
+    iconButton('previous', 'Previous song', previous, { class: 'previous', disabled }),
+    iconButton(isStill ? 'play' : 'pause', isStill ? 'Play' : 'Pause', togglePause, { class: `toggle filled ${pendingFor('pause', 'resume')}`, disabled }),
+    iconButton('skip', 'Next song', skip, { class: 'skip', disabled }),
+  ];
+}
+
+function stationVolume() {
+  const station = shownStation();
+  const volume = isStaff() && station && volumeOfStation(expected('site'), station);
+  return volume && html`<${VolumeSlider} volume=${volume} />`;
+}
+
+/** @param {Queue} queue */
+export function nowPlaying(queue) {
+  const { title, details, art } = describe(queue);
+  const repeatLabel = { off: 'Repeat is off', all: 'Repeat all', one: 'Repeat one' }[queue.repeat];
+  return html`<section id="now" class="card" aria-label="Now playing">
+    <div class="hero ${pendingFor('next', 'previous', 'play')}">${art}<div><h1 id="title">${title}</h1><p>${details}</p></div></div>
+    <${Position} queue=${queue} />
+    ${isStaff() && html`<div class="controls">
+      ${iconButton('shuffle', 'Shuffle the upcoming songs', shuffle, { class: pendingFor('shuffle'), disabled: upcoming(queue).length < 2 })}
+      ${transport(queue)}
+      ${iconButton('repeat', repeatLabel, cycleRepeat, { class: `repeat-${queue.repeat} ${pendingFor('repeat')}`, 'aria-pressed': String(queue.repeat !== 'off'), disabled: !queue.total })}
+    </div>`}
+    ${stationVolume()}
+  </section>`;
+}
+
+export function MiniPlayer() {
+  const queue = shownQueue();
+  const { song, title, details, art } = describe(queue);
+  useEffect(() => { document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`; }, [song && title, state.site.name]);
+  return html`<section id="mini" aria-label="Mini player">
+    <${Progress} queue=${queue} />
+    <a class="body" href=${linkTo('playing')} aria-live="polite">${art}${words(title, details)}</a>
+    ${isStaff() && html`<div class="controls">${transport(queue)}</div>`}
+    ${stationVolume()}
+  </section>`;
+}

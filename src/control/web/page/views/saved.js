@@ -1,0 +1,124 @@
+// The views of the saved playlists and radios.
+
+/** @import { Radio, Song } from '../model/types.js' */
+
+import { expected } from '../model/commands.js';
+import {
+  createPlaylist, deletePlaylist, deleteRadio, moveInPlaylist, removeFromPlaylist, renamePlaylist, renameRadio, saveRadio,
+} from '../model/library.js';
+import { tuneToRadio } from '../model/rooms.js';
+import { linkTo, replace } from '../model/route.js';
+import { isStaff, notify, state } from '../model/store.js';
+import { count, isSameName, titleOf } from '../model/text.js';
+import { html, useState } from '../vendor.js';
+import { songRow } from './items.js';
+import { useJson, useList } from './loading.js';
+import { button, cover, empty, row } from './parts.js';
+import { askPlaylistName, heading, menuButton, openPlayMenu } from './play-menu.js';
+import { handle } from './reorder.js';
+import { item, openForm, openSheet } from './sheet.js';
+
+/**
+ * @param {string} name
+ * @param {number} songs
+ */
+function playablePlaylist(name, songs) {
+  const leave = (/** @type {string[]} */ ...to) => state.route[2] === name && replace('library', 'playlists', ...to);
+  const rename = async (/** @type {string} */ newName) => await renamePlaylist(name, newName) && (leave(newName), true);
+  const discard = async () => await deletePlaylist(name) && leave();
+  const extras = () => [
+    item('edit', 'Rename', () => askPlaylistName('Rename the playlist', 'Rename', rename, name)),
+    item('remove', 'Delete', () => openSheet(`Delete “${name}”?`, 'Its songs stay in the library.', () => item('remove', 'Delete the playlist', discard))),
+  ];
+  return { choice: { playlist: name }, name, details: count(songs, 'song'), art: cover('playlist', name), extras };
+}
+
+export function Playlists() {
+  const { playlists } = state.site;
+  return [
+    isStaff() && html`<div class="tools">${button('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', createPlaylist))}</div>`,
+    html`<ul class="columns">${playlists.map(({ name, songs }) => row({
+      key: name, open: linkTo('library', 'playlists', name), leading: cover('playlist', name), title: name, details: count(songs, 'song'),
+      trailing: menuButton(playablePlaylist(name, songs)),
+    }))}</ul>`,
+    !playlists.length && empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
+  ];
+}
+
+/** @param {{ name: string }} props */
+export function PlaylistView({ name }) {
+  const revision = state.site.playlists.find(playlist => isSameName(playlist.name, name))?.revision;
+  const { list, footer } = useList(`playlists?name=${encodeURIComponent(name)}`, ['songs'], `${revision} ${state.site.library.revision}`);
+  // Edits name songs by position, so each one shows at once, and stays until the list has been loaded after the last of them.
+  const [edited, setEdited] = useState(/** @type {{ of: unknown, songs: Song[] } | null} */ (null));
+  if (!list) return footer;
+  const isEditing = state.pending.some(change => change.path.startsWith('playlists/'));
+  /** @type {Song[]} */
+  const songs = edited && (isEditing || edited.of === list) ? edited.songs : list.songs;
+  /** @type {(from: number, to: number | null) => Promise<void>} */
+  const edit = async (from, to) => {
+    const others = songs.filter((_, n) => n !== from);
+    setEdited({ of: list, songs: to === null ? others : [...others.slice(0, to), songs[from], ...others.slice(to)] });
+    if (!await (to === null ? removeFromPlaylist(name, from, songs[from]) : moveInPlaylist(name, from, to))) setEdited(null);
+  };
+  /** A song can be in a playlist twice. @type {Record<string, number>} */
+  const seen = {};
+  const editableRow = (/** @type {Song} */ song, /** @type {number} */ at) => songRow(song, {
+    key: `${song.id} ${seen[song.id] = (seen[song.id] ?? 0) + 1}`,
+    ...isStaff() && {
+      trailing: handle(titleOf(song), to => edit(at, to)),
+      extras: () => [
+        at > 0 && item('up', 'Move up', () => edit(at, at - 1)),
+        at < songs.length - 1 && item('down', 'Move down', () => edit(at, at + 1)),
+        item('remove', 'Remove from the playlist', () => edit(at, null)),
+      ],
+    },
+  });
+  return [
+    heading({ ...playablePlaylist(name, list.total), isAvailable: list.total > 0 }),
+    html`<ol class="songs">${songs.map(editableRow)}</ol>`,
+    !songs.length && empty('playlist', 'This playlist is empty', isStaff() && 'Choose “Add to a playlist” in the menu of a song or an album.'),
+    footer,
+  ];
+}
+
+/**
+ * Opens the form for a new radio, or for changing one.
+ * @param {Radio} [radio]
+ */
+export function editRadio(radio) {
+  /** @type {(name: string, address: string) => unknown} */
+  const submit = (name, address) => {
+    if (radio && isSameName(radio.name, name)) return saveRadio(name, address);
+    if (state.site.radios.some(other => isSameName(other.name, name))) return notify(`There is already a radio “${name}”. Choose another name.`);
+    return radio ? renameRadio(radio.name, name, address) : saveRadio(name, address);
+  };
+  const fields = [{ label: 'Name', value: radio?.name }, { label: 'Address of the stream', value: radio?.address ?? '', type: /** @type {const} */ ('url') }];
+  openForm(radio ? 'Edit the radio' : 'New radio', { fields, verb: 'Save', submit });
+}
+
+/** @param {Radio} radio */
+function radioRow(radio) {
+  const [{ name }, address] = [radio, radio.address ?? ''];
+  const rooms = () => expected('site').rooms.filter(room => room.movable && !room.isGone);
+  const extras = () => [
+    rooms().length > 0 && item('room', 'Play in one room', () => openSheet('Play in one room', name, () => rooms().map(room => item('room', room.name, () => tuneToRadio(room, name))))),
+    item('edit', 'Edit', () => editRadio(radio)),
+    item('remove', 'Delete', () => deleteRadio(name, address)),
+  ];
+  const open = () => openPlayMenu({ choice: { radio: name }, name, details: address, art: cover('radio', name), extras: () => isStaff() && extras() });
+  return row({ key: name, open, leading: cover('radio', name), title: name, details: address });
+}
+
+export function Radios() {
+  // The site's report has no addresses, so a changed one shows only in the answer to a command.
+  const { value, error } = useJson('radios', JSON.stringify([state.site.radios, state.pending.length]));
+  /** @type {Radio[]} */
+  const radios = value?.radios ?? [];
+  return [
+    isStaff() && html`<div class="tools">${button('add', 'New radio', editRadio)}</div>`,
+    html`<ul class="columns">${radios.map(radioRow)}</ul>`,
+    error && html`<p class="hint" role="alert">${error}</p>`,
+    value && !radios.length && empty('radio', 'No radios yet', 'Save the address of an internet radio, and play it in any room.'),
+  ];
+}

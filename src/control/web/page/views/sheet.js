@@ -1,0 +1,100 @@
+// Menus and forms in a modal sheet, and the message that confirms an action.
+
+/** @import { View } from '../vendor.js' */
+/** @import { Icon } from './icons.js' */
+
+import { state, update } from '../model/store.js';
+import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
+import { icon } from './icons.js';
+import { iconButton } from './parts.js';
+
+export const closeSheet = () => update({ sheet: null });
+
+/**
+ * @param {string} title
+ * @param {string} details
+ * @param {() => View} content Called at every change of the state.
+ * @param {View} [leading]
+ */
+export function openSheet(title, details, content, leading) {
+  update({
+    toast: null,
+    sheet: () => html`<div key=${title + details}>
+      <header>${leading}<div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>${iconButton('close', 'Close', closeSheet)}</header>
+      ${content()}
+    </div>`,
+  });
+}
+
+/**
+ * An item of a menu. It closes the sheet before it runs.
+ * @param {Icon} name
+ * @param {string} label
+ * @param {() => unknown} run
+ */
+export function item(name, label, run) {
+  const onClick = () => {
+    closeSheet();
+    run();
+  };
+  return html`<button type="button" class="item" onClick=${onClick}>${icon(name)}<span>${label}</span></button>`;
+}
+
+/**
+ * @typedef {{ label: string, value?: string, type?: 'url' }} Field
+ * @typedef {{ fields: Field[], verb: string, submit: (...values: string[]) => unknown }} FormProps
+ */
+
+/** @param {FormProps} props */
+function Form({ fields, verb, submit }) {
+  const [isBusy, setBusy] = useState(false);
+  const form = useRef(/** @type {HTMLFormElement | null} */ (null));
+  const inputs = () => [...form.current?.querySelectorAll('input') ?? []];
+  // The sheet opens after this effect, and would take the focus back.
+  useLayoutEffect(() => queueMicrotask(() => {
+    inputs()[0]?.focus();
+    inputs()[0]?.select();
+  }), []);
+  const onSubmit = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    setBusy(true);
+    if (await submit(...inputs().map(input => input.value.trim()))) closeSheet();
+    setBusy(false);
+  };
+  return html`<form ref=${form} onSubmit=${onSubmit}>
+    ${fields.map(({ label, value = '', type = 'text' }) => html`<label>${label}<input type=${type} defaultValue=${value} required autocomplete="off" /></label>`)}
+    <button class="pill filled" disabled=${isBusy}>${verb}</button>
+  </form>`;
+}
+
+/**
+ * Opens a form, which closes once `submit` resolves to true.
+ * @param {string} title
+ * @param {FormProps} props
+ */
+export const openForm = (title, props) => openSheet(title, '', () => html`<${Form} ...${props} />`);
+
+/** The live region for messages. While a sheet is open, only its own is filled, because a modal dialog covers everything else. */
+export function toast(isInSheet = false) {
+  const message = isInSheet === Boolean(state.sheet) ? state.toast : null;
+  const act = () => {
+    update({ toast: null });
+    message?.action?.run();
+  };
+  return html`<div class="toast" role="status">${message && html`<p>
+    <span>${message.text}</span>${message.action && html`<button type="button" onClick=${act}>${message.action.label}</button>`}
+  </p>`}</div>`;
+}
+
+export function Sheet() {
+  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  useLayoutEffect(() => {
+    if (!state.sheet) dialog.current?.close();
+    else if (!dialog.current?.open) dialog.current?.showModal();
+    else if (!dialog.current.contains(document.activeElement)) dialog.current.querySelector('button')?.focus();
+  }, [state.sheet]);
+  const onClick = (/** @type {Event} */ event) => event.target === dialog.current && closeSheet();
+  // The event comes late, perhaps after the next sheet has opened.
+  const onClose = () => dialog.current?.open || closeSheet();
+  return html`<dialog ref=${dialog} aria-labelledby="sheet-title" onClose=${onClose} onClick=${onClick}>${state.sheet?.()}${toast(true)}</dialog>`;
+}
