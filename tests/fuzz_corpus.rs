@@ -8,6 +8,8 @@ mod site_node;
 mod station;
 #[path = "../fuzz/fuzz_targets/uploaded_file.rs"]
 mod uploaded_file;
+#[path = "../fuzz/fuzz_targets/volume_bytes.rs"]
+mod volume_bytes;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -585,6 +587,8 @@ fn mpd_seeds() -> Vec<Vec<u8>> {
         "idle player\nstatus\n",
         "command_list_begin\nidle\n",
         "find (title == 'a\nsticker get song a b\nplay 1 2\nlsinfo /etc\n",
+        "findadd base a position +0\nsearchadd \"(title =~ '^so')\" sort Track\nsearchaddpl p modified-since 2026-01-01\nlistfiles a\nreadcomments a\nlistmounts\nupdate\nrescan a\nplaylist\n",
+        "save p\nload p 1: 0\nlistplaylist p\nlistplaylistinfo p\nplaylistadd p a 0\nplaylistdelete p 0:2\nplaylistmove p 0 1\nplaylistclear p\nrename p q\nrm q\n",
     ];
     let cuts = [255, 1, 3, 7].into_iter().cycle();
     let seeds = cuts.zip(said);
@@ -605,12 +609,27 @@ fn write_the_corpus() {
         ("plan", plan_seeds()),
         ("mpd", mpd_seeds()),
         ("site", site_node::seeds()),
+        ("volume", volume_bytes::seeds()),
     ] {
         fs::create_dir_all(corpus(target)).expect("a folder");
         for (number, seed) in seeds.iter().enumerate() {
             fs::write(corpus(target).join(format!("seed-{number:02}")), seed).expect("a file");
         }
     }
+}
+
+#[test]
+fn volume_corpus_reaches_accepted_volumes_and_every_error_of_a_small_one() {
+    let outcome = |bytes: &Vec<u8>| format!("{:?}", volume_bytes::run(bytes));
+    let outcomes: BTreeSet<String> = read("volume").iter().map(outcome).collect();
+    let all = [
+        "Err(Damaged)",
+        "Err(Path)",
+        "Err(Version)",
+        "Ok(0)",
+        "Ok(4)",
+    ];
+    assert!(outcomes.iter().eq(all), "{outcomes:?}");
 }
 
 #[test]

@@ -10,8 +10,10 @@ mod mpd {
     pub mod protocol;
 }
 
+use std::borrow::Cow;
+
 use libfuzzer_sys::fuzz_target;
-use mpd::protocol::{Command, Conversation, Tags, Turn};
+use mpd::protocol::{Command, Conversation, Field, Lookup, Tagged, Turn};
 
 fuzz_target!(|input: &[u8]| {
     let Some((size, bytes)) = input.split_first() else {
@@ -40,20 +42,26 @@ fuzz_target!(|input: &[u8]| {
     }
 });
 
+struct Song;
+
+impl Tagged for Song {
+    fn field(&self, _: Field) -> Cow<'_, str> {
+        "Édith/So What".into()
+    }
+
+    fn modified_s(&self) -> Option<i64> {
+        Some(0)
+    }
+}
+
 fn read(line: &str) {
-    let song = Tags {
-        file: "1.opus",
-        title: "So What",
-        artist: "Miles Davis",
-        album: "",
-    };
     match Command::read(line) {
         (name, Err(ack)) => {
             let line = ack.line(0, name);
             assert!(line.starts_with("ACK [") && line.find('\n') == Some(line.len() - 1));
         }
-        (_, Ok(Command::Songs(query) | Command::Find(query))) => {
-            query.filter.has(&song);
+        (_, Ok(Command::Lookup(Lookup::Songs(query)) | Command::Find(query))) => {
+            query.filter.has(&Song);
         }
         (_, Ok(_)) => {}
     }
