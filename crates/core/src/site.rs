@@ -4,6 +4,7 @@
 //! is soft state: each running node says in its beacons what it is doing. [`View`] joins the two. `docs/site-protocol.md` has the rules.
 //!
 //! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
+//! * `saved`, `records`: playlists and radios, and how they are spread over fields
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
 //! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`: the copy on disk
 
@@ -12,17 +13,21 @@ mod document;
 mod edits;
 mod exchange;
 mod gossip;
+mod interface;
 mod journal;
 mod neighbours;
 mod pending;
+mod records;
 mod refusal;
+mod saved;
 mod schema;
 mod speaker;
 mod view;
 mod visitors;
 
+use std::cell::OnceCell;
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::station::budget::Budget;
@@ -31,18 +36,20 @@ use beacons::Beacons;
 pub use document::{Changes, Document, FULL_AT, MAX_FIELDS};
 pub use edits::{Edit, backup};
 use exchange::Exchange;
+pub use interface::{Activity, Config, Destination, Output};
 use journal::Journal;
 pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
 use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::{Body, Field, Key, Playback, Presence, ReleasedRoom, SpeakerId, Storage};
+use lanradio_wire::site::{Body, Field, Key, Playback, Presence, SpeakerId, Storage};
 use lanradio_wire::time::Instant;
 pub use neighbours::Neighbour;
 use neighbours::Neighbours;
 pub use pending::Confirmation;
 use pending::{Own, Pending};
 pub use refusal::Refusal;
-pub use schema::{Flags, OFF, Settings, Tuning};
+pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
+pub use schema::{Flags, Guests, MAX_WISH_LIMIT, OFF, Settings, Tuning};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Member, Room, Running, Station, View, has_id};
@@ -54,63 +61,6 @@ const MAX_ANSWERS_PER_SECOND: usize = 64;
 /// A resident corrects its row at most this often, in case another node keeps changing it back.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
 
-/// What a node's part of the site starts with.
-#[derive(Clone, Debug)]
-pub struct Config {
-    /// This process; drawn at random.
-    pub process: NodeId,
-    /// It stores the document.
-    pub is_resident: bool,
-    /// Its own flags.
-    pub flags: Flags,
-    /// `None` if it plays no sound.
-    pub speaker: Option<SpeakerConfig>,
-    /// For random waits.
-    pub seed: u64,
-}
-
-/// What the node is doing in its station.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Activity {
-    /// The TCP port of its API; 0 if other computers cannot reach it.
-    pub http_port: u16,
-    /// The station that it has picked by itself; empty for the unnamed one.
-    pub picked: String,
-    /// What that station is doing.
-    pub playback: Playback,
-    /// The released listeners there, if this node reports them.
-    pub released: Vec<ReleasedRoom>,
-}
-
-/// Where a datagram goes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Destination {
-    /// To every node of the site.
-    All,
-    /// To one node.
-    Node(SocketAddr),
-}
-
-/// What the owner of a [`Site`] has to do.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Output {
-    /// Send this by multicast and broadcast. If it `searches`, also send it to the computers that are known only by their address.
-    ToGroup {
-        /// The message.
-        body: Body,
-        /// It looks for nodes that the group does not reach.
-        searches: bool,
-    },
-    /// Send this to one node.
-    ToNode(SocketAddr, Body),
-    /// Write this to the site's file.
-    Write(Write),
-    /// The speaker is to have these settings.
-    Settings(Settings),
-    /// The edit with this ticket is confirmed, or has waited long enough.
-    Done(u64, Confirmation),
-}
-
 /// One node's part of the site, as a state machine.
 #[derive(Debug)]
 pub struct Site {
@@ -118,6 +68,8 @@ pub struct Site {
     flags: Flags,
     started: Instant,
     document: Document,
+    /// Read from the document on demand, and dropped when its part of that changes.
+    saved: OnceCell<Arc<Saved>>,
     /// `None` unless the node is resident.
     journal: Option<Journal>,
     speaker: Option<OwnSpeaker>,
@@ -153,6 +105,7 @@ impl Site {
             process,
             started: now,
             document: Document::default(),
+            saved: OnceCell::new(),
             journal: is_resident.then(Journal::default),
             speaker: (config.speaker).map(|speaker| OwnSpeaker::new(speaker, process, is_resident)),
             settings: None,
@@ -164,6 +117,7 @@ impl Site {
                 station: flags.station.clone(),
                 playback: Playback::Waiting,
                 speaker: None,
+                library: 0,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -352,6 +306,19 @@ impl Site {
         &self.document
     }
 
+    /// The playlists and radios.
+    pub fn saved(&self) -> Arc<Saved> {
+        Arc::clone(
+            self.saved
+                .get_or_init(|| Arc::new(Saved::of(&self.document))),
+        )
+    }
+
+    /// The settings for guests.
+    pub fn guests(&self) -> Guests {
+        schema::guests(&self.document)
+    }
+
     /// Whether the nodes that are running have had time to answer this one.
     pub fn is_settled(&self, now: Instant) -> bool {
         now >= self.started + SETTLES_AFTER && !self.is_reading()
@@ -405,6 +372,9 @@ impl Site {
         for (key, field) in fields {
             if self.document.merge(key, field) {
                 has_news = true;
+                if Saved::has_key(key) {
+                    self.saved.take();
+                }
                 self.journal
                     .iter_mut()
                     .for_each(|journal| journal.handle_change(key));
@@ -423,6 +393,7 @@ impl Site {
         let mut presence = Presence {
             http_port: self.activity.http_port,
             playback: self.activity.playback,
+            library: self.activity.library,
             station: Some(
                 self.flags
                     .station

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use lanradio_core::site::{self, Document};
+use lanradio_core::site::{self, Document, Saved};
 use lanradio_wire::site::{Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Value};
 
 const FORMAT: u32 = 3;
@@ -53,7 +53,7 @@ pub(crate) fn write(document: &Document) -> String {
             .entry(key.table.clone())
             .or_default()
             .entry(key.row.clone());
-        let scalar = match value.clone() {
+        let scalar = match value {
             Value::Flag(flag) => Scalar::Flag(flag),
             Value::Number(number) => Scalar::Number(number),
             Value::Text(text) => Scalar::Text(text),
@@ -76,8 +76,10 @@ pub(crate) fn parse(text: &[u8]) -> Result<Vec<(Key, Value)>, BackupError> {
     for (table, rows) in serde_json::from_slice::<Backup>(text)?.tables {
         for (row, columns) in rows {
             for (column, scalar) in columns {
-                let is_too_long =
-                    matches!(&scalar, Scalar::Text(text) if text.len() > MAX_VALUE_BYTES);
+                let key = Key::new(&table, &row, &column);
+                // Playlists and radios take several fields, and have limits of their own.
+                let is_too_long = !Saved::has_key(&key)
+                    && matches!(&scalar, Scalar::Text(text) if text.len() > MAX_VALUE_BYTES);
                 if is_too_long || table.len() + row.len() + column.len() > MAX_KEY_BYTES {
                     return Err(BackupError::TooLong(
                         lanradio_wire::clip(&table, MAX_KEY_BYTES).into(),
@@ -88,7 +90,7 @@ pub(crate) fn parse(text: &[u8]) -> Result<Vec<(Key, Value)>, BackupError> {
                     Scalar::Number(number) => Value::Number(number),
                     Scalar::Text(text) => Value::Text(text),
                 };
-                values.push((Key::new(&table, &row, &column), value));
+                values.push((key, value));
             }
         }
     }

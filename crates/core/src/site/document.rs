@@ -122,6 +122,15 @@ impl Document {
             .take_while(move |(key, _)| key.table == table && key.row == row)
     }
 
+    /// The keys of a table, including those of tombstones.
+    pub(super) fn keys<'a>(&'a self, table: &'a str) -> impl Iterator<Item = &'a Key> {
+        let keys = self
+            .fields
+            .range(Key::new(table, "", "")..)
+            .map(|(key, _)| key);
+        keys.take_while(move |key| key.table == table)
+    }
+
     /// The rows of a table that have a value.
     pub fn rows(&self, table: &str) -> Vec<&str> {
         let values = self.values_from(Key::new(table, "", ""));
@@ -192,7 +201,7 @@ impl Document {
     }
 }
 
-fn hash(value: &impl Serialize) -> u64 {
+pub(super) fn hash(value: &impl Serialize) -> u64 {
     let hash = blake3::hash(&postcard::to_stdvec(value).unwrap_or_default());
     u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use super::document::{Changes, Document, ESSENTIAL};
 use super::refusal::Refusal;
-use super::schema::{self, OFF, RoomTunings, Row, Tuning, is_name, number, text};
+use super::saved::{self, Saved, SavedEdit};
+use super::schema::{
+    self, MAX_WISH_LIMIT, OFF, RoomTunings, Row, Tuning, checked_name, number, text,
+};
 use super::view::{Kind, Member, Room, View};
 use super::visitors::Vacancies;
 use crate::station::room::{self, balance::Weights};
 use lanradio_wire::NodeId;
-use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
 use lanradio_wire::site::{Channel, Key, MAX_DELAY_US, Playback, Value};
@@ -37,6 +39,12 @@ pub enum Edit {
     SiteName(Option<String>),
     /// Limits the volume of all rooms that have no limit of their own.
     MaxVolume(Option<u16>),
+    /// Makes guests of all clients that are not staff, or ends that.
+    Guests(bool),
+    /// Limits the waiting wishes of each guest.
+    WishLimit(u16),
+    /// Changes a playlist or a radio.
+    Saved(SavedEdit),
     /// Restores the rows of a backup. Other rows stay.
     Import(Vec<(Key, Value)>),
 }
@@ -51,8 +59,8 @@ pub(super) struct Effect {
     pub(super) targets: BTreeSet<NodeId>,
 }
 
-/// The values that belong in a backup: the settings, the stations and the resident speakers.
-pub fn backup(document: &Document) -> Vec<(&Key, &Value)> {
+/// The values that belong in a backup: the settings, the stations, the resident speakers, the playlists and the radios.
+pub fn backup(document: &Document) -> Vec<(Key, Value)> {
     let residents: BTreeSet<_> = Row::residents(document)
         .map(|row| row.id().to_string())
         .collect();
@@ -64,7 +72,8 @@ pub fn backup(document: &Document) -> Vec<(&Key, &Value)> {
         table => ESSENTIAL.contains(&table),
     };
     (document.fields().filter(|(key, _)| is_kept(key)))
-        .filter_map(|(key, field)| Some((key, field.value.as_ref()?)))
+        .filter_map(|(key, field)| Some((key.clone(), field.value.clone()?)))
+        .chain(Saved::of(document).backup())
         .collect()
 }
 
@@ -96,6 +105,19 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
             )));
         }
         Edit::MaxVolume(percent) => editor.set_setting(schema::MAX, percent.map(number)),
+        Edit::Guests(is_on) => editor.set_setting(schema::GUESTS, Some(Value::Flag(is_on))),
+        Edit::WishLimit(limit @ 1..=MAX_WISH_LIMIT) => {
+            editor.set_setting(schema::WISH_LIMIT, Some(number(limit)))
+        }
+        Edit::WishLimit(_) => {
+            return Err(Refusal::Invalid(format!(
+                "use a limit from 1 to {MAX_WISH_LIMIT} wishes"
+            )));
+        }
+        Edit::Saved(edit) => {
+            editor.effect.changes = saved::changes(edit, document)?;
+            editor.target_all();
+        }
         Edit::Import(values) => editor.import(values)?,
     }
     Ok(editor.effect)
@@ -329,13 +351,13 @@ impl<'a> Editor<'a> {
     }
 
     fn import(&mut self, values: Vec<(Key, Value)>) -> Result<(), Refusal> {
+        let (saved, values): (Vec<_>, Vec<_>) =
+            values.into_iter().partition(|(key, _)| Saved::has_key(key));
         let is_invalid = |(key, value): &&(Key, Value)| {
             !ESSENTIAL.contains(&key.table.as_str()) || !schema::is_valid(key, value)
         };
-        if let Some((Key { table, row, column }, _)) = values.iter().find(is_invalid) {
-            return Err(Refusal::Invalid(format!(
-                "{table}.{row}.{column} is not valid; compare it with the output of lanradio site export"
-            )));
+        if let Some((key, _)) = values.iter().find(is_invalid) {
+            return Err(Refusal::invalid_backup(key));
         }
         let keys: BTreeSet<&Key> = values.iter().map(|(key, _)| key).collect();
         let mut rows: BTreeSet<_> = keys
@@ -350,6 +372,9 @@ impl<'a> Editor<'a> {
         self.effect.changes = dropped.map(|(key, _)| (key.clone(), None)).collect();
         // Even values that are already there get a new stamp, so that they beat the edits of a box that is offline.
         (self.effect.changes).extend(values.into_iter().map(|(key, value)| (key, Some(value))));
+        self.effect
+            .changes
+            .extend(saved::import(&saved, self.document)?);
         self.target_all();
         Ok(())
     }
@@ -405,14 +430,4 @@ fn check_free(member: &Member, is_fixed: bool, flag: &'static str) -> Result<(),
 
 fn changed(member: &Member, change: VolumeChange) -> Volume {
     room::changed(member.speaker.volume, change, member.speaker.max_volume)
-}
-
-fn checked_name(name: &str) -> Result<&str, Refusal> {
-    let name = name.trim();
-    match is_name(name) && !name.is_empty() {
-        true => Ok(name),
-        false => Err(Refusal::Invalid(format!(
-            "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"
-        ))),
-    }
 }

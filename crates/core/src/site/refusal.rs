@@ -1,5 +1,7 @@
 //! The reasons why an edit of the site is refused.
 
+use lanradio_wire::site::Key;
+
 /// Rooms that an error lists.
 const MAX_LISTED: usize = 12;
 
@@ -32,6 +34,26 @@ pub enum Refusal {
     NoSuchStation(String),
     #[error("the station {0} is in use; tune its rooms to another station, and stop its senders")]
     StationInUse(String),
+    #[error("there is no playlist named {0}; see lanradio playlist")]
+    NoSuchPlaylist(String),
+    #[error("there is no radio named {0}; see lanradio radio")]
+    NoSuchRadio(String),
+    #[error(
+        "the playlist {name} has no song at that position: it has {songs} (see lanradio playlist show)"
+    )]
+    NoSuchPosition { name: String, songs: usize },
+    #[error("there is already a playlist named {0}; choose another name, or delete that one first")]
+    PlaylistExists(String),
+    #[error("a playlist can hold at most {0} songs; choose fewer, or use a second playlist")]
+    PlaylistTooLong(usize),
+    #[error(
+        "the site has no room for more: it holds at most {playlists} playlists, with {songs} songs in all; delete a playlist first"
+    )]
+    TooManyPlaylists { playlists: usize, songs: usize },
+    #[error(
+        "the site has no room for more: it holds at most {0} radios, or fewer with long addresses; remove a radio first"
+    )]
+    TooManyRadios(usize),
     #[error("{0}")]
     Invalid(String),
     #[error(
@@ -40,6 +62,15 @@ pub enum Refusal {
     Full,
     #[error("too many changes at once; try again")]
     Busy,
+}
+
+impl Refusal {
+    /// The refusal of a backup with a wrong value at this key.
+    pub(super) fn invalid_backup(Key { table, row, column }: &Key) -> Refusal {
+        Refusal::Invalid(format!(
+            "{table}.{row}.{column} is not valid; compare it with the output of lanradio site export"
+        ))
+    }
 }
 
 fn list_rooms(rooms: &[String]) -> String {

@@ -5,7 +5,9 @@
 use std::collections::BTreeMap;
 
 use super::document::{Changes, Document};
+use super::refusal::Refusal;
 use lanradio_wire::NodeId;
+use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{
     self, Channel, Fixed, Key, MAX_DELAY_US, Speaker, SpeakerId, Stamp, Value,
@@ -28,6 +30,8 @@ pub(super) const WEIGHT: &str = "weight";
 pub(super) const DELAY: &str = "delay_us";
 pub(super) const CHANNEL: &str = "channel";
 pub(super) const MAX: &str = "max_volume";
+pub(super) const GUESTS: &str = "guests";
+pub(super) const WISH_LIMIT: &str = "wish_limit";
 /// The row of a speaker that is not resident holds only for this process, so that every plain `listen` starts afresh.
 pub(super) const PROCESS: &str = "process";
 /// The process of a resident speaker that was running when its volume was last set.
@@ -44,6 +48,28 @@ const FIXED_MAX: &str = "fixed_max_volume";
 
 /// The value of the column `station` for a room that is off.
 pub const OFF: &str = "off";
+
+/// The highest limit for the wishes of one guest.
+pub const MAX_WISH_LIMIT: u16 = 100;
+const DEFAULT_WISH_LIMIT: u16 = 3;
+
+/// The site's settings for guests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Guests {
+    /// Clients that are not staff can only search and wish.
+    pub is_on: bool,
+    /// How many wishes of one guest can wait in a queue.
+    pub wish_limit: u16,
+}
+
+impl Default for Guests {
+    fn default() -> Guests {
+        Guests {
+            is_on: false,
+            wish_limit: DEFAULT_WISH_LIMIT,
+        }
+    }
+}
 
 /// What a node's own flags and settings say. They beat the site.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -319,7 +345,8 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
         CHANNEL | FIXED_CHANNEL => {
             as_text(value).is_some_and(|text| text.parse::<Channel>().is_ok())
         }
-        MUTED | RESIDENT => matches!(value, Some(Value::Flag(_))),
+        WISH_LIMIT => as_wish_limit(value).is_some(),
+        MUTED | RESIDENT | GUESTS => matches!(value, Some(Value::Flag(_))),
         _ => true,
     };
     let is_speaker_id = |row: &str| {
@@ -335,6 +362,14 @@ pub(super) fn site_name(document: &Document) -> Option<&str> {
 
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
     as_percent(document.get(SETTINGS, SITE, MAX))
+}
+
+pub(super) fn guests(document: &Document) -> Guests {
+    Guests {
+        is_on: document.get(SETTINGS, SITE, GUESTS) == Some(&Value::Flag(true)),
+        wish_limit: as_wish_limit(document.get(SETTINGS, SITE, WISH_LIMIT))
+            .unwrap_or(DEFAULT_WISH_LIMIT),
+    }
 }
 
 /// The names of the stations that the document lists.
@@ -367,6 +402,17 @@ pub(super) fn is_name(text: &str) -> bool {
     site::is_name(text) && !text.contains(char::is_control)
 }
 
+/// A name that somebody has chosen, without the spaces around it.
+pub(super) fn checked_name(name: &str) -> Result<&str, Refusal> {
+    let name = name.trim();
+    match is_name(name) && !name.is_empty() {
+        true => Ok(name),
+        false => Err(Refusal::Invalid(format!(
+            "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"
+        ))),
+    }
+}
+
 pub(super) fn volume_columns(volume: Volume) -> [(&'static str, Option<Value>); 2] {
     [
         (VOLUME, Some(number(volume.percent))),
@@ -382,14 +428,14 @@ pub(super) fn number(percent: u16) -> Value {
     Value::Number(percent.into())
 }
 
-fn as_text(value: Option<&Value>) -> Option<&str> {
+pub(super) fn as_text(value: Option<&Value>) -> Option<&str> {
     match value? {
         Value::Text(text) => Some(text),
         _ => None,
     }
 }
 
-fn as_number(value: Option<&Value>) -> Option<i64> {
+pub(super) fn as_number(value: Option<&Value>) -> Option<i64> {
     match value? {
         Value::Number(number) => Some(*number),
         _ => None,
@@ -400,4 +446,9 @@ fn as_percent(value: Option<&Value>) -> Option<u16> {
     u16::try_from(as_number(value)?)
         .ok()
         .filter(|percent| *percent <= MAX_VOLUME)
+}
+
+fn as_wish_limit(value: Option<&Value>) -> Option<u16> {
+    let limit = u16::try_from(as_number(value)?).ok();
+    limit.filter(|limit| (1..=MAX_WISH_LIMIT).contains(limit))
 }

@@ -185,9 +185,7 @@ fn backup_restores_a_site_whose_boxes_were_all_reset() {
     world.edit(0, Edit::Tune("bar".into(), Some("jazz".into())));
     world.edit(0, volume("hall", VolumeChange::MutedAt(20)));
     let before = [0, 1].map(|host| world.settings(host).clone());
-    let values = backup(world.site(0).document()).into_iter();
-    let values = values.map(|(key, value)| (key.clone(), value.clone()));
-    let import = Edit::Import(values.collect());
+    let import = Edit::Import(backup(world.site(0).document()));
     world.reboot(&[]);
     (world.hosts.iter_mut()).for_each(|host| host.disk = Disk::default());
     world.reboot(&[0, 1]);

@@ -1,0 +1,69 @@
+//! What the owner of a site's state machine passes in, and what it gets back.
+
+use std::net::SocketAddr;
+
+use super::journal::Write;
+use super::pending::Confirmation;
+use super::schema::{Flags, Settings};
+use super::speaker::SpeakerConfig;
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Body, Playback, ReleasedRoom};
+
+/// What a node's part of the site starts with.
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// This process; drawn at random.
+    pub process: NodeId,
+    /// It stores the document.
+    pub is_resident: bool,
+    /// Its own flags.
+    pub flags: Flags,
+    /// `None` if it plays no sound.
+    pub speaker: Option<SpeakerConfig>,
+    /// For random waits.
+    pub seed: u64,
+}
+
+/// What the node is doing in its station.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Activity {
+    /// The TCP port of its API; 0 if other computers cannot reach it.
+    pub http_port: u16,
+    /// The station that it has picked by itself; empty for the unnamed one.
+    pub picked: String,
+    /// What that station is doing.
+    pub playback: Playback,
+    /// The released listeners there, if this node reports them.
+    pub released: Vec<ReleasedRoom>,
+    /// See [`Presence::library`](lanradio_wire::site::Presence::library).
+    pub library: u64,
+}
+
+/// Where a datagram goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// To every node of the site.
+    All,
+    /// To one node.
+    Node(SocketAddr),
+}
+
+/// What the owner of a [`Site`](super::Site) has to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// Send this by multicast and broadcast. If it `searches`, also send it to the computers that are known only by their address.
+    ToGroup {
+        /// The message.
+        body: Body,
+        /// It looks for nodes that the group does not reach.
+        searches: bool,
+    },
+    /// Send this to one node.
+    ToNode(SocketAddr, Body),
+    /// Write this to the site's file.
+    Write(Write),
+    /// The speaker is to have these settings.
+    Settings(Settings),
+    /// The edit with this ticket is confirmed, or has waited long enough.
+    Done(u64, Confirmation),
+}

@@ -1,0 +1,253 @@
+//! Saved playlists and radios, and the settings for guests.
+
+use lanradio_core::site::SavedEdit::{self, *};
+use lanradio_core::site::{
+    Edit, FULL_AT, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal, backup,
+};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Body, Key, Value};
+
+use super::disk::Disk;
+use super::world::{MS, SECOND, World};
+use crate::scale::size;
+
+/// A list that shares no song with that of another `author`.
+fn list(author: u64, songs: usize) -> Vec<u64> {
+    (0..songs as u64).map(|song| author << 32 | song).collect()
+}
+
+fn save(name: &str, songs: Vec<u64>) -> SavedEdit {
+    SavePlaylist(name.into(), songs)
+}
+
+#[track_caller]
+fn edit(world: &mut World, host: usize, edit: SavedEdit) {
+    world.edit(host, Edit::Saved(edit));
+}
+
+#[track_caller]
+fn refusal(world: &mut World, edit: SavedEdit) -> Refusal {
+    world.submit(0, Edit::Saved(edit)).unwrap_err()
+}
+
+fn songs(world: &World, host: usize, name: &str) -> Option<Vec<u64>> {
+    Some(world.site(host).saved().playlist(name)?.songs.clone())
+}
+
+fn names(world: &World, host: usize) -> Vec<String> {
+    let saved = world.site(host).saved();
+    saved
+        .playlists
+        .iter()
+        .map(|playlist| playlist.name.clone())
+        .collect()
+}
+
+fn heal(world: &mut World) {
+    world.network.apart.clear();
+    world.wait(30 * SECOND, World::has_converged);
+}
+
+#[test]
+fn playlist_is_edited_anywhere_and_outlives_its_author() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, AddToPlaylist(" Café ".into(), vec![1, 2]));
+    edit(
+        &mut world,
+        1,
+        AddToPlaylist("CAFÉ".into(), vec![u64::MAX, 1]),
+    );
+    edit(&mut world, 0, MoveInPlaylist("café".into(), 0, 2));
+    edit(&mut world, 1, RemoveFromPlaylist("café".into(), 0));
+    assert_eq!(names(&world, 0), ["Café"]);
+    edit(
+        &mut world,
+        0,
+        RenamePlaylist("café".into(), "Old times".into()),
+    );
+    edit(&mut world, 0, save("Café", Vec::new()));
+    world.reboot(&[1]);
+    assert_eq!(songs(&world, 1, "old times"), Some(vec![u64::MAX, 1, 1]));
+    assert_eq!(songs(&world, 1, "café"), Some(Vec::new()));
+    edit(&mut world, 1, DeletePlaylist("café".into()));
+    world.start(0);
+    world.run(SECOND);
+    heal(&mut world);
+    assert_eq!(names(&world, 0), ["Old times"]);
+}
+
+#[test]
+fn wrong_edits_are_refused_with_their_reason() {
+    let mut world = World::of(&["bar"]);
+    edit(&mut world, 0, save("a", vec![1]));
+    edit(&mut world, 0, save("b", list(1, MAX_PLAYLIST_SONGS)));
+    let radio = |address: &str| SaveRadio("fm".into(), address.into());
+    for (edit, reason) in [
+        (save(" ", vec![1]), "use a name"),
+        (save("a\nb", vec![1]), "use a name"),
+        (AddToPlaylist("b".into(), vec![1]), "at most 5000 songs"),
+        (RemoveFromPlaylist("a".into(), 1), "it has 1"),
+        (MoveInPlaylist("a".into(), 0, usize::MAX), "it has 1"),
+        (RenamePlaylist("a".into(), "B".into()), "already"),
+        (DeletePlaylist("c".into()), "no playlist named c"),
+        (DeleteRadio("a".into()), "no radio named a"),
+        (radio("file:///a.mp3"), "http://"),
+        (radio("http://a/\r\nb: c"), "http://"),
+        (
+            radio(&format!("http://{}", "a".repeat(MAX_ADDRESS_BYTES))),
+            "at most",
+        ),
+    ] {
+        let said = refusal(&mut world, edit).to_string();
+        assert!(said.contains(reason), "{said}");
+    }
+}
+
+#[test]
+fn simultaneous_edits_with_loss_never_show_a_mixture_and_converge() {
+    for seed in 0..size(10, 500) {
+        let mut world = World::of(&["bar", "hall", "yard"]);
+        (0..seed).for_each(|_| _ = world.random.bits());
+        let mut lists = vec![list(0, 100)];
+        edit(&mut world, 0, save("mix", list(0, 100)));
+        world.run(SECOND);
+        (world.network.loss_permille, world.network.max_delay_us) = (300, 20 * MS);
+        for author in 1..12 {
+            let (host, length) = (world.pick(&[0, 1, 2]), world.pick(&[0, 3, 70, 400]));
+            lists.push(list(author, length));
+            world
+                .submit(host, Edit::Saved(save("mix", list(author, length))))
+                .unwrap();
+            let pause_us = world.pick(&[0, 5 * MS, 200 * MS]);
+            world.run(pause_us);
+            for shown in (0..3).filter_map(|host| songs(&world, host, "mix")) {
+                assert!(lists.contains(&shown), "seed {seed}");
+            }
+        }
+        world.network.loss_permille = 0;
+        world.run(2 * SECOND);
+        heal(&mut world);
+        let shown = [0, 1, 2].map(|host| songs(&world, host, "mix").unwrap());
+        assert!(lists[1..].contains(&shown[0]), "seed {seed}");
+        assert!(shown[0] == shown[1] && shown[1] == shown[2], "seed {seed}");
+    }
+}
+
+#[test]
+fn old_list_holds_if_the_author_dies_before_all_of_the_new_one_has_arrived() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, save("mix", list(1, 100)));
+    world.network.apart.insert(0);
+    edit(&mut world, 0, save("mix", list(2, 100)));
+    let sent = world
+        .site(0)
+        .document()
+        .fields()
+        .filter(|(key, _)| key.column != "b2");
+    let body = Body::Fields(
+        sent.map(|(key, field)| (key.clone(), field.clone()))
+            .collect(),
+    );
+    world.cut_power(0);
+    let from = ([10, 0, 0, 0], 9).into();
+    (world.input(1, |site, now| {
+        site.handle_message(from, NodeId(9), body, now)
+    }))
+    .unwrap();
+    assert_eq!(songs(&world, 1, "mix"), Some(list(1, 100)));
+    world.start(0);
+    world.run(SECOND);
+    heal(&mut world);
+    assert_eq!(songs(&world, 1, "mix"), Some(list(2, 100)));
+}
+
+#[test]
+fn playlists_of_both_sides_of_a_partition_survive_and_one_name_is_one_playlist() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, save("draft", list(1, 40)));
+    world.network.apart.insert(0);
+    edit(&mut world, 0, save("left", list(2, 40)));
+    edit(&mut world, 0, RenamePlaylist("draft".into(), "both".into()));
+    edit(&mut world, 1, save("right", list(3, 40)));
+    edit(&mut world, 1, save("both", list(4, 90)));
+    heal(&mut world);
+    assert_eq!(names(&world, 0), ["both", "left", "right"]);
+    assert!([list(1, 40), list(4, 90)].contains(&songs(&world, 0, "both").unwrap()));
+    edit(&mut world, 1, DeletePlaylist("both".into()));
+    assert_eq!(names(&world, 0), ["left", "right"]);
+}
+
+#[test]
+fn years_of_deleted_playlists_do_not_fill_the_document() {
+    let mut world = World::of(&["bar"]);
+    let mut counts = Vec::new();
+    for day in 0..size(160, 3_650) {
+        edit(&mut world, 0, save(&format!("day {day}"), list(1, 40)));
+        edit(&mut world, 0, DeletePlaylist(format!("day {day}")));
+        counts.push(world.site(0).document().fields().count());
+    }
+    assert_eq!(counts.last(), Some(&counts[130]));
+}
+
+#[test]
+fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
+    let mut world = World::of(&["bar", "hall"]);
+    for number in 0..8 {
+        edit(
+            &mut world,
+            0,
+            save(&number.to_string(), list(number, MAX_PLAYLIST_SONGS)),
+        );
+    }
+    let refused = refusal(&mut world, save("more", vec![1]));
+    assert!(matches!(refused, Refusal::TooManyPlaylists { .. }));
+    edit(&mut world, 0, RemoveFromPlaylist("0".into(), 0));
+    edit(&mut world, 0, save("more", vec![1]));
+    let address = format!("https://fm.example/{}", "ü".repeat(2_000));
+    edit(&mut world, 0, SaveRadio("FM".into(), address.clone()));
+    world.edit(0, Edit::Guests(true));
+    world.edit(0, Edit::WishLimit(7));
+    assert!(world.site(0).document().fields().count() < FULL_AT / 2);
+
+    let (before, values) = (world.site(0).saved(), backup(world.site(0).document()));
+    assert_eq!(before.radio("fm").unwrap().address, address);
+    world.reboot(&[]);
+    (world.hosts.iter_mut()).for_each(|host| host.disk = Disk::default());
+    world.reboot(&[0, 1]);
+    assert_eq!(
+        world.site(0).guests(),
+        Guests {
+            is_on: false,
+            wish_limit: 3
+        }
+    );
+    world.edit(1, Edit::Import(values));
+    heal(&mut world);
+    assert!(world.site(0).saved() == before);
+    assert_eq!(
+        world.site(0).guests(),
+        Guests {
+            is_on: true,
+            wish_limit: 7
+        }
+    );
+}
+
+#[test]
+fn invalid_backup_changes_nothing() {
+    let mut world = World::of(&["bar"]);
+    let value =
+        |table, column, text: &str| (Key::new(table, "a", column), Value::Text(text.into()));
+    for wrong in [
+        value("playlists", "songs", "1 two"),
+        value("playlists", "a0", "1"),
+        value("radios", "address", "/a.mp3"),
+    ] {
+        let import = Edit::Import(vec![
+            value("radios", "address", "http://fm.example/"),
+            wrong,
+        ]);
+        assert!(matches!(world.submit(0, import), Err(Refusal::Invalid(_))));
+        assert_eq!(*world.site(0).saved(), Default::default());
+    }
+}
