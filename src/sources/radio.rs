@@ -1,7 +1,7 @@
 //! Resolution of an HTTP address into streams: a file, a radio station, or a playlist of them.
 //!
-//! Addresses come only from the command line, and a remote playlist can lead only to other addresses, never to local files. Nobody else can
-//! make this computer fetch anything.
+//! A remote playlist can lead only to other addresses, never to local files. [`Reach`] keeps an address that has arrived over the network
+//! away from this computer and its network.
 
 mod address;
 mod answer;
@@ -13,30 +13,21 @@ mod http;
 mod icy;
 mod mirrors;
 mod proxy;
+mod reach;
 mod rejoin;
 mod socket;
 mod stream;
 pub(crate) mod title;
 mod tuner;
 
-use std::path::Path;
-
 use address::Address;
+pub use address::address_of;
 pub(crate) use error::RadioError;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
+pub use reach::Reach;
 pub(crate) use stream::{Label, Listener, News};
 pub(crate) use tuner::{Tuned, Tuner};
-
-/// The word as text, if it is an HTTP or HTTPS address.
-pub fn address_of(word: &Path) -> Option<&str> {
-    let (scheme, _) = word.to_str()?.split_once("://")?;
-    word.to_str().filter(|_| {
-        ["http", "https"]
-            .iter()
-            .any(|ours| ours.eq_ignore_ascii_case(scheme))
-    })
-}
 
 /// An address as others may see it: without password and query.
 pub fn shown(address: &str) -> String {

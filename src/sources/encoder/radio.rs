@@ -84,7 +84,8 @@ pub(super) fn encode(
         let before = session.reception.frames();
         let failure = session.play_all(tuner)?;
         let frames = session.reception.frames();
-        let is_awaited = encoding.has_fallback && frames == 0;
+        let is_refused = matches!(&failure, Some(Failure::Radio(error)) if error.is_out_of_reach());
+        let is_awaited = encoding.has_fallback && frames == 0 && !is_refused;
         if !session.is_radio && !is_awaited {
             break failure;
         }

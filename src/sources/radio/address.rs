@@ -4,6 +4,7 @@
 //! request line or a header.
 
 use std::net::Ipv6Addr;
+use std::path::Path;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_decode_str, percent_encode};
@@ -97,8 +98,13 @@ impl Address {
     pub(super) fn authority(&self) -> String {
         match (self.is_secure, self.port) {
             (false, 80) | (true, 443) => self.host.clone(),
-            (_, port) => format!("{}:{port}", self.host),
+            _ => self.server(),
         }
+    }
+
+    /// The host and the port.
+    pub(super) fn server(&self) -> String {
+        format!("{}:{}", self.host, self.port)
     }
 
     /// The scheme and the authority.
@@ -160,6 +166,16 @@ impl Address {
             target: normalise(target),
         })
     }
+}
+
+/// The word as text, if it is an HTTP or HTTPS address.
+pub fn address_of(word: &Path) -> Option<&str> {
+    let (scheme, _) = word.to_str()?.split_once("://")?;
+    word.to_str().filter(|_| {
+        ["http", "https"]
+            .iter()
+            .any(|ours| ours.eq_ignore_ascii_case(scheme))
+    })
 }
 
 /// Escapes a reference and drops its fragment. `None` if it is too long.

@@ -144,6 +144,7 @@ fn resolve(entry: playlists::Entry, base: &Address) -> Option<Entry> {
 /// `text` is the playlist with which the server answered the request for `requested`.
 fn hls(requested: &Address, connection: &Connection, text: &str) -> Result<Hls, RadioError> {
     let client = &connection.client;
+    client.reach.check_ffmpeg()?;
     // ffmpeg gets the cookies of a redirect only by following it.
     let address = match client.cookies.header(&connection.address) {
         Some(_) => requested,

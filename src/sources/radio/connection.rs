@@ -1,6 +1,7 @@
 //! One GET request, with its redirects, and what its response says about the audio.
 
 use std::io::{self, BufReader, Cursor, ErrorKind, Read};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::address::Address;
@@ -9,7 +10,8 @@ use super::error::RadioError;
 use super::http::{Body, Head};
 use super::icy::Icy;
 use super::proxy::Proxies;
-use super::socket::{Socket, USER_AGENT};
+use super::reach::Reach;
+use super::socket::{self, Socket, USER_AGENT};
 use super::title;
 use lanradio_media::tags::Tags;
 
@@ -23,6 +25,7 @@ const MADE_UP_LENGTH: u64 = 999_999_999;
 pub(super) struct Client {
     pub(super) proxies: Proxies,
     pub(super) cookies: Cookies,
+    pub(super) reach: Reach,
 }
 
 /// What a response says about its end.
@@ -149,15 +152,21 @@ impl Read for Connection {
 
 /// Connects and sends the request.
 fn request(address: &Address, from: u64, client: &Client) -> Result<Socket, RadioError> {
+    let pinned = pin(address, client.reach)?;
     let proxy = client.proxies.choose(address)?;
     // An HTTP proxy forwards plain requests itself. Most refuse a tunnel to any port but 443.
     let forwarder = proxy.as_ref().and_then(|proxy| proxy.address.as_ref());
     let forwarder = forwarder.filter(|_| !address.is_secure());
     let (socket, prefix) = match forwarder {
-        Some(forwarder) => (Socket::connect(forwarder, None), address.origin()),
+        Some(forwarder) => {
+            let origin = pinned
+                .first()
+                .map_or_else(|| address.origin(), |addr| format!("http://{addr}"));
+            (Socket::connect(forwarder, &[], None), origin)
+        }
         None => {
             let tunnel = proxy.as_ref().map(|proxy| proxy.tunnel.clone());
-            (Socket::connect(address, tunnel), String::new())
+            (Socket::connect(address, &pinned, tunnel), String::new())
         }
     };
     let mut socket = socket.map_err(|error| match &proxy {
@@ -187,6 +196,19 @@ fn request(address: &Address, from: u64, client: &Client) -> Result<Socket, Radi
     text.push_str("\r\n");
     socket.send(text.as_bytes())?;
     Ok(socket)
+}
+
+/// The checked addresses of the host, IPv4 first; none if it need not be checked. A second lookup could give other ones.
+fn pin(address: &Address, reach: Reach) -> Result<Vec<SocketAddr>, RadioError> {
+    if !reach.is_limited() {
+        return Ok(Vec::new());
+    }
+    reach.check_host(address)?;
+    let mut found = socket::resolve(address)?;
+    reach.check_ips(address, found.iter().map(SocketAddr::ip))?;
+    // A proxy is given only the first one, and may have no IPv6.
+    found.sort_by_key(SocketAddr::is_ipv6);
+    Ok(found)
 }
 
 fn is_chunked(head: &Head) -> bool {

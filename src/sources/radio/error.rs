@@ -10,6 +10,19 @@ pub(crate) enum RadioError {
         "this is not a valid address; check the host name and the port, and write `/`, `?` and `#` in a password as %2F, %3F and %23"
     )]
     BadAddress,
+    #[error("this is not an address on the internet; use one that begins with http:// or https://")]
+    NotAddress,
+    /// The host is beyond the address's reach.
+    #[error(
+        "{0} is a private or local address, and only public ones are fetched on request; to allow it, start lanradio with \
+         --allow-private-addresses on the computers that may play it"
+    )]
+    Private(String),
+    #[error(
+        "this is an HLS stream, which ffmpeg would fetch unchecked; give the site a passphrase (lanradio key), use the radio's MP3 or AAC \
+         address, or play it with lanradio send"
+    )]
+    HlsNeedsPassphrase,
     /// The name was not resolved, the connection failed, or the response broke off.
     #[error("{0}; check the address and the network")]
     Unreachable(#[from] io::Error),
@@ -71,6 +84,14 @@ pub(crate) enum RadioError {
 }
 
 impl RadioError {
+    /// True if this node's own rules forbid the address.
+    pub(crate) fn is_out_of_reach(&self) -> bool {
+        matches!(
+            self,
+            RadioError::Private(_) | RadioError::HlsNeedsPassphrase
+        )
+    }
+
     /// True if the server sent nothing in time.
     pub(super) fn is_timeout(&self) -> bool {
         matches!(self, RadioError::Unreachable(cause) if cause.kind() == ErrorKind::TimedOut)

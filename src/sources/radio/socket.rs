@@ -4,6 +4,7 @@
 //! responses of many radio servers, and it asks a proxy for a tunnel even for plain HTTP.
 
 use std::io::{self, ErrorKind, Read, Write};
+use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::unversioned::resolver::{DefaultResolver, Resolver};
 use ureq::unversioned::transport::time::Instant;
 use ureq::unversioned::transport::{
-    ConnectionDetails, Connector, DefaultConnector, NextTimeout, Transport, TransportAdapter,
+    ConnectionDetails, Connector, DefaultConnector, NextTimeout, RustlsConnector, Transport,
+    TransportAdapter,
 };
 
 use super::address::Address;
@@ -44,34 +46,50 @@ pub(super) struct Socket {
 
 impl Socket {
     /// Connects to the server of `address`, through `tunnel` if there is one. A TLS failure has the kind [`ErrorKind::InvalidData`].
-    pub(super) fn connect(address: &Address, tunnel: Option<ureq::Proxy>) -> io::Result<Socket> {
-        let uri: Uri = address.origin().parse().map_err(io::Error::other)?;
+    ///
+    /// If there are `pinned` addresses, it connects to one of those, and the host is looked up neither here nor by the proxy.
+    pub(super) fn connect(
+        address: &Address,
+        pinned: &[SocketAddr],
+        tunnel: Option<ureq::Proxy>,
+    ) -> io::Result<Socket> {
         let needs_lookup = tunnel.as_ref().is_none_or(ureq::Proxy::resolve_target);
+        let (server, targets) = match pinned.first() {
+            Some(first) => (first.to_string(), pinned.to_vec()),
+            None if needs_lookup => (address.server(), resolve(address)?),
+            None => (address.server(), Vec::new()),
+        };
         let config = Config::builder()
             .user_agent(USER_AGENT)
             .tls_config(TlsConfig::builder().root_certs(ROOTS.clone()).build())
             .proxy(tunnel)
             .build();
-        let (resolver, timeout) = (DefaultResolver::default(), after(ANSWER_TIMEOUT));
-        let addrs = match needs_lookup {
-            true => resolver.resolve(&uri, &config, timeout).map_err(io_error)?,
-            false => resolver.empty(),
-        };
-        let details = ConnectionDetails {
-            uri: &uri,
+        let resolver = DefaultResolver::default();
+        let mut addrs = resolver.empty();
+        targets.into_iter().for_each(|addr| addrs.push(addr));
+        let (plain, origin) = (uri(&format!("http://{server}"))?, uri(&address.origin())?);
+        let mut details = ConnectionDetails {
+            uri: &plain,
             addrs,
             config: &config,
             request_level: false,
             resolver: &resolver,
             now: Instant::now(),
-            timeout,
+            timeout: after(ANSWER_TIMEOUT),
             current_time: Arc::new(Instant::now),
             run_connector: Arc::new(run_connector),
             register_shutdown: Arc::new(|_| Ok(())),
         };
         let transport = run_connector(&details).map_err(io_error)?;
+        // TLS is a step of its own, because the certificate is for the host's name, which a tunnel may not have been given.
+        details.uri = &origin;
+        let secured = RustlsConnector::default().connect(&details, Some(transport));
+        let transport = secured.and_then(|secured| secured.ok_or(ureq::Error::ConnectionFailed));
         Ok(Socket {
-            transport: TransportAdapter::new(transport, Arc::new(Instant::now)),
+            transport: TransportAdapter::new(
+                Box::new(transport.map_err(io_error)?),
+                Arc::new(Instant::now),
+            ),
             timeout: ANSWER_TIMEOUT,
         })
     }
@@ -97,6 +115,20 @@ impl Read for Socket {
             read => read.map_err(|error| io_error(error.into())),
         }
     }
+}
+
+/// Looks up the host of `address`. The result is never empty, and fits ureq's list of addresses.
+pub(super) fn resolve(address: &Address) -> io::Result<Vec<SocketAddr>> {
+    let (origin, config) = (
+        uri(&address.origin())?,
+        Config::builder().proxy(None).build(),
+    );
+    let found = DefaultResolver::default().resolve(&origin, &config, after(ANSWER_TIMEOUT));
+    Ok(found.map_err(io_error)?.to_vec())
+}
+
+fn uri(text: &str) -> io::Result<Uri> {
+    text.parse().map_err(io::Error::other)
 }
 
 fn run_connector(details: &ConnectionDetails<'_>) -> Result<Box<dyn Transport>, ureq::Error> {
@@ -130,7 +162,7 @@ mod tests {
     fn silent_server_is_a_timeout() {
         let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let address = Address::parse(&format!("http://{}/", server.local_addr().unwrap())).unwrap();
-        let mut socket = Socket::connect(&address, None).unwrap();
+        let mut socket = Socket::connect(&address, &[], None).unwrap();
         socket.set_timeout(Duration::from_millis(20));
         assert_eq!(
             socket.read(&mut [0]).unwrap_err().kind(),

@@ -1,5 +1,7 @@
 //! The tuner and its streams against servers on loopback. The bodies are numbered words instead of audio.
 
+mod reach;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::PathBuf;

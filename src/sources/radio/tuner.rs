@@ -73,6 +73,7 @@ impl Tuner {
             lists: 0,
             client: Client {
                 proxies: Proxies::read(variable),
+                reach: item.reach,
                 ..Client::default()
             },
             listener,
