@@ -3,6 +3,7 @@
 //! A snapshot copies one pointer for each entry. Titles are copied and JSON is written later, on the server's thread.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::Serialize;
 use serde_json::json;
@@ -13,6 +14,7 @@ use super::news::{Queue, ms_of};
 use super::songs::{Song, SongState, Songs};
 use super::view::NodeView;
 use crate::monitor::status::{Reason, SongSummary, Unavailable};
+use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
 use lanradio_core::station::plan::OnAir;
 use lanradio_core::station::queue::{self, Entry, EntryId, SharedEntry, Turn};
@@ -22,20 +24,23 @@ use lanradio_wire::TrackId;
 /// `GET /api/v1/queue`. It is empty while nothing is on air.
 pub(super) fn queue(view: &NodeView<'_>) -> Queue {
     let node = &view.engine.node;
+    let can_undo = node.history().can_undo();
     if node.followed_term().is_none() {
         return Queue {
+            can_undo,
             at: view.now,
             ..Queue::default()
         };
     }
     let plan = node.plan();
     Queue {
-        songs: songs(node, view.artwork.clone()),
+        songs: songs(node, view.artwork.clone(), view.site_library.catalog()),
         position_ms: node.current_song().map(|(_, frames)| ms_of(frames)),
         paused: plan.queue().is_paused() && !plan.timeline.is_live(),
         repeat: plan.queue().repeat(),
         announcements: announcements(node).count(),
         unavailable: unavailable(node),
+        can_undo,
         extent: None,
         at: view.now,
     }
@@ -115,7 +120,7 @@ pub(super) fn available(node: &Node) -> impl Iterator<Item = &SharedEntry> {
 }
 
 /// The entries in their order. Live sound and fallback music are listed only while they play.
-fn songs(node: &Node, artwork: Artwork) -> Songs {
+fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
     let (plan, position) = (node.plan(), node.play_position());
     let (queue, on_air) = (plan.queue(), node.current_song().map(|(what, _)| what));
     let current = on_air.and_then(OnAir::song);
@@ -181,6 +186,10 @@ fn songs(node: &Node, artwork: Artwork) -> Songs {
             duration_ms,
             state,
             unavailable: *unavailable,
+            wish: entry.id.wisher().is_some(),
+            library_id: (entry.source)
+                .and_then(|source| Some(catalog.by_location(source.location())?.id())),
+            source: entry.source,
         }
     })
 }

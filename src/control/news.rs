@@ -37,6 +37,8 @@ pub struct Queue {
     pub announcements: usize,
     /// The number of songs that cannot play.
     pub unavailable: Unavailable,
+    /// Whether this node can put back songs that were removed.
+    pub can_undo: bool,
     /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; released leaders always list every song and omit it.
     #[serde(flatten)]
     pub extent: Option<Extent>,
@@ -287,6 +289,9 @@ mod tests {
             duration_ms: Some(61_000),
             state: SongState::Playing,
             unavailable: Some(Reason::SenderGone),
+            wish: true,
+            library_id: Some(lanradio_catalog::SongId(0x2a)),
+            source: None,
         };
         let queue = Queue {
             songs: vec![song].into(),
@@ -295,11 +300,11 @@ mod tests {
         };
         let id = "ab".repeat(16);
         let songs = format!(
-            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing","unavailable":"sender_gone"}}]"#
+            r#"[{{"id":"{id}","title":"<b>\"","artist":"","album":null,"cover":null,"duration_ms":61000,"state":"playing","unavailable":"sender_gone","wish":true,"library_id":"000000000000002a"}}]"#
         );
         let unavailable = r#"{"songs":0,"sender_gone":0,"file_missing":0,"no_copy":0}"#;
         let all = format!(
-            r#"{{"position_ms":null,"paused":false,"repeat":"all","announcements":0,"unavailable":{unavailable},"offset":0,"total":1,"waiting":0,"songs":{songs}}}"#
+            r#"{{"position_ms":null,"paused":false,"repeat":"all","announcements":0,"unavailable":{unavailable},"can_undo":false,"offset":0,"total":1,"waiting":0,"songs":{songs}}}"#
         );
         let json = queue.to_json(&Selection::default(), queue.at);
         assert_eq!(String::from_utf8(json.flatten().collect()).unwrap(), all);

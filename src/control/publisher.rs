@@ -42,6 +42,7 @@ struct Edition {
     plan: PlanDigest,
     queue: Stamp,
     has_whole_queue: bool,
+    can_undo: bool,
     artwork: Artwork,
     announcements: usize,
     /// What plays, and where it began.
@@ -57,6 +58,7 @@ impl Edition {
             plan: node.plan().digest(),
             queue: node.plan().queue().stamp(),
             has_whole_queue: node.plan().has_whole_queue(),
+            can_undo: node.history().can_undo(),
             artwork: view.artwork.clone(),
             announcements: listing::announcements(node).count(),
             playing: node.current_song().map(began),

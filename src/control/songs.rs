@@ -8,6 +8,8 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::monitor::status::Reason;
+use lanradio_catalog::SongId;
+use lanradio_core::station::queue::SourceId;
 use lanradio_wire::TrackId;
 
 /// One song of the queue.
@@ -30,6 +32,14 @@ pub struct Song {
     pub state: SongState,
     /// Why it cannot play; none if it can.
     pub unavailable: Option<Reason>,
+    /// Whether it was added as a wish.
+    #[serde(default)]
+    pub wish: bool,
+    /// Its id in the library, if it is there.
+    pub library_id: Option<SongId>,
+    /// Its file or address, if the queue names one.
+    #[serde(skip)]
+    pub source: Option<SourceId>,
 }
 
 /// Whether a song has had its turn.
@@ -212,6 +222,9 @@ pub(crate) mod tests {
             duration_ms: Some(61_000),
             state,
             unavailable: None,
+            wish: false,
+            library_id: None,
+            source: None,
         }
     }
 

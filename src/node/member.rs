@@ -4,6 +4,7 @@
 //! gone. It does no I/O: whatever has to happen outside is queued as an [`Output`].
 
 mod copies;
+mod items;
 mod memory;
 mod multicast_health;
 mod on_air;
@@ -16,6 +17,7 @@ use std::net::SocketAddr;
 use crate::control::artwork::Artwork;
 use crate::control::remotes::Control;
 use crate::control::request::{Answer, Request};
+use crate::library::service::SiteLibrary;
 use crate::node::http_client::Job;
 use crate::node::session::Stranger;
 use crate::notice::Notice;
@@ -23,6 +25,7 @@ use crate::resident::song_cache::SongCache;
 use crate::sources::item::Item;
 use crate::sources::upload::uploads::Upload;
 use copies::Copies;
+pub(crate) use items::{is_available, library_song};
 use lanradio_core::engine::{self, Engine};
 use lanradio_core::playout::{Statistics, external_rtp, player};
 use lanradio_core::station::attendance::Change;
@@ -126,9 +129,13 @@ pub(crate) struct MemberConfig {
 pub(crate) struct Member {
     pub(crate) engine: Engine,
     pub(crate) library: Library,
+    /// The music that people can choose from.
+    pub(crate) site_library: SiteLibrary,
+    /// The node offers `--library` folders, so it does not exit when its own music is over.
+    pub(crate) keeps_running: bool,
     /// Renders live sound and announcements.
     pub(crate) mixer: RefCell<Mixer>,
-    /// The files from which this node's own songs are encoded.
+    /// The files from which this node's own songs are encoded, except those that it looks up in `site_library`.
     pub(crate) files: BTreeMap<EntryId, Item>,
     /// The packets that were encoded here, and are dropped once the node has no use for them.
     pub(crate) encodings: BTreeSet<TrackId>,
@@ -155,6 +162,8 @@ impl Member {
         Member {
             engine: Engine::new(config.engine, now),
             library: Library::new(config.cache_bytes),
+            site_library: SiteLibrary::default(),
+            keeps_running: false,
             mixer: RefCell::default(),
             files: BTreeMap::new(),
             encodings: BTreeSet::new(),
@@ -234,6 +243,13 @@ impl Member {
     /// A fresh number, by which the leader recognises a repeated command.
     pub(crate) fn command_number(&mut self) -> u64 {
         self.random.bits()
+    }
+
+    /// A fresh id for a song or an announcement.
+    pub(crate) fn random_id(&mut self) -> TrackId {
+        TrackId(
+            (u128::from(self.random.bits()) << 64 | u128::from(self.random.bits())).to_be_bytes(),
+        )
     }
 
     pub(crate) fn emit(&mut self, output: Output) {

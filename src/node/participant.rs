@@ -13,6 +13,7 @@ mod adding;
 mod bridging;
 mod events;
 mod keys;
+mod picks;
 mod sources;
 mod status_report;
 mod waiting;
@@ -25,6 +26,7 @@ use crate::sources::station_bitrate::StationBitrate;
 use lanradio_core::engine::Datagram;
 use lanradio_core::playout::recent::Recent;
 use lanradio_core::station::node::HEARTBEAT;
+use lanradio_core::station::queue::EntryId;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, StationId};
@@ -56,6 +58,8 @@ pub(crate) enum Role {
     Add(Place),
     /// `announce`, which leaves once its announcement has played.
     Announce,
+    /// A node without a speaker, which carries a station that was started from the library.
+    Host,
     /// One side of `bridge`.
     Bridge(Box<BridgeSide>),
 }
@@ -99,6 +103,8 @@ pub(crate) struct Participant {
     next_tick: Instant,
     /// Since when all of this node's own music has been sent.
     own_end: Option<Instant>,
+    /// A pick that keeps this node from leaving, because it needs one of its files.
+    needed_by: Option<EntryId>,
     /// A station has been heard at least once.
     has_heard: bool,
     /// Why the station that was heard last went off air.
@@ -122,6 +128,9 @@ impl Participant {
         now: Instant,
     ) -> Participant {
         member.mixer.get_mut().config = sources.music.encoding.config;
+        if matches!(role, Role::Host) || member.keeps_running && matches!(role, Role::Send) {
+            member.engine.keep_running();
+        }
         Participant {
             audience: Audience::of(&role, now),
             member,
@@ -133,6 +142,7 @@ impl Participant {
             knows_stations_at: now + HEARTBEAT,
             next_tick: started + SECOND,
             own_end: None,
+            needed_by: None,
             has_heard: false,
             end_reason: None,
             tuned_to: None,
@@ -186,7 +196,10 @@ impl Participant {
             .is_none_or(|at| at > now + FRAME);
         matches!(
             (&self.role, &self.phase),
-            (Role::Listen { .. } | Role::Send, Phase::Running)
+            (
+                Role::Listen { .. } | Role::Send | Role::Host,
+                Phase::Running
+            )
         ) && now < self.next_tick
             && are_sources_idle
             && self.song_cache_timeout().is_none()
@@ -352,7 +365,7 @@ impl Participant {
         {
             self.leave();
         }
-        if self.role.sends() && self.sources.is_empty() {
+        if self.role.sends() && !self.outlasts_its_music() && self.sources.is_empty() {
             self.end(Ok(()));
         }
         let expired = |timeout: &Duration| self.now >= self.started + *timeout;
@@ -412,14 +425,20 @@ impl Participant {
         }
     }
 
-    /// Leaves once this node's own music has been heard to its end, while the music of others continues.
+    /// Leaves once this node's own music has been heard to its end and no pick needs its files, while the music of others continues.
     fn leave_after_own_music(&mut self) {
-        if !self.role.sends() || self.sources.is_speaking() || self.is_looking_for_rooms() {
+        if !self.role.sends()
+            || self.outlasts_its_music()
+            || self.sources.is_speaking()
+            || self.is_looking_for_rooms()
+        {
             return;
         }
         let node = &self.member.engine.node;
         let leads = node.has_led_to_own_end();
-        let is_over = !self.sources.music.is_open() && (node.has_followed_to_own_end() || leads);
+        let is_over = !self.sources.music.is_open()
+            && (node.has_followed_to_own_end() || leads)
+            && !self.is_needed_by_picks();
         self.own_end = is_over.then(|| self.own_end.unwrap_or(self.now));
         let heard_after = self.buffer() + SECOND;
         if self

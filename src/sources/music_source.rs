@@ -1,20 +1,29 @@
-//! The songs that a node brings to the station: the files of its command, and uploads.
+//! The songs that a node brings to the station: the files of its command, uploads, and picks from the library.
 //!
 //! All songs are queued at once but encoded one by one, shortly before they play, so a playlist can be of any length.
 //!
 //! * `listing`: the command's files go into the queue
 //! * `uploads`: so do songs that arrive by HTTP
+//! * `folders`: a loop follows the changes in its folders
+//! * `requests`: users pick songs and `streams`, or `undo` an edit; `batches`: these go into the queue
+//! * `review`: picks change their owner, go missing and return
 //! * `scheduling`: which song is encoded next, and how fast
 //! * `encoded`: the encoders' packets go into the library
 //! * `radio`: radios are connected only around their turn
 //! * `missing`: files that have gone away are watched until they return
 
+mod batches;
 mod encoded;
+mod folders;
 mod listing;
 mod missing;
 mod pace;
 mod radio;
+mod requests;
+mod review;
 mod scheduling;
+mod streams;
+mod undo;
 mod uploads;
 
 use std::collections::BTreeSet;
@@ -22,16 +31,22 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::encoder::{Encoding, Title};
+use super::radio::Reach;
 use super::song_list::Songs;
 use super::workers::Workers;
 use crate::error::AppError;
 use crate::node::member::Member;
+use batches::Batches;
+use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
 use listing::Listing;
 use missing::MissingFiles;
 use pace::EasyPace;
+use requests::Requests;
+pub(crate) use requests::Terms;
+use review::Review;
 use scheduling::Working;
 use uploads::Uploads;
 
@@ -45,6 +60,9 @@ pub(crate) struct MusicSource {
     /// `None` if the command has no files.
     listing: Option<Listing>,
     uploads: Uploads,
+    requests: Requests,
+    batches: Batches,
+    review: Review,
     missing: MissingFiles,
     /// The songs whose files were missing during the scan, so that their tags are unknown.
     untagged: BTreeSet<EntryId>,
@@ -56,6 +74,8 @@ pub(crate) struct MusicSource {
     is_urgent: bool,
     /// Somebody has stopped the command or the station.
     is_stopped: bool,
+    /// The node is leaving its station.
+    is_leaving: bool,
     /// Something is still to be queued or encoded.
     is_open: bool,
     /// How many of the command's files are playable, as far as is known.
@@ -65,13 +85,16 @@ pub(crate) struct MusicSource {
 }
 
 impl MusicSource {
-    /// A source that has no songs until some are uploaded.
+    /// A source that has no songs until some are uploaded or picked.
     pub(crate) fn new(encoding: Encoding, workers: Rc<dyn Workers>) -> MusicSource {
         MusicSource {
             workers,
             encoding,
             listing: None,
             uploads: Uploads::default(),
+            requests: Requests::default(),
+            batches: Batches::default(),
+            review: Review::default(),
             missing: MissingFiles::default(),
             untagged: BTreeSet::new(),
             encoders: Vec::new(),
@@ -79,6 +102,7 @@ impl MusicSource {
             pace: EasyPace::default(),
             is_urgent: false,
             is_stopped: false,
+            is_leaving: false,
             is_open: false,
             playable: 0,
             skipped: 0,
@@ -100,12 +124,15 @@ impl MusicSource {
     /// # Errors
     /// If a thread is needed and the system has none.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
-        if self.listing.is_none() && self.uploads.is_empty() && self.encoders.is_empty() {
-            self.is_open = false;
+        self.review.advance(member, now);
+        if self.is_idle(member) {
             return Ok(());
         }
         self.skipped += self.missing.probe(member, &*self.workers, now)?;
         self.queue_files(member)?;
+        self.follow_folders(member);
+        self.batches.advance(member, self.encoding);
+        self.requests.advance(member, now);
         self.uploads.advance(member, now);
         member.drop_truncated();
         self.take_encoded(member, now);
@@ -115,10 +142,13 @@ impl MusicSource {
         let waits = self.missing.may_return()
             && !self.is_stopped
             && !member.engine.node.plan().queue().is_looped();
-        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning) || waits;
+        let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
+            || self.batches.has_more()
+            || waits;
         member.engine.node.set_listing(is_listing);
         self.is_open = is_listing
             || self.is_scanning()
+            || self.is_picking()
             || !self.encoders.is_empty()
             || member.engine.node.has_to_encode();
         Ok(())
@@ -126,22 +156,32 @@ impl MusicSource {
 
     /// The user wants to leave. A pipe or a radio stream may never end, so it ends here, and all other songs are encoded at once.
     pub(crate) fn handle_leave(&mut self, member: &mut Member) {
-        (self.is_stopped, self.is_urgent) = (true, true);
+        (self.is_stopped, self.is_urgent, self.is_leaving) = (true, true, true);
         self.end_stream(member);
     }
 
     /// Somebody has stopped the station.
     pub(crate) fn handle_stop(&mut self) {
         self.is_stopped = true;
+        self.listing.iter_mut().for_each(Listing::end);
+    }
+
+    /// Says which radios are saved, so that they can be adopted.
+    pub(crate) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
+        self.review.set_radios(saved, reach);
     }
 
     /// When to call [`MusicSource::feed`] again.
     pub(crate) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
-        let is_busy = self.is_scanning() || self.encoders.iter().any(|working| !working.is_read);
-        match is_busy {
+        let is_busy = self.is_scanning()
+            || self.is_picking()
+            || self.review.is_running()
+            || self.encoders.iter().any(|working| !working.is_read);
+        let poll = match is_busy {
             true => Some(now + FRAME),
             false => self.is_open.then_some(now + IDLE_POLL),
-        }
+        };
+        poll.into_iter().chain(self.review.poll_timeout()).min()
     }
 
     /// Whether something is still to be queued or encoded.
@@ -175,6 +215,22 @@ impl MusicSource {
             (n, _) => format!("{n} files were skipped, see above"),
         };
         Err(AppError::Files(text))
+    }
+
+    /// Whether this is a listener that has no song of its own.
+    fn is_idle(&self, member: &Member) -> bool {
+        let node = &member.engine.node;
+        let mut owners = node.plan().queue().pick_owners();
+        !self.is_open
+            && self.listing.is_none()
+            && self.uploads.is_empty()
+            && member.encodings.is_empty()
+            && !owners.any(|owner| owner == node.config().node)
+            && !(node.plan().queue().awaited_owners()).any(|owner| owner == node.config().node)
+    }
+
+    fn is_picking(&self) -> bool {
+        !self.requests.is_empty() || !self.batches.is_empty()
     }
 
     fn is_scanning(&self) -> bool {

@@ -3,11 +3,9 @@
 //! A node keeps all upcoming music that fits. Of the music that has played, which a long loop repeats only much later, it
 //! keeps the last few songs so that people can go back to them.
 
-use std::ops::Bound;
-
 use super::Member;
 use lanradio_core::station::Frames;
-use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::queue::{Entry, EntryId};
 use lanradio_core::station::supplier::EncoderEvent;
 use lanradio_core::station::timeline;
 use lanradio_wire::TrackId;
@@ -17,8 +15,6 @@ use lanradio_wire::asset::Asset;
 const KEPT_BYTES: u64 = 48 << 20;
 /// At least this much is kept of what has been played of the current song: ten minutes.
 const KEPT_FRAMES: u64 = 10 * 60 * 50;
-/// How many file names are checked against the queue each second, so that the cost does not grow with the queue.
-const FILES_CHECKED: usize = 256;
 
 impl Member {
     /// Starts an encoding of one of this node's songs, and returns its id. `None` if the song is gone.
@@ -43,6 +39,14 @@ impl Member {
     pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
         let cached = self.song_cache.as_mut().zip(self.engine.node.song(song));
         cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.library))
+    }
+
+    /// Whether this node holds all of a finished song, with its joints.
+    pub(crate) fn holds_all_of(&self, entry: &Entry) -> bool {
+        let is_held = |(asset, length): (Asset, Option<u64>)| {
+            length.is_some_and(|length| asset.held_from(0, &self.library) >= length)
+        };
+        entry.is_whole() && entry.assets().all(is_held)
     }
 
     /// The memory up to which nothing that may be needed again is dropped.
@@ -81,28 +85,12 @@ impl Member {
         self.evict();
         self.forget_played();
         self.forget_files();
-        if let Some(needed) = self.engine.node.needed_encodings() {
+        if let Some(mut needed) = self.engine.node.needed_encodings() {
+            needed.extend(self.engine.node.history().encodings());
             self.library
                 .drop_tracks(self.encodings.difference(&needed).copied(), 0);
             self.encodings.retain(|encoding| needed.contains(encoding));
             self.library.retain(|track| needed.contains(&track));
-        }
-    }
-
-    fn forget_files(&mut self) {
-        let after = self
-            .last_checked_file
-            .map_or(Bound::Unbounded, Bound::Excluded);
-        let songs = self
-            .files
-            .range((after, Bound::Unbounded))
-            .take(FILES_CHECKED);
-        let songs: Vec<EntryId> = songs.map(|(song, _)| *song).collect();
-        self.last_checked_file = songs.get(FILES_CHECKED - 1).copied();
-        for song in songs {
-            if !self.engine.node.supplies(song) {
-                self.files.remove(&song);
-            }
         }
     }
 
@@ -133,15 +121,25 @@ impl Member {
         if self.library.bytes_held() <= kept {
             return;
         }
-        let mut spare = self
-            .engine
-            .node
-            .dispensable(|song| self.files.contains_key(&song));
+        let node = &self.engine.node;
+        if node.history().encodings().next().is_some()
+            && let Some(needed) = node.needed_encodings()
+        {
+            // They are kept only in case of an undo.
+            let removed = node
+                .history()
+                .encodings()
+                .filter(|track| !needed.contains(track));
+            for encoding in self.library.drop_tracks(removed, kept) {
+                self.encodings.remove(&encoding);
+            }
+        }
+        let mut spare = node.dispensable(|song| self.can_encode(song));
         // A song whose beginning is gone cannot be played again anyway, so it goes first.
         spare.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
         for encoding in self.library.drop_tracks(spare, kept) {
             let song = self.engine.node.plan().queue().by_encoding(encoding);
-            if song.is_some_and(|song| self.files.contains_key(&song.id)) {
+            if song.is_some_and(|song| self.has_file(song.id)) {
                 self.drop_encoding(encoding);
             }
         }
@@ -168,9 +166,7 @@ impl Member {
                 span.packet_at(position.minus(KEPT_FRAMES))
         {
             self.library.forget_before(encoding, played);
-            let has_file = span
-                .entry()
-                .is_some_and(|song| self.files.contains_key(&song));
+            let has_file = span.entry().is_some_and(|song| self.has_file(song));
             if has_file
                 && self.encodings.contains(&encoding)
                 && self.library.held_from(encoding, 0) == 0

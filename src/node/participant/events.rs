@@ -167,6 +167,7 @@ impl Participant {
     }
 
     fn handle_sender_event(&mut self, event: Event) {
+        let outlasts_its_music = self.outlasts_its_music();
         let member = &mut self.member;
         match event {
             Event::OnAir { station, term } => {
@@ -187,11 +188,15 @@ impl Participant {
             }
             Event::Busy { station } => {
                 let group = member.network.group;
-                self.end(Err(AppError::Busy(format!(
+                let why = format!(
                     "another computer is on air on {group} (station {station}) but does not answer; open UDP port {} on that \
                      computer, or choose a different --group",
                     group.port() + 2
-                ))));
+                );
+                match outlasts_its_music {
+                    true => member.warn(why),
+                    false => self.end(Err(AppError::Busy(why))),
+                }
             }
             Event::Safe { song, title, artist, nodes, mut addrs } => {
                 addrs.remove(&member.network.addr.ip());
@@ -230,11 +235,16 @@ impl Participant {
         });
         if reason == EndReason::Stopped {
             self.sources.music.handle_stop();
+            if self.outlasts_its_music()
+                && let Some(live) = &mut self.sources.live
+            {
+                live.end(&mut self.member, self.now);
+            }
         }
         let node = &self.member.engine.node;
         if node.is_founding() {
             self.member.note("your music now plays from this computer");
-        } else if node.followed_term().is_none() {
+        } else if node.followed_term().is_none() && !self.outlasts_its_music() {
             self.end(Ok(()));
         }
     }

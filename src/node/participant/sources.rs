@@ -11,9 +11,9 @@ use crate::sources::music_source::MusicSource;
 use crate::sources::upload::uploads::{Place, Upload};
 use crate::sources::workers::{Threads, Workers};
 use lanradio_core::station::mix::MAX_VOICES;
+use lanradio_wire::FRAME;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, TrackId};
 
 /// See the module.
 pub(crate) struct Sources {
@@ -59,10 +59,8 @@ impl Sources {
             self.music.encoding,
         ) {
             Ok(voice) => {
-                let id =
-                    u128::from(member.command_number()) << 64 | u128::from(member.command_number());
                 self.uploaded.push(Announcement::new(
-                    TrackId(id.to_be_bytes()),
+                    member.random_id(),
                     voice,
                     Some((file, reply)),
                 ));

@@ -45,10 +45,7 @@ impl MusicSource {
     /// Ends standard input or a radio stream with what has come so far.
     pub(super) fn end_stream(&mut self, member: &mut Member) {
         let is_pipe = |working: &Working| {
-            !working.is_read
-                && working
-                    .song()
-                    .is_some_and(|song| !member.files.contains_key(&song))
+            !working.is_read && working.song().is_some_and(|song| !member.has_file(song))
         };
         let Some(at) = self
             .encoders
@@ -59,6 +56,13 @@ impl MusicSource {
         };
         // Its thread ends with the pipe, or with this process.
         let mut working = self.encoders.remove(at);
+        let song = working
+            .song()
+            .and_then(|song| member.engine.node.song(song));
+        if song.is_some_and(|song| song.is_pick()) {
+            // Another node will adopt the radio, so it must not end.
+            return self.abandon(&working, member);
+        }
         self.take_from(&mut working, FULL_SPEED, member);
         self.handle_encoded(&mut working, Encoded::TrackEnd, member);
         if let Some(song) = working.next {
@@ -143,6 +147,9 @@ impl MusicSource {
         encoded: Encoded,
         member: &mut Member,
     ) -> bool {
+        let has_gone_away = matches!(encoded, Encoded::Problem { .. })
+            && (working.current)
+                .is_some_and(|(song, _)| member.has_file(song) && member.item(song).is_none());
         let (node, library) = (&mut member.engine.node, &mut member.library);
         match (encoded, working.encoding()) {
             (
@@ -237,12 +244,30 @@ impl MusicSource {
             }
             (Encoded::Unopened(text), _) => {
                 let has_file = |song: &mut EntryId| {
-                    member.files.contains_key(song) && self.uploads.name_of(*song).is_none()
+                    member.has_file(*song) && self.uploads.name_of(*song).is_none()
                 };
                 match working.next.take_if(has_file) {
+                    Some(song) if member.given_item(song).is_none() => {
+                        self.missing.mark(song, &text, member);
+                        self.review.handle_missing();
+                    }
                     Some(song) => self.missing.insert(song, &text, member),
                     None => self.handle_problem(working, text, true, member),
                 }
+            }
+            // The song must not be finished, or it would be stored and played cut short from now on.
+            (
+                Encoded::Problem {
+                    text,
+                    skipped: false,
+                },
+                Some(_),
+            ) if has_gone_away => {
+                if let Some((song, _)) = working.current {
+                    self.missing.mark(song, &text, member);
+                    self.review.handle_missing();
+                }
+                return false;
             }
             (Encoded::Problem { text, skipped }, _) => {
                 self.handle_problem(working, text, skipped, member)
@@ -271,12 +296,18 @@ impl MusicSource {
             text = text.replacen(&name(&item.path), &self.name_of(working.song(), member), 1);
         }
         if let Some(song) = working.next.take_if(|_| skipped) {
+            let is_pick = member
+                .engine
+                .node
+                .song(song)
+                .is_some_and(|song| song.is_pick());
             self.withdraw(song, member);
             if self.uploads.handle_failure(song, &text) {
                 return;
             }
-            self.playable = self.playable.saturating_sub(1);
-            self.skipped += 1;
+            // The command's exit code is about its own files.
+            self.playable = self.playable.saturating_sub(usize::from(!is_pick));
+            self.skipped += usize::from(!is_pick);
         }
         member.warn(text);
     }
@@ -297,7 +328,7 @@ impl MusicSource {
             return;
         };
         self.titles.retain(|title| title.track != encoding);
-        if member.files.contains_key(&song) {
+        if member.has_file(song) {
             // Its last frames are still to be sent, so the packets stay until the timeline has no use for them.
             (member.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
         } else if let Some((frames, hash)) = member.library.finish_track(encoding) {
@@ -318,7 +349,7 @@ impl MusicSource {
             .and_then(|song| self.uploads.name_of(song))
             .map(str::to_owned);
         let file = || {
-            song.and_then(|song| member.files.get(&song))
+            song.and_then(|song| member.item(song))
                 .map(|item| name(&item.path))
         };
         uploaded.or_else(file).unwrap_or_else(|| "stdin".into())

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::MusicSource;
+use super::folders::Folders;
 use crate::error::AppError;
 use crate::node::member::Member;
 use crate::sources::encoder::{Encoding, is_stdin};
@@ -26,11 +27,22 @@ pub(super) struct Listing {
     reads_stdin: bool,
     /// The command is `add`.
     pub(super) is_new: bool,
+    /// The folders that the loop follows, and those that the fallback follows.
+    folders: Option<[Folders; 2]>,
 }
 
 impl Listing {
     pub(super) fn start(songs: Songs, workers: &dyn Workers) -> Result<Listing, AppError> {
+        let looped = if songs.is_looped {
+            &songs.folders[..]
+        } else {
+            &[]
+        };
         Ok(Listing {
+            folders: Some([
+                Folders::new(looped, false, songs.is_shuffled),
+                Folders::new(&songs.fallback_folders, true, songs.is_shuffled),
+            ]),
             pipe: None,
             place: None,
             turn: if songs.is_looped {
@@ -46,6 +58,11 @@ impl Listing {
 
     pub(super) fn is_scanning(&self) -> bool {
         self.found.is_some()
+    }
+
+    /// It adds no further song.
+    pub(super) fn end(&mut self) {
+        (self.found, self.folders) = (None, None);
     }
 
     /// Adds a song after the previous one.
@@ -92,6 +109,17 @@ impl MusicSource {
         }
     }
 
+    pub(super) fn follow_folders(&mut self, member: &mut Member) {
+        let listing =
+            (self.listing.as_mut()).filter(|listing| !listing.is_scanning() && !self.is_leaving);
+        for folders in listing
+            .into_iter()
+            .flat_map(|listing| listing.folders.iter_mut().flatten())
+        {
+            folders.advance(member, &mut self.batches);
+        }
+    }
+
     pub(super) fn queue_files(&mut self, member: &mut Member) -> Result<(), AppError> {
         while let Some(listing) = &mut self.listing
             && let (Some(found), None, Some(_)) = (&listing.found, listing.pipe, listing.place)
@@ -115,6 +143,9 @@ impl MusicSource {
                     missing,
                 })) => {
                     self.playable += 1;
+                    if let (Some(folders), Some(source)) = (&mut listing.folders, source) {
+                        folders[usize::from(is_fallback)].handle_listed(source);
+                    }
                     // Residents keep packets for as long as their source is the same. A song that plays once is otherwise not worth it.
                     let is_kept =
                         listing.turn != Turn::Once || is_fallback || member.song_cache.is_some();
@@ -147,7 +178,7 @@ impl MusicSource {
 }
 
 /// A number for the settings that change the sound. It is 0 for the command line's defaults, so those give the source ids of the releases.
-fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
+pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
     let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
     u64::from(bitrate) << 1 | u64::from(!levels)
 }

@@ -50,6 +50,11 @@ impl MissingFiles {
     /// Marks a song whose file cannot be opened, for the reason `why`.
     pub(super) fn insert(&mut self, song: EntryId, why: &str, member: &mut Member) {
         self.songs.insert(song);
+        self.mark(song, why, member);
+    }
+
+    /// The same for a song of the library, which says when the file is back.
+    pub(super) fn mark(&mut self, song: EntryId, why: &str, member: &mut Member) {
         member.engine.node.set_song_missing(song, true);
         let outage = self
             .outage
@@ -94,7 +99,10 @@ impl MissingFiles {
             .filter(|last| Some(last) != self.songs.last());
         let (mut files, before) = (Vec::new(), self.songs.len());
         for song in songs {
-            match member.files.get(&song) {
+            match member
+                .given_item(song)
+                .filter(|_| member.engine.node.supplies(song))
+            {
                 Some(item) => files.push((song, item.clone())),
                 None => _ = self.songs.remove(&song),
             }

@@ -6,12 +6,13 @@
 use super::MusicSource;
 use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
 use crate::error::AppError;
-use crate::node::member::Member;
+use crate::node::member::{Member, library_song};
 use crate::sources::encoder::{Encoder, Next, Title};
 use crate::sources::item::Item;
 use crate::sources::radio::address_of;
 use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::supplier::Job;
+use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 
 /// All lengths here are in frames.
@@ -115,7 +116,10 @@ impl MusicSource {
         let node = &member.engine.node;
         let (song, encoding) = match (working.next, working.current) {
             (Some(next), _)
-                if member.files.contains_key(&next)
+                if self
+                    .listing
+                    .as_ref()
+                    .is_none_or(|listing| listing.pipe != Some(next))
                     && !node.supplies(next)
                     && working.current.is_none() =>
             {
@@ -163,12 +167,20 @@ impl MusicSource {
             }
             return Ok(());
         };
+        if self.is_leaving && is_left_to_adopter(entry, ready, member) {
+            member.engine.node.leave_picks();
+            if let Some(at) = waiting {
+                self.finish(at, member);
+            }
+            return Ok(());
+        }
         if ready >= READY && !self.is_urgent {
             return Ok(());
         }
         // What an address serves may have changed since it was stored.
-        let is_address =
-            (member.files.get(&entry)).is_some_and(|item| address_of(&item.path).is_some());
+        let is_address = member
+            .given_item(entry)
+            .is_some_and(|item| address_of(&item.path).is_some());
         if !is_address && member.recall(entry, ready) {
             // The lap into a loop's first song can be encoded only once that song is here.
             let lap_ends = member.engine.node.plan().queue().lap_ends();
@@ -179,12 +191,31 @@ impl MusicSource {
             }
             return Ok(());
         }
-        let Some(item) = item_of(entry, member) else {
-            // A pipe, or an upload whose file has made room for another, cannot be encoded again.
-            member.engine.node.withdraw_song(entry);
+        let Some(item) = member.item(entry) else {
+            match member
+                .engine
+                .node
+                .song(entry)
+                .filter(|song| song.source.is_some())
+            {
+                Some(song) => {
+                    let why = format!(
+                        "{}: its computer or disk is away",
+                        sanitize(&song.label.title)
+                    );
+                    self.missing.mark(entry, &why, member);
+                    self.review.handle_missing();
+                }
+                // A pipe cannot be encoded again.
+                None => member.engine.node.withdraw_song(entry),
+            }
             return Ok(());
         };
-        let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(&member.engine.node));
+        let node = &member.engine.node;
+        // A radio that is on air has been adopted, and its listeners are using up the reserve.
+        let is_on_air =
+            || (node.plan().scheduled(node.play_position())).any(|song| song.id == entry);
+        let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(node) || is_on_air());
         let most = if ready < AT_ONCE {
             2 * MAX_ENCODERS
         } else {
@@ -219,21 +250,24 @@ impl MusicSource {
             return;
         }
         let lap = last.and_then(|last| node.lap_after(last));
-        let lap =
-            lap.and_then(|(first, encoding)| Some(Next::Lap(encoding, item_of(first, member)?)));
+        let lap = lap.and_then(|(first, encoding)| Some(Next::Lap(encoding, member.item(first)?)));
         self.encoders[at].resume(lap.unwrap_or(Next::End));
     }
 }
 
-/// What to encode for a song. If an edit of the queue has parted it from its album, it gets a gain of its own.
-fn item_of(song: EntryId, member: &Member) -> Option<Item> {
-    let (mut item, queue) = (
-        member.files.get(&song)?.clone(),
-        member.engine.node.plan().queue(),
-    );
-    if let (Some(own), Some(after)) = (queue.get(song), queue.after(song)) {
-        let mut neighbours = queue.before(song).into_iter().chain([after]);
-        item.is_in_album &= neighbours.any(|other| other.label.album == own.label.album);
+/// Whether a leaving node need not encode this song, before which `ready` frames can play. Another node can adopt a pick, unless the file
+/// leaves with this one.
+fn is_left_to_adopter(song: EntryId, ready: u64, member: &Member) -> bool {
+    let (library, catalog) = (&member.site_library, member.site_library.catalog());
+    let Some(pick) = member.engine.node.song(song).filter(|song| song.is_pick()) else {
+        return false;
+    };
+    match member.given_item(song) {
+        Some(item) => address_of(&item.path).is_some(),
+        None => {
+            ready >= READY
+                || library_song(&catalog, pick)
+                    .is_none_or(|song| !library.is_offered_here(song.id()))
+        }
     }
-    Some(item)
 }

@@ -145,7 +145,7 @@ impl Plan {
 
     /// Takes another queue, and returns the old one.
     pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
-        self.origin = origin;
+        (self.origin, self.edits.is_replaced) = (origin, true);
         std::mem::replace(&mut self.queue, queue)
     }
 

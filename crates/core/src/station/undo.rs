@@ -60,6 +60,8 @@ pub struct Edits {
     removals: Vec<Removal>,
     /// The first entry of each addition.
     added: Vec<EntryId>,
+    /// The queue has been replaced as a whole.
+    pub(super) is_replaced: bool,
 }
 
 impl Edits {
@@ -76,8 +78,12 @@ impl Edits {
 }
 
 impl History {
-    /// Records the latest edits, and forgets old ones.
-    pub fn handle_edits(&mut self, edits: Edits, now: Instant) {
+    /// Records the latest edits of `queue`, and forgets old ones.
+    pub fn handle_edits(&mut self, edits: Edits, queue: &Queue, now: Instant) {
+        if edits.is_replaced {
+            let is_back = |entry: &SharedEntry| queue.knows(entry.id.restored());
+            self.mark_undone(|removal| removal.entries().any(is_back), now);
+        }
         for removal in edits.removals {
             self.push(removal, now);
         }
@@ -88,15 +94,6 @@ impl History {
             Some(at) => now.since(at) < RESTORED_WITHIN,
             None => now.since(level.removed_at) < UNDOABLE_FOR,
         });
-    }
-
-    /// Records what a `queue` that arrived whole shows: the songs that it lacks, and those that are back.
-    pub fn handle_queue(&mut self, queue: &Queue, removal: Option<Removal>, now: Instant) {
-        let is_back = |entry: &SharedEntry| queue.knows(entry.id.restored());
-        self.mark_undone(|removal| removal.entries().any(is_back), now);
-        if let Some(removal) = removal {
-            self.push(removal, now);
-        }
     }
 
     /// Whether there is an edit to undo.
@@ -153,7 +150,8 @@ impl History {
         }
     }
 
-    fn push(&mut self, removal: Removal, now: Instant) {
+    /// Records a removal.
+    pub fn push(&mut self, removal: Removal, now: Instant) {
         let whole = removal.entries().filter(|entry| entry.is_whole());
         let encodings: Vec<TrackId> = whole.map(|entry| entry.encoding).collect();
         let continues = |level: &&mut Level| {

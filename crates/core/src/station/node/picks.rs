@@ -92,6 +92,7 @@ impl Node {
 
     /// Moves the removals that the plan has seen into the history.
     pub(super) fn record_edits(&mut self) {
-        (self.history).handle_edits(self.session.plan.take_edits(), self.latest);
+        let edits = self.session.plan.take_edits();
+        (self.history).handle_edits(edits, self.session.plan.queue(), self.latest);
     }
 }

@@ -166,7 +166,9 @@ impl Node {
             self.supplier.rescue(&displaced, &session.plan);
             let queue = session.plan.queue();
             let removal = (displaced.queue).removal_in(queue, |id| displaced.on_air.contains(&id));
-            self.history.handle_queue(queue, removal, self.latest);
+            if let Some(removal) = removal {
+                self.history.push(removal, self.latest);
+            }
         }
         if session.plan.has_whole_queue() && !session.removed.is_empty() {
             let removed = std::mem::take(&mut session.removed);

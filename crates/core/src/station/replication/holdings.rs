@@ -248,6 +248,10 @@ pub fn holds_next(plan: &Plan, position: FrameIndex, frames: &dyn Frames) -> boo
             .map_or(0, |(_, frame)| frame)
     };
     for entry in queue.playable().chain(queue.playable_fallback()) {
+        // Its owner may be waiting to leave, and any successor can adopt it.
+        if entry.is_pick() && entry.packets.is_none() {
+            return true;
+        }
         let from = cued(entry.id);
         let more = frames.held_from(entry.encoding, from);
         held += more;

@@ -136,6 +136,8 @@ impl Supplier {
             (Place::Before(id), _) => Some(id),
             (Place::End | Place::Played, _) => None,
         };
+        // If the end is its place already, the songs that follow it must stay behind it.
+        let before = before.filter(|before| *before != song);
         self.proposing.moved = Some((song, before));
         Some(Change::Move {
             song: song.into(),

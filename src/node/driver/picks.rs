@@ -1,0 +1,67 @@
+//! The driver's part in playing from the library: it gives the participant the site's playlists, radios and wish limit.
+
+use std::sync::Arc;
+
+use super::Driver;
+use crate::control::error::RequestError;
+use crate::control::request::{Answer, Request, RequestKind};
+use crate::sources::music_source::Terms;
+use crate::sources::radio::Reach;
+use lanradio_core::site::Saved;
+use lanradio_wire::NodeId;
+
+/// What the participant has been told.
+#[derive(Default)]
+pub(super) struct Picks {
+    /// The node that has been given the saved radios, and their state then.
+    radios: Option<(NodeId, Arc<Saved>)>,
+}
+
+impl Picks {
+    pub(super) fn poll_timeout(&self) -> Option<lanradio_wire::time::Instant> {
+        None
+    }
+}
+
+impl Driver<'_> {
+    /// Keeps the participant's radios up to date while it may have to adopt one.
+    pub(super) fn run_picks(&mut self) {
+        if !self.participant.has_orphans() {
+            return;
+        }
+        let (node, saved, reach) = (self.session.node, self.site.saved(), self.reach());
+        let is_known = (self.picks.radios.as_ref())
+            .is_some_and(|(told, known)| *told == node && Arc::ptr_eq(known, &saved));
+        if !is_known {
+            self.participant.set_radios(&saved, reach);
+            self.picks.radios = Some((node, saved));
+        }
+    }
+
+    /// Takes an authorised request to enqueue or to undo at this node's station, and returns any other.
+    pub(super) fn take_pick_request(&mut self, request: Request) -> Option<Request> {
+        if !matches!(
+            request.kind,
+            RequestKind::Enqueue(_) | RequestKind::Undo { .. }
+        ) {
+            return Some(request);
+        }
+        if self.tuner.is_off() {
+            request.answer(Answer::Refused(RequestError::RoomIsOff));
+            return None;
+        }
+        let (saved, now) = (self.site.saved(), self.now());
+        let terms = Terms {
+            saved: &saved,
+            wish_limit: self.site.guests().wish_limit,
+            reach: self.reach(),
+        };
+        self.participant.handle_pick_request(request, &terms, now);
+        None
+    }
+
+    fn reach(&self) -> Reach {
+        let has_passphrase = self.session.target.passphrase.is_some();
+        Reach::from_network(self.config.site.allows_private_addresses, has_passphrase)
+    }
+}

@@ -1,0 +1,104 @@
+//! The files behind this node's songs.
+//!
+//! A node keeps an [`Item`] for each file, address and upload that it was given. It keeps none for a song of the library, which it looks up
+//! by the entry's source when the song's turn is near.
+
+use std::ops::Bound;
+
+use super::Member;
+use crate::sources::item::Item;
+use lanradio_catalog::{Catalog, Song};
+use lanradio_core::station::queue::{Entry, EntryId};
+
+/// How many file names are checked against the queue each second, so that the cost does not grow with the queue.
+const FILES_CHECKED: usize = 256;
+
+impl Member {
+    /// The item that this node was given for a song, also if an undo has just restored the song.
+    pub(crate) fn given_item(&self, song: EntryId) -> Option<&Item> {
+        (self.files.get(&song)).or_else(|| self.files.get(&song.before_restore()))
+    }
+
+    /// What to encode for a song, if that is available now.
+    pub(crate) fn item(&self, song: EntryId) -> Option<Item> {
+        let (node, catalog) = (&self.engine.node, self.site_library.catalog());
+        let queue = node.plan().queue();
+        let Some(mut item) = self.given_item(song).cloned() else {
+            let found = library_song(&catalog, node.song(song)?)?;
+            let neighbour = |entry: Option<&Entry>| library_song(&catalog, entry?);
+            let (before, after) = (
+                neighbour(queue.before(song).map(|entry| &**entry)),
+                neighbour(queue.after(song).map(|entry| &**entry)),
+            );
+            // A song may be encoded before the queue shows its neighbours.
+            let after = after.or_else(|| neighbour(node.added_after(song).map(|entry| &**entry)));
+            let mut item = self.site_library.item(found.id())?;
+            item.is_in_album = before.is_some_and(|before| precedes_on_album(before, found))
+                || after.is_some_and(|after| precedes_on_album(found, after));
+            return Some(item);
+        };
+        // If an edit of the queue has parted it from its album, it gets a gain of its own.
+        if let (Some(own), Some(after)) = (queue.get(song), queue.after(song)) {
+            let mut neighbours = queue.before(song).into_iter().chain([after]);
+            item.is_in_album &= neighbours.any(|other| other.label.album == own.label.album);
+        }
+        Some(item)
+    }
+
+    /// Whether this node encodes a song from a file or an address, which unlike a pipe can be read again.
+    pub(crate) fn has_file(&self, song: EntryId) -> bool {
+        let node = &self.engine.node;
+        let has_source =
+            |entry: &Entry| entry.owner == node.config().node && entry.source.is_some();
+        self.given_item(song).is_some() || node.song(song).is_some_and(|entry| has_source(entry))
+    }
+
+    /// Whether this node could encode one of its songs again now.
+    pub(super) fn can_encode(&self, song: EntryId) -> bool {
+        let catalog = self.site_library.catalog();
+        let entry = self.engine.node.plan().queue().get(song);
+        self.given_item(song).is_some() || entry.is_some_and(|entry| is_available(&catalog, entry))
+    }
+
+    /// Drops the items of songs that have left the queue for good.
+    pub(super) fn forget_files(&mut self) {
+        let after = self
+            .last_checked_file
+            .map_or(Bound::Unbounded, Bound::Excluded);
+        let songs = self
+            .files
+            .range((after, Bound::Unbounded))
+            .take(FILES_CHECKED);
+        let songs: Vec<EntryId> = songs.map(|(song, _)| *song).collect();
+        self.last_checked_file = songs.get(FILES_CHECKED - 1).copied();
+        let node = &self.engine.node;
+        for song in songs.into_iter().filter(|song| !node.supplies(*song)) {
+            if node.supplies(song.restored()) {
+                let item = self.files.remove(&song);
+                self.files.extend(item.map(|item| (song.restored(), item)));
+            } else if !node.history().contains(song) {
+                self.files.remove(&song);
+            }
+        }
+    }
+}
+
+/// The library's song for an entry of the queue.
+pub(crate) fn library_song<'a>(catalog: &'a Catalog, entry: &Entry) -> Option<Song<'a>> {
+    catalog.by_location(entry.source?.location())
+}
+
+/// Whether the library can supply the file of an entry.
+pub(crate) fn is_available(catalog: &Catalog, entry: &Entry) -> bool {
+    library_song(catalog, entry).is_some_and(|song| song.is_available())
+}
+
+/// Whether `next` comes after `song` on the same album. Without track numbers, the file names give the order.
+fn precedes_on_album(song: Song<'_>, next: Song<'_>) -> bool {
+    let number = |song: Song<'_>| Some((song.disc().unwrap_or(1), song.track()?));
+    let is_in_order = match (number(song), number(next)) {
+        (Some(number), Some(next)) => number < next,
+        _ => alphanumeric_sort::compare_str(song.path(), next.path()).is_lt(),
+    };
+    song.album_id().is_some() && song.album_id() == next.album_id() && is_in_order
+}

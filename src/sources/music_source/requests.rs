@@ -1,0 +1,329 @@
+//! Requests to play from the library and to undo, from their arrival until the queue shows their songs.
+
+use std::time::Duration;
+
+use super::MusicSource;
+use super::batches::{Addition, Origin, label_of};
+use super::streams::Stream;
+use super::undo;
+use crate::control::error::RequestError;
+use crate::control::request::{Answer, Request, RequestKind};
+use crate::library::request::{Choice, Enqueue, Enqueued, When};
+use crate::node::member::{Member, Output};
+use crate::sources::radio::Reach;
+use lanradio_core::site::Saved;
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, RequestId, Turn};
+use lanradio_core::station::random::Random;
+use lanradio_wire::command::Change;
+use lanradio_wire::time::Instant;
+
+/// The most requests that wait at a time.
+const MAX_WAITING: usize = 64;
+/// How long the songs of a request may take to appear in the queue.
+const QUEUED_WITHIN: Duration = Duration::from_secs(30);
+
+/// What the site and this node's flags say about a request.
+pub(crate) struct Terms<'a> {
+    pub(crate) saved: &'a Saved,
+    /// How many wishes of one guest can wait.
+    pub(crate) wish_limit: u16,
+    pub(crate) reach: Reach,
+}
+
+/// The requests that have not been answered.
+#[derive(Default)]
+pub(super) struct Requests {
+    waiting: Vec<Waiting>,
+    /// The number and the result of the latest undo, so that a repetition does not undo another edit.
+    last_undo: Option<(u64, Enqueued)>,
+}
+
+struct Waiting {
+    request: Request,
+    result: Enqueued,
+    step: Step,
+    since: Instant,
+}
+
+/// What remains to be done once the queue shows the first song.
+#[derive(Clone, Copy)]
+enum Step {
+    Answer,
+    /// Check that its guest has no more than this many wishes. Other nodes may have taken some at the same time.
+    CountWishes(u16),
+    /// Play it, by the command with this number.
+    Play(u64),
+    /// Wait for that command.
+    AwaitPlay(u64),
+}
+
+impl MusicSource {
+    /// Takes a [`RequestKind::Enqueue`] or a [`RequestKind::Undo`].
+    pub(crate) fn handle_request(
+        &mut self,
+        request: Request,
+        terms: &Terms<'_>,
+        member: &mut Member,
+        now: Instant,
+    ) {
+        let accepted = match &request.kind {
+            _ if self.requests.waiting.len() >= MAX_WAITING => Err(RequestError::TooManyCommands),
+            RequestKind::Enqueue(enqueue) => self.enqueue(enqueue, terms, member),
+            RequestKind::Undo { number } => {
+                (self.undo(*number, member)).map(|result| (result, Step::Answer))
+            }
+            _ => Err(RequestError::Internal("expected songs to add")),
+        };
+        match accepted {
+            Ok((result, step)) => {
+                self.requests.waiting.push(Waiting {
+                    request,
+                    result,
+                    step,
+                    since: now,
+                });
+                self.batches.advance(member, self.encoding);
+                self.is_open = true;
+            }
+            Err(error) => request.answer(Answer::Refused(error)),
+        }
+    }
+
+    fn enqueue(
+        &mut self,
+        enqueue: &Enqueue,
+        terms: &Terms<'_>,
+        member: &Member,
+    ) -> Result<(Enqueued, Step), RequestError> {
+        let (node, guest) = (&member.engine.node, enqueue.guest.map(|tag| tag.max(1)));
+        let when = guest.map_or(enqueue.when, |_| When::Wish);
+        // Everything derives from the number, so that a repetition at any node gives the same entries.
+        let mut random = Random::new(Random::new(enqueue.number).bits());
+        let command = random.bits();
+        let (mut origins, mut skipped) = origins_of(&enqueue.choice, terms, member)?;
+        if enqueue.shuffle {
+            Random::new(random.bits()).shuffle(&mut origins);
+        }
+        origins.truncate(guest.map_or(MAX_ENTRIES, |_| 1));
+        let mut new_id = || {
+            let id = EntryId(
+                (u128::from(random.bits()) << 64 | u128::from(random.bits())).to_be_bytes(),
+            );
+            match when {
+                When::Wish => id.wished_by(guest.unwrap_or(0)),
+                _ => id,
+            }
+        };
+        let mut ids: Vec<EntryId> = origins.iter().map(|_| new_id()).collect();
+        let first = *ids.first().ok_or(RequestError::Unavailable)?;
+        if guest.is_some() && earlier_wishes(first, node) >= usize::from(terms.wish_limit) {
+            return Err(RequestError::TooManyWishes(terms.wish_limit));
+        }
+        if !node.plan().queue().knows(first) {
+            ids.truncate(self.room(node)?);
+            skipped += origins.len() - ids.len();
+        }
+        let label = match origins.first() {
+            Some(Origin::Picked(song)) => member.site_library.catalog().song(*song).map(label_of),
+            Some(Origin::Address(stream)) => Some(stream.label.clone()),
+            _ => None,
+        };
+        let turn = match enqueue.repeat && when != When::Wish {
+            true => Turn::Looped,
+            false => Turn::Once,
+        };
+        let mut place = first_place(when, node);
+        self.batches
+            .push(ids.iter().zip(origins).map(|(&id, origin)| {
+                // Under a released leader, any place but the end costs a command for each song.
+                let is_appended = place == Place::End && node.plan().is_released();
+                let next = if is_appended { place } else { Place::After(id) };
+                let place = std::mem::replace(&mut place, next);
+                Addition {
+                    id,
+                    place,
+                    turn,
+                    origin,
+                }
+            }));
+        let step = match (guest, when) {
+            (Some(_), _) => Step::CountWishes(terms.wish_limit),
+            (None, When::Now) => Step::Play(command),
+            (None, _) => Step::Answer,
+        };
+        Ok((enqueued(ids, skipped, &label.unwrap_or_default()), step))
+    }
+
+    fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
+        let is_undo = |other: &Waiting| matches!(other.request.kind, RequestKind::Undo { .. });
+        let is_under_way = self.requests.waiting.iter().any(is_undo);
+        if let Some((last, result)) = &self.requests.last_undo
+            && (*last == number || is_under_way)
+        {
+            return Ok(result.clone());
+        }
+        let (node, catalog) = (&member.engine.node, member.site_library.catalog());
+        let (mut songs, skipped) = (node.history())
+            .latest(node.plan().queue(), |entry| {
+                undo::can_restore(entry, &catalog, member)
+            })
+            .ok_or(RequestError::NothingToUndo)?;
+        let left_out = songs.split_off(self.room(node)?.min(songs.len())).len();
+        // An edit of which nothing can return must not hide the earlier ones.
+        member.engine.node.begin_undo();
+        let first = songs.first().ok_or(RequestError::Unavailable)?;
+        let ids = songs.iter().map(|song| song.entry.id.restored()).collect();
+        let result = enqueued(ids, skipped + left_out, &first.entry.label);
+        self.batches.push(songs.into_iter().map(|song| Addition {
+            id: song.entry.id.restored(),
+            place: song.place,
+            turn: song.turn,
+            origin: Origin::Restored(song.entry),
+        }));
+        self.requests.last_undo = Some((number, result.clone()));
+        Ok(result)
+    }
+
+    /// How many more songs the queue takes, if any.
+    fn room(&self, node: &Node) -> Result<usize, RequestError> {
+        match node.plan().room().saturating_sub(self.batches.songs()) {
+            0 => Err(RequestError::QueueFull(node.plan().queue().len())),
+            room => Ok(room),
+        }
+    }
+}
+
+impl Requests {
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
+    /// Answers the requests whose songs the queue shows.
+    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
+        for mut waiting in std::mem::take(&mut self.waiting) {
+            let answer = match waiting.advance(&mut member.engine.node, now) {
+                Ok(true) => Answer::Enqueued(waiting.result),
+                Ok(false) if now.since(waiting.since) < QUEUED_WITHIN => {
+                    self.waiting.push(waiting);
+                    continue;
+                }
+                Ok(false) => Answer::Refused(RequestError::Timeout),
+                Err(error) => Answer::Refused(error),
+            };
+            member.emit(Output::Answer(waiting.request, answer));
+        }
+    }
+}
+
+impl Waiting {
+    /// Returns whether the request has been carried out.
+    fn advance(&mut self, node: &mut Node, now: Instant) -> Result<bool, RequestError> {
+        let (Some(&first), queue) = (self.result.ids.first(), node.plan().queue()) else {
+            return Ok(true);
+        };
+        if !queue.knows(first) {
+            // The station may have been stopped, or have ended since an undo that is now repeated.
+            return node
+                .supplies(first)
+                .then_some(false)
+                .ok_or(RequestError::NothingOnAir);
+        }
+        match self.step {
+            Step::Answer => Ok(true),
+            _ if node.is_placing() => Ok(false),
+            Step::CountWishes(limit) if earlier_wishes(first, node) >= usize::from(limit) => {
+                node.withdraw_song(first);
+                Err(RequestError::TooManyWishes(limit))
+            }
+            Step::CountWishes(_) => Ok(true),
+            Step::Play(command) => {
+                let has_begun = current_song(node) == Some(first) && !queue.is_paused();
+                if has_begun || !node.plan().is_to_come(first, node.play_position()) {
+                    return Ok(true);
+                }
+                if node.handle_command(command, Change::Play(first.into()), now) {
+                    self.step = Step::AwaitPlay(command);
+                }
+                Ok(false)
+            }
+            Step::AwaitPlay(command) => {
+                Ok(queue.receipt(RequestId::Command(command)).is_some() || !node.is_asking())
+            }
+        }
+    }
+}
+
+/// The songs of a choice that can play, and the number of the others.
+fn origins_of(
+    choice: &Choice,
+    terms: &Terms<'_>,
+    member: &Member,
+) -> Result<(Vec<Origin>, usize), RequestError> {
+    let stream = match choice {
+        Choice::Address(address) => Stream::new(address, None, terms.reach)?,
+        Choice::Radio(name) => {
+            let radio =
+                (terms.saved.radio(name)).ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
+            Stream::new(&radio.address, Some(&radio.name), terms.reach)?
+        }
+        _ => {
+            let catalog = member.site_library.catalog();
+            let songs = choice.songs(&catalog, terms.saved)?;
+            let available = songs.iter().copied();
+            let available = available
+                .filter(|song| catalog.song(*song).is_some_and(|song| song.is_available()));
+            let origins: Vec<Origin> = available.map(Origin::Picked).collect();
+            let skipped = songs.len() - origins.len();
+            return Ok((origins, skipped));
+        }
+    };
+    Ok((vec![Origin::Address(stream.into())], 0))
+}
+
+fn first_place(when: When, node: &Node) -> Place {
+    match when {
+        When::End => Place::End,
+        When::Before(entry) => Place::Before(entry),
+        // A released leader knows nothing of wishes.
+        When::Wish if node.plan().is_released() => waiting_wishes(node)
+            .last()
+            .map_or(Place::Next, Place::After),
+        When::Now | When::Next | When::Wish => Place::Next,
+    }
+}
+
+/// How many waiting wishes of the same guest come before this one. If it is not in the queue yet, all of them do.
+fn earlier_wishes(wish: EntryId, node: &Node) -> usize {
+    let is_waiting = waiting_wishes(node).any(|other| other == wish);
+    if !is_waiting && node.plan().queue().knows(wish) {
+        return 0;
+    }
+    let earlier = waiting_wishes(node).take_while(|other| *other != wish);
+    earlier
+        .filter(|other| other.wisher() == wish.wisher())
+        .count()
+}
+
+fn waiting_wishes(node: &Node) -> impl Iterator<Item = EntryId> {
+    let (plan, current) = (node.plan(), current_song(node));
+    let wishes = plan.queue().wishes().filter(move |wish| {
+        Some(wish.id) != current
+            && !plan.queue().repeats(wish)
+            && plan.is_to_come(wish.id, node.play_position())
+    });
+    wishes.map(|wish| wish.id)
+}
+
+fn current_song(node: &Node) -> Option<EntryId> {
+    node.current_song()?.0.song()
+}
+
+fn enqueued(ids: Vec<EntryId>, skipped: usize, first: &Label) -> Enqueued {
+    Enqueued {
+        ids,
+        skipped,
+        title: first.title.to_string(),
+        artist: first.artist.to_string(),
+    }
+}
