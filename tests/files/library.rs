@@ -217,6 +217,8 @@ fn missing_folder_and_empty_mount_point_keep_their_songs() {
         for scan in [watch.rescanned(), restarted.settled()] {
             assert!(!scan.is_available && scan.volume == stored);
         }
+        // Without a stored volume too, or the other nodes would drop their copies.
+        assert!(!Watch::music(&studio).settled().is_available);
         fs::rename(&away, &music).unwrap();
         assert!(watch.rescanned().is_available);
     }

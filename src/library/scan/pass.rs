@@ -88,6 +88,7 @@ impl<'a> Pass<'a> {
 
     pub(super) fn finish(mut self, memory: &mut Memory) -> Outcome {
         if self.is_away() {
+            memory.refused = self.memory.refused;
             return Outcome::Away;
         }
         // A folder that cannot be read keeps its songs, since they have not been deleted.
@@ -106,17 +107,16 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// An empty mount point looks like a folder whose songs were all deleted, except that it is another folder than before.
+    /// An empty mount point looks like a folder whose songs were all deleted, except that this folder was never seen with songs.
     fn is_away(&self) -> bool {
-        let has_lost_all = self.builder.is_empty() && !self.previous.is_empty();
         let Root::Folder(_) = self.root else {
-            return has_lost_all;
+            return self.builder.is_empty();
         };
         let folder = folder_identity(self.root);
+        let is_familiar = folder == self.remembered.folder && self.walk.unreadable.is_empty();
         folder.is_none()
             || folder != self.memory.folder
-            || (has_lost_all
-                && (folder != self.remembered.folder || !self.walk.unreadable.is_empty()))
+            || (self.builder.is_empty() && !is_familiar)
     }
 
     /// The previous record of a song, if neither its file nor its cue sheet has changed.
