@@ -19,6 +19,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use crate::error::AppError;
 use lanradio_catalog::{Volume, VolumeBuilder};
 use lanradio_sys::clock::Clock;
+use lanradio_sys::system::trim_heap;
 use lanradio_sys::thread;
 use pass::{Memory, Outcome, Pass};
 pub use reading::{cover_of, record_of};
@@ -35,7 +36,7 @@ const MAX_REPORT_INTERVAL: Duration = Duration::from_secs(60);
 pub struct Scan {
     /// Its songs, as they were last seen.
     pub volume: Arc<Volume>,
-    /// False while the folder is missing, unreadable, or an empty mount point.
+    /// False while the folder is missing or unreadable, or has not had songs yet, like an empty mount point.
     pub is_available: bool,
     /// True during the first pass, and during a later one that takes long.
     pub is_scanning: bool,
@@ -159,6 +160,7 @@ impl<R: FnMut(Scan)> Follower<R> {
         match outcome {
             Outcome::Complete(volume) | Outcome::Incomplete(volume) => {
                 self.publish(Some(volume), true, false);
+                trim_heap();
             }
             Outcome::Away => self.publish(None, false, false),
         }

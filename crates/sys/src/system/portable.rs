@@ -15,6 +15,9 @@ use crate::thread;
 /// Does nothing: this system's allocator returns large blocks by itself.
 pub fn return_freed_memory() {}
 
+/// Does nothing: this system's allocator returns free pages by itself.
+pub fn trim_heap() {}
+
 /// How often the interfaces are listed.
 const LOOK: Duration = Duration::from_secs(1);
 

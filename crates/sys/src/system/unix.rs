@@ -22,7 +22,7 @@ use macos as kernel;
 use std::time::Duration;
 
 pub(crate) use kernel::{Bundle, memory_bytes};
-pub use kernel::{is_sound_muted, return_freed_memory, with_sound_messages};
+pub use kernel::{is_sound_muted, return_freed_memory, trim_heap, with_sound_messages};
 
 /// A sound device refuses a buffer outside of the range that it names.
 pub const SOUND_BUFFER_IS_LIMITED: bool = true;

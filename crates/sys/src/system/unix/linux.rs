@@ -63,6 +63,19 @@ pub fn return_freed_memory() {
     }
 }
 
+/// Returns the free pages between small blocks to the system. It walks the heap, so call it only after rare, large jobs.
+#[cfg_attr(
+    target_env = "gnu",
+    expect(unsafe_code, reason = "nix does not wrap malloc_trim")
+)]
+pub fn trim_heap() {
+    // SAFETY: malloc_trim touches only free memory, and may be called at any time.
+    #[cfg(target_env = "gnu")]
+    unsafe {
+        nix::libc::malloc_trim(0);
+    }
+}
+
 /// Takes an open file out of its folder, and says where it can be opened now.
 pub(super) fn unlist(file: &File, path: &Path) -> io::Result<PathBuf> {
     fs::remove_file(path)?;
