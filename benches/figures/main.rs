@@ -1,6 +1,6 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits
+//!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits library
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
@@ -18,6 +18,7 @@ mod edits;
 mod floor;
 mod hour;
 mod idle;
+mod library;
 mod music;
 mod page;
 mod queue;
@@ -32,7 +33,7 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 9] = [
+const SCENES: [(&str, Scene); 10] = [
     ("snapcast", snapcast::scene),
     ("resident", resident::scene),
     ("idle", idle::scene),
@@ -42,6 +43,7 @@ const SCENES: [(&str, Scene); 9] = [
     ("device", device::scene),
     ("queue", queue::scene),
     ("edits", edits::scene),
+    ("library", library::scene),
 ];
 
 fn main() -> ExitCode {

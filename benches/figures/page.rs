@@ -16,7 +16,7 @@ const INTRODUCTION: &str = "\
 - Everything runs on one machine, with the optimised build. Hosts are network namespaces on a virtual switch, and sound devices are
   PulseAudio null sinks. Real Wi-Fi, sound cards and small boards are not measured here.
 - A value is a median. The brackets give the range and the number of measurements.
-- CPU is in per cent of one core, and memory is the peak resident size. Both depend on the machine, so compare them only with Snapcast's
+- CPU is in per cent of one core, and memory is the peak resident size unless stated. Both depend on the machine, so compare them only with Snapcast's
   figures from the same run. [Performance](performance.md) describes the floor.
 - `make figures` fails if a median misses its bound. A figure without a bound is for information.
 ";

@@ -50,7 +50,7 @@ pub(crate) fn scene() -> Vec<Figure> {
 }
 
 /// Reads up to and including the next audible block of the high or the low song.
-fn wait_for_song(sound: &mut ChildStdout, is_high: bool) {
+pub(crate) fn wait_for_song(sound: &mut ChildStdout, is_high: bool) {
     let began = Instant::now();
     let mut block = [0; BLOCK_BYTES];
     while began.elapsed() < TIMEOUT {
