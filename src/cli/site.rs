@@ -10,6 +10,7 @@ use crate::console::Console;
 use crate::control::site::{commands, local};
 use crate::error::AppError;
 use crate::node::session::Session;
+use lanradio_core::site::MAX_WISH_LIMIT;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::Channel;
 
@@ -64,6 +65,15 @@ pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
                 json!({ "percent": (percent < MAX_VOLUME).then_some(percent) }),
             )
         }
+        SiteWhat::Guests => match value("on")?.to_lowercase().as_str() {
+            "on" | "yes" | "true" => ("guests", json!({ "on": true })),
+            "off" | "no" | "false" => ("guests", json!({ "on": false })),
+            _ => return Err("guests takes on or off".into()),
+        },
+        SiteWhat::WishLimit => match value("3")?.parse::<u16>() {
+            Ok(limit @ 1..=MAX_WISH_LIMIT) => ("wish-limit", json!({ "limit": limit })),
+            _ => return Err(format!("use a limit from 1 to {MAX_WISH_LIMIT} wishes")),
+        },
         SiteWhat::RemoveStation => (
             "remove-station",
             json!({ "station": values::station(value("jazz")?)? }),

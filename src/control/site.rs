@@ -7,4 +7,5 @@ pub(crate) mod client;
 pub(crate) mod commands;
 pub(crate) mod local;
 pub mod report;
+pub(crate) mod saved;
 mod table;

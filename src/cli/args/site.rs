@@ -81,7 +81,7 @@ pub struct SiteArgs {
     /// What to do.
     #[arg(value_name = "WHAT")]
     pub what: SiteWhat,
-    /// The file, name or volume.
+    /// The file, name or number; on or off.
     #[arg(value_name = "VALUE")]
     pub value: Option<OsString>,
     /// What all commands share.
@@ -92,7 +92,7 @@ pub struct SiteArgs {
 /// What `site` does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum SiteWhat {
-    /// Write a backup of the rooms, stations and settings to a file, or print it.
+    /// Write a backup of the rooms, stations, playlists, radios and settings to a file, or print it.
     Export,
     /// Restore a backup from a file, or from standard input.
     Import,
@@ -102,6 +102,10 @@ pub enum SiteWhat {
     Name,
     /// Limit the volume of all rooms that have no --max-volume of their own; 200 removes the limit.
     MaxVolume,
+    /// With on, phones and other computers can only search and wish for songs, unless they have the password; off ends that.
+    Guests,
+    /// Set how many wishes of one guest can wait in a queue (default: 3).
+    WishLimit,
     /// Take a station that is not in use off the list.
     RemoveStation,
 }

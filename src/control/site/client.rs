@@ -90,6 +90,10 @@ pub(crate) fn ask(
         };
         match session.fetch(&job) {
             Ok(bytes) => return Ok(Some(bytes)),
+            // That node is busy, or is a command that holds no library.
+            Err(FetchError::Refused {
+                status: 503, why, ..
+            }) => failure = Some(why),
             Err(FetchError::Refused { why, .. }) => return Err(AppError::Refused(sanitize(&why))),
             Err(error) => {
                 failure = Some(format!(

@@ -218,10 +218,15 @@ pub(crate) fn import(
     let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
     backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
     let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
-    if !post(session, "import", backup, console)?.stored {
+    warn_unless_stored(post(session, "import", backup, console)?.stored, console);
+    Ok(())
+}
+
+/// Warns of an edit that no disk has.
+pub(super) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
+    if !is_stored {
         console.warn("no resident computer has stored the site, so it lasts only while lanradio is running somewhere (see --resident)");
     }
-    Ok(())
 }
 
 fn post(
@@ -281,7 +286,7 @@ fn warn_of_strangers(session: &Session, console: &mut dyn Console) {
     }
 }
 
-fn no_node(session: &Session) -> AppError {
+pub(super) fn no_node(session: &Session) -> AppError {
     match session.site.strangers.keys().next() {
         Some(stranger) => AppError::Refused(stranger.sentence()),
         None => AppError::Refused(format!(

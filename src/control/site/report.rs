@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
-use lanradio_core::site::{self, Kind, Member, View};
+use lanradio_core::site::{self, Kind, Member, Site, View};
 use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
@@ -27,6 +27,48 @@ pub struct Report {
     pub rooms: Vec<Room>,
     /// By name; the unnamed one is first.
     pub stations: Vec<Station>,
+    /// The site's music.
+    pub library: Library,
+    /// By name.
+    pub playlists: Vec<Playlist>,
+    /// By name.
+    pub radios: Vec<Radio>,
+    /// Clients that are not staff can only search and wish.
+    pub guests: bool,
+    /// How many wishes of one guest can wait in a queue.
+    pub wish_limit: u16,
+}
+
+/// The state of the library.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Library {
+    /// How many songs it has.
+    pub songs: usize,
+    /// A computer is reading its folders.
+    pub scanning: bool,
+    /// It changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved playlist.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Playlist {
+    /// Its name.
+    pub name: String,
+    /// How many songs it has.
+    pub songs: usize,
+    /// It changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved radio. Its address is left out, because it may contain a password.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Radio {
+    /// Its name.
+    pub name: String,
 }
 
 /// A room. Its settings are those of its first speaker that is online.
@@ -136,6 +178,29 @@ impl Report {
                 .map(|room| Room::new(room, page.ip()))
                 .collect(),
             stations: stations.collect(),
+            ..Report::default()
+        }
+    }
+
+    /// Adds the library, the playlists, the radios and the settings for guests.
+    #[must_use]
+    pub(crate) fn with_music(self, site: &Site, library: Library) -> Report {
+        let (saved, guests) = (site.saved(), site.guests());
+        let playlists = saved.playlists.iter().map(|playlist| Playlist {
+            name: playlist.name.clone(),
+            songs: playlist.songs.len(),
+            revision: playlist.revision,
+        });
+        let radios = saved.radios.iter().map(|radio| Radio {
+            name: radio.name.clone(),
+        });
+        Report {
+            library,
+            playlists: playlists.collect(),
+            radios: radios.collect(),
+            guests: guests.is_on,
+            wish_limit: guests.wish_limit,
+            ..self
         }
     }
 

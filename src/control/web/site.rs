@@ -7,16 +7,16 @@ use axum::response::Response;
 use serde::Deserialize;
 
 use super::commands::{self, MAX_BYTES, arguments, json_body};
-use super::{Client, RequestKind, refused};
+use super::{Answer, Client, RequestKind, refused};
 use crate::control::request::SiteRequest;
 use crate::control::site::backup;
+use crate::library::request::Role;
 use lanradio_core::site::Edit;
 use lanradio_wire::site::Channel;
 
 /// What stands for the unnamed station, which a path cannot name otherwise.
 const UNNAMED: &str = "-";
-const COMMANDS: &str =
-    "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, import";
+const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
 
 /// The arguments of all commands.
 #[derive(Debug, Default, Deserialize)]
@@ -34,6 +34,8 @@ struct Arguments {
     muted: Option<bool>,
     delay_ms: Option<f64>,
     channel: Option<Channel>,
+    on: Option<bool>,
+    limit: Option<u16>,
 }
 
 /// `GET /api/v1/site`.
@@ -43,6 +45,12 @@ pub(super) async fn show(State(client): State<Client>) -> Response {
 
 /// `GET /api/v1/site/export`.
 pub(super) async fn export(State(client): State<Client>) -> Response {
+    if !is_staff(&client).await {
+        return refused(
+            403,
+            "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site",
+        );
+    }
     client.content(RequestKind::Site(SiteRequest::Export)).await
 }
 
@@ -129,7 +137,16 @@ async fn carry_out(client: &Client, id: Option<String>, edit: Result<Edit, Strin
     }
 }
 
-fn station_name(word: String) -> String {
+/// Whether the client may do everything.
+pub(super) async fn is_staff(client: &Client) -> bool {
+    matches!(
+        client.ask(RequestKind::Role).await,
+        Answer::Role(Role::Staff, _)
+    )
+}
+
+/// The name of the station that a word of a request means.
+pub(super) fn station_name(word: String) -> String {
     if word == UNNAMED { String::new() } else { word }
 }
 
@@ -169,6 +186,8 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
         "remove-station" => Edit::RemoveStation(given.station.ok_or_else(|| needs("a station"))?),
         "name" => Edit::SiteName(given.name),
         "max-volume" => Edit::MaxVolume(given.percent),
+        "guests" => Edit::Guests(given.on.ok_or_else(|| needs("on: true or false"))?),
+        "wish-limit" => Edit::WishLimit(given.limit.ok_or_else(|| needs("a limit"))?),
         _ => return Err(format!("unknown command; the commands are {COMMANDS}")),
     })
 }
@@ -221,6 +240,9 @@ mod tests {
                 r#"{"room":"bar","channel":"left"}"#,
                 Ok(Edit::Channel(bar(), Channel::Left)),
             ),
+            ("guests", r#"{"on":true}"#, Ok(Edit::Guests(true))),
+            ("guests", "{}", Err("needs on")),
+            ("wish-limit", r#"{"limit":5}"#, Ok(Edit::WishLimit(5))),
             ("paint", "{}", Err("commands are tune")),
         ];
         for (command, body, expected) in table {

@@ -1,0 +1,246 @@
+//! The commands `playlist` and `radio`, and their routes, on one computer.
+
+use std::fs;
+use std::net::{SocketAddr, TcpListener};
+
+use serde_json::{Value, json};
+use testkit::music::tagged_mp3;
+use testkit::{Process, Studio, wait_until};
+
+use crate::scene::{request, studio_with};
+
+/// A studio with the long songs "one", "two" and "three" in the folder `music`.
+fn studio_with_library() -> Studio {
+    let studio = studio_with(&[("one", 400), ("two", 500), ("three", 600)]);
+    fs::create_dir(studio.path("music")).unwrap();
+    for name in ["one.wav", "two.wav", "three.wav"] {
+        fs::rename(studio.path(name), studio.path("music").join(name)).unwrap();
+    }
+    studio
+}
+
+fn room(studio: &Studio, flags: &str) -> Process {
+    studio.listener(&format!(
+        "listen --output null --events - --page 127.0.0.1:0 {flags}"
+    ))
+}
+
+fn wait_for_songs(studio: &Studio, songs: usize) {
+    wait_until("the folder to be scanned", || {
+        json_of(studio, "rooms --json")["library"]["songs"] == songs
+    });
+}
+
+fn json_of(studio: &Studio, line: &str) -> Value {
+    serde_json::from_slice(&studio.run(line).stdout).unwrap_or_default()
+}
+
+fn text_of(studio: &Studio, line: &str) -> String {
+    String::from_utf8(studio.run(line).exits(0).stdout).unwrap()
+}
+
+fn titles(studio: &Studio, playlist: &str) -> Vec<Value> {
+    let shown = json_of(studio, &format!("playlist show {playlist} --json"));
+    shown["songs"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|song| song["title"].clone())
+        .collect()
+}
+
+/// A POST request if there is a body.
+fn api(room: &Process, path: &str, body: Option<Value>) -> (u16, Value) {
+    let page = room.page();
+    let at: SocketAddr = page
+        .trim_start_matches("http://")
+        .trim_end_matches('/')
+        .parse()
+        .unwrap();
+    let body = body.map(|body| body.to_string().into_bytes());
+    let (status, answer) = request(at, &format!("/api/v1/{path}"), body.as_deref());
+    (status, serde_json::from_slice(&answer).unwrap())
+}
+
+#[test]
+fn playlist_is_edited_played_and_saved_from_the_queue() {
+    let studio = studio_with_library();
+    let room = room(&studio, "--library music");
+    wait_for_songs(&studio, 3);
+    assert!(text_of(&studio, "playlist").contains("no playlists"));
+    studio
+        .run("playlist add Früh&Spät two")
+        .exits(0)
+        .says(&["saved two", "no resident"]);
+    for line in [
+        "add FRÜH&SPÄT one",
+        "add früh&spät three",
+        "add früh&spät two",
+        "rename früh&spät Mix",
+        "move mix 3 1",
+        "remove mix 4 2",
+    ] {
+        studio.run(&format!("playlist {line}")).exits(0);
+    }
+    assert_eq!(
+        text_of(&studio, "playlist show mix"),
+        "   length  song\n1  1:00    three\n2  1:00    one\n"
+    );
+    for (line, code, reason) in [
+        ("show other", 1, "no playlist named"),
+        ("remove mix 3", 1, "it has 2"),
+        ("add mix zebra", 1, "not in the library"),
+        ("remove my mix", 2, "in quotes"),
+        ("play", 2, "name of a playlist"),
+    ] {
+        studio
+            .run(&format!("playlist {line}"))
+            .exits(code)
+            .says(&[reason]);
+    }
+
+    studio.run("playlist play mix").exits(0).says(&["2 songs"]);
+    room.wait_event_that("track", |track| track["title"] == "three");
+    studio
+        .run("playlist save Queue")
+        .exits(0)
+        .says(&["2 songs"]);
+    assert_eq!(titles(&studio, "queue"), ["three", "one"]);
+    studio.run("playlist delete mix").exits(0);
+    assert_eq!(
+        json_of(&studio, "playlist list --json"),
+        json!({ "playlists": [{ "name": "Queue", "songs": 2 }] })
+    );
+}
+
+#[test]
+fn long_playlist_comes_in_pages_and_keeps_songs_that_have_left_the_library() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    fs::write(studio.path("music/a.mp3"), tagged_mp3(&[("TIT2", "A")])).unwrap();
+    let room = room(&studio, "--library music");
+    wait_for_songs(&studio, 1);
+    let known = api(&room, "library/songs", None).1["songs"][0]["id"].clone();
+    let gone = json!("00000000000000ab");
+    let songs = [vec![known; 4_999], vec![gone.clone()]].concat();
+    let (status, done) = api(
+        &room,
+        "playlists/save",
+        Some(json!({ "name": "long", "songs": songs })),
+    );
+    assert_eq!((status, &done["added"]), (200, &json!(5_000)));
+    let last = json!({ "name": "long", "offset": 4_999, "total": 5_000, "songs": [{ "id": gone, "available": false }] });
+    assert_eq!(
+        api(&room, "playlists?name=LONG&offset=4999", None),
+        (200, last)
+    );
+    assert_eq!(titles(&studio, "long").len(), 5_000);
+    for (command, body, status) in [
+        ("playlists/add", json!({ "name": "long", "find": "a" }), 409),
+        (
+            "playlists/save",
+            json!({ "name": "empty", "songs": [] }),
+            200,
+        ),
+        (
+            "playlists/save",
+            json!({ "name": "x", "find": "a", "queue": true }),
+            400,
+        ),
+        ("playlists/save", json!({ "name": "", "find": "a" }), 400),
+        (
+            "playlists/move",
+            json!({ "name": "long", "position": 0 }),
+            400,
+        ),
+        ("playlists/delete", json!({ "name": "x" }), 404),
+        (
+            "radios/save",
+            json!({ "name": "x", "address": "file:///a.mp3" }),
+            400,
+        ),
+        ("radios/delete", json!({ "name": "x" }), 404),
+    ] {
+        assert_eq!(
+            api(&room, command, Some(body.clone())).0,
+            status,
+            "{command} {body}"
+        );
+    }
+}
+
+#[test]
+fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup() {
+    let studio = studio_with_library();
+    let disk = studio.path("disk");
+    let on_disk = |line| studio.start_with(&[("XDG_STATE_HOME", disk.to_str().unwrap())], line);
+    let first = on_disk("listen --output null --library music --resident");
+    wait_for_songs(&studio, 3);
+    let address = format!(
+        "https://me:secret@fm.example/live?token={}",
+        "x".repeat(2_000)
+    );
+    for line in [
+        "playlist add Mix two",
+        &format!("radio add FM {address}"),
+        "site guests on",
+        "site wish-limit 5",
+    ] {
+        studio.run(line).exits(0).says_not(&["no resident"]);
+    }
+    for line in [
+        "site guests maybe",
+        "site wish-limit 0",
+        "radio add FM a.mp3",
+    ] {
+        studio.run(line).exits(2);
+    }
+    first.kill();
+    first.wait();
+    on_disk("site export site.json").finish().exits(0);
+
+    let _second = room(&studio, "--library music");
+    wait_for_songs(&studio, 3);
+    assert_eq!(json_of(&studio, "radio --json"), json!({ "radios": [] }));
+    studio.run("site import site.json").exits(0);
+    assert_eq!(titles(&studio, "mix"), ["two"]);
+    assert_eq!(
+        json_of(&studio, "radio --json")["radios"][0]["address"],
+        address
+    );
+    assert_eq!(
+        text_of(&studio, "radio"),
+        "radio  address\nFM     fm.example/live\n"
+    );
+    let site = json_of(&studio, "rooms --json");
+    assert_eq!(
+        [&site["radios"], &site["guests"], &site["wish_limit"]],
+        [&json!([{ "name": "FM" }]), &json!(true), &json!(5)]
+    );
+    studio.run("radio remove fm").exits(0);
+    studio
+        .run("radio play fm")
+        .exits(1)
+        .says(&["no radio named"]);
+}
+
+#[test]
+fn private_radio_is_saved_but_not_fetched() {
+    let (studio, server) = (Studio::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let _room = room(&studio, "");
+    wait_until("the room to answer", || {
+        json_of(&studio, "radio --json").is_object()
+    });
+    studio
+        .run(&format!(
+            "radio add own http://{}/",
+            server.local_addr().unwrap()
+        ))
+        .exits(0);
+    studio
+        .run("radio play own")
+        .exits(1)
+        .says(&["--allow-private-addresses"]);
+    server.set_nonblocking(true).unwrap();
+    assert!(server.accept().is_err(), "it has connected");
+}
