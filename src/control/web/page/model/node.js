@@ -15,6 +15,7 @@ import { notify, state, update } from './store.js';
 export const PROBE_MS = 2000;
 /** How long any other request may take. A command takes up to 6 s during a takeover. */
 const TIMEOUT_MS = 10000;
+const USUAL_PORT = 7777;
 
 /** A response with an error status. */
 export class Refusal extends Error {
@@ -98,7 +99,7 @@ export function findNode() {
 async function failOver() {
   const name = state.peers.find(peer => peer.is_here)?.name ?? location.host;
   const peers = state.peers.flatMap(({ page, id, is_here }) => page && !is_here ? { origin: new URL(page).origin, id } : []);
-  const elsewhere = state.site.stations.flatMap(({ page, is_here }) => page && !is_here ? { origin: new URL(page).origin } : []);
+  const elsewhere = otherPages().map(page => ({ origin: new URL(page).origin }));
   const hope = peers.length ? 'The music keeps playing. Looking for another computer…' : 'Waiting for it to come back…';
   while (!await firstOf([current], isVisiting() ? admitsVisit : answers)) {
     update({ outage: `${name} is not responding. ${hope}` });
@@ -116,6 +117,16 @@ async function failOver() {
   }
 }
 
+/** The pages of other stations, and of rooms that are on none. The site gives only the address of a room, so its port is a guess. */
+function otherPages() {
+  const { stations, rooms } = state.site;
+  const addresses = rooms.flatMap(room => room.speakers).flatMap(({ address }) => address && !/^127\.|^::1$|^fe80/.test(address) ? address : []);
+  return [
+    ...stations.flatMap(({ page, is_here }) => page && !is_here ? page : []),
+    ...addresses.map(address => `http://${address.includes(':') ? `[${address}]` : address}:${USUAL_PORT}`),
+  ];
+}
+
 /**
  * The first node that passes `probe`, or null.
  * @param {Node[]} nodes
@@ -131,4 +142,4 @@ const answers = ({ origin }) =>
   fetch(`${origin}/qr.svg?address=${new URL(origin).host}`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) });
 
 /** @param {Node} node */
-const admitsVisit = node => request('/api/v1/rooms', { node, timeoutMs: 2 * PROBE_MS });
+const admitsVisit = node => answers(node).then(() => request('/api/v1/rooms', { node }));

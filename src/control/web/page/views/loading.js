@@ -31,7 +31,9 @@ function useLoad(key, versions, load) {
     const isRepeat = previous.current.key === key;
     const done = previous.current.done.then(async () => {
       if (!isWanted) return;
-      await load().then(value => setResult({ key, value, error: '' }), error => setResult({ key, value: null, error: error.message }));
+      await load().then(
+        value => setResult({ key, value, error: '' }),
+        error => setResult({ key, value: null, error: error.status === 404 ? 'This is not there any more.' : error.message }));
       if (isRepeat) await sleep(RELOAD_MS);
     });
     previous.current = { key, done };
