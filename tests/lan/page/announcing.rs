@@ -13,10 +13,22 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     let room = Room::new(&studio);
     let _music = studio.start("send music.wav --loop");
     let phone = Browser::open(&studio.dir, &room.0.page());
-    phone.wait("document.querySelector('#title').textContent === 'music'");
+    phone.shows("#title", &["music"]);
+    phone.tap("Rooms");
     phone.enter("#voice", studio.path("voice.wav").to_str().unwrap());
     room.await_tone(1_500.0, true);
-    phone.wait("document.querySelector('#announced').textContent.includes('Sent voice.wav')");
+    phone.wait("$('#announced').textContent.includes('Sent voice.wav')");
+
+    // The same for one room, which the card's own button stops.
+    room.await_tone(1_500.0, false);
+    studio.tone("long.wav", 59_000, 2_500.0);
+    phone.click("#announce option:last-child");
+    phone.enter("#voice", studio.path("long.wav").to_str().unwrap());
+    phone.wait("$('#announced').textContent.includes('Sent long.wav. It will play in')");
+    room.await_tone(2_500.0, true);
+    phone.tap("Stop all announcements");
+    phone.shows(".toast p", &["Stopped the announcement"]);
+    room.await_tone(2_500.0, false);
 }
 
 #[test]
@@ -27,12 +39,12 @@ fn the_page_of_a_room_that_is_no_standby_stops_an_announcement() {
     let room = Room::without_standby(&studio);
     let _music = studio.start("send music.wav --loop");
     let phone = Browser::open(&studio.dir, &room.0.page());
-    phone.wait("document.querySelector('#title').textContent === 'music'");
-    phone.wait("document.querySelector('#cancel').hidden");
+    phone.shows("#title", &["music"]);
+    phone.wait("!$('#cancel')");
     let _voice = studio.start("announce voice.wav --complexity 0");
     room.await_tone(1_500.0, true);
     phone.click("#cancel");
-    phone.wait("told.queue.announcements === 0 && document.querySelector('#cancel').hidden");
+    phone.shows(".toast p", &["Stopped the announcement"]);
     room.await_tone(1_500.0, false);
-    assert_eq!(phone.text("#line"), "");
+    phone.wait("!$('#cancel')");
 }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use testkit::{TIMEOUT, require};
 
 /// It must not ask anybody on the internet for anything.
-const ALONE: [&str; 8] = [
+const ALONE: [&str; 9] = [
     "--headless",
     "--disable-gpu",
     "--disable-quic",
@@ -23,6 +23,7 @@ const ALONE: [&str; 8] = [
     "--disable-component-update",
     "--disable-sync",
     "--window-size=1000,900",
+    "--force-prefers-reduced-motion", // or a click could miss a sheet that is sliding in
 ];
 /// What an element is called in WebDriver's JSON.
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
@@ -36,7 +37,7 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
-    /// Opens this address.
+    /// Opens this address, on a screen of 360 × 740 pixels.
     pub(crate) fn open(dir: &Path, url: &str) -> Browser {
         Browser::open_with(Command::new("chromedriver"), dir, url)
     }
@@ -70,11 +71,35 @@ impl Browser {
         let wanted = json!({ "browserName": "chrome", "goog:chromeOptions": options });
         let begun = browser.ask("", &json!({ "capabilities": { "alwaysMatch": wanted } }));
         browser.session += &format!("/{}", begun["sessionId"].as_str().unwrap());
-        browser.ask("/url", &json!({ "url": url }));
+        let phone = json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true });
+        browser.devtools("Emulation.setDeviceMetricsOverride", &phone);
+        browser.visit(url);
         browser
     }
 
+    pub(crate) fn visit(&self, url: &str) {
+        self.ask("/url", &json!({ "url": url }));
+    }
+
+    /// Presses the browser's Back button.
+    pub(crate) fn back(&self) {
+        self.ask("/back", &json!({}));
+    }
+
+    /// Sends a command of the Chrome DevTools Protocol.
+    pub(crate) fn devtools(&self, command: &str, parameters: &Value) {
+        self.ask(
+            "/goog/cdp/execute",
+            &json!({ "cmd": command, "params": parameters }),
+        );
+    }
+
+    #[track_caller]
     fn ask(&self, command: &str, about: &Value) -> Value {
+        self.try_ask(command, about).unwrap()
+    }
+
+    fn try_ask(&self, command: &str, about: &Value) -> Result<Value, String> {
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
@@ -85,9 +110,10 @@ impl Browser {
         let answer = request.send(about.to_string().as_bytes());
         let text = answer.unwrap().body_mut().read_to_string().unwrap();
         let answer: Value = serde_json::from_str(&text).unwrap();
-        let error = &answer["value"]["error"];
-        assert!(error.is_null(), "{command} {about}: {text}");
-        answer["value"].clone()
+        match answer["value"]["error"].is_null() {
+            true => Ok(answer["value"].clone()),
+            false => Err(format!("{command} {about}: {text}")),
+        }
     }
 
     /// What a function with this body returns.
@@ -95,58 +121,111 @@ impl Browser {
         self.ask("/execute/sync", &json!({ "script": script, "args": [] }))
     }
 
-    /// Waits until this expression is true.
+    /// Repeats `attempt` until it succeeds. The page may be loading, redrawing, or moving to another node.
     #[track_caller]
-    pub(crate) fn wait(&self, expression: &str) {
+    fn persist<T>(&self, attempt: impl Fn() -> Result<T, String>) -> T {
         let until = Instant::now() + TIMEOUT;
-        // A page that is just being left has no script to ask.
-        let script = format!("try {{ return Boolean({expression}) }} catch {{ return false }}");
-        while self.run(&script) != true {
-            let text = || self.run("return location.href + '\\n' + document.body.innerText");
-            assert!(Instant::now() < until, "never {expression}: {}", text());
-            thread::sleep(Duration::from_millis(50));
+        loop {
+            match attempt() {
+                Ok(value) => return value,
+                Err(why) if Instant::now() >= until => {
+                    let text = self.run("return location.href + '\\n' + document.body.innerText");
+                    panic!("{why}; the page: {text}")
+                }
+                Err(_) => thread::sleep(Duration::from_millis(50)),
+            }
         }
     }
 
-    /// What stands in the first element that `css` selects.
-    pub(crate) fn text(&self, css: &str) -> String {
-        let text = self.run(&format!(
-            "return document.querySelector({css:?}).textContent"
-        ));
-        text.as_str().unwrap().to_owned()
+    /// Waits until this expression is truthy, and returns its value. In it, `$` and `$$` find one and all elements by a CSS selector.
+    #[track_caller]
+    pub(crate) fn wait(&self, expression: &str) -> Value {
+        let script = format!(
+            "const $ = css => document.querySelector(css), $$ = css => [...document.querySelectorAll(css)]; return ({expression}) || null"
+        );
+        self.persist(|| {
+            match self.try_ask("/execute/sync", &json!({ "script": script, "args": [] }))? {
+                Value::Null => Err(format!("never {expression}")),
+                value => Ok(value),
+            }
+        })
     }
 
-    fn element(&self, css: &str) -> String {
-        let found = self.ask(
-            "/element",
-            &json!({ "using": "css selector", "value": css }),
-        );
+    /// Waits until the elements that `css` selects have exactly these texts.
+    #[track_caller]
+    pub(crate) fn shows(&self, css: &str, texts: &[&str]) {
+        let texts = json!(texts);
+        self.wait(&format!(
+            "JSON.stringify($$({css:?}).map(element => element.textContent)) === JSON.stringify({texts})"
+        ));
+    }
+
+    /// The text of the first element that `css` selects.
+    #[track_caller]
+    pub(crate) fn text(&self, css: &str) -> String {
+        let text = self.wait(&format!("[$({css:?}).textContent]"));
+        text[0].as_str().unwrap().to_owned()
+    }
+
+    /// Waits for the element that `expression` finds, and scrolls it clear of the fixed bars.
+    #[track_caller]
+    fn element(&self, expression: &str) -> String {
+        let found = self.wait(&format!(
+            "(found => (found.scrollIntoView({{ block: 'center' }}), !found.disabled && found))({expression})"
+        ));
         found[ELEMENT].as_str().unwrap().to_owned()
     }
 
+    #[track_caller]
+    fn click_on(&self, expression: &str) {
+        self.persist(|| {
+            self.try_ask(
+                &format!("/element/{}/click", self.element(expression)),
+                &json!({}),
+            )
+        });
+    }
+
+    #[track_caller]
     pub(crate) fn click(&self, css: &str) {
-        let element = self.element(css);
-        self.ask(&format!("/element/{element}/click"), &json!({}));
+        self.click_on(&format!("$({css:?})"));
+    }
+
+    /// Clicks the button or link with this label, text or title line. While a sheet is open, only its controls count.
+    #[track_caller]
+    pub(crate) fn tap(&self, label: &str) {
+        self.click_on(&format!(
+            "[...($('dialog[open]') ?? document).querySelectorAll('button, a')]\
+             .find(control => [control.ariaLabel, control.textContent, control.querySelector('b')?.textContent].includes({label:?}))"
+        ));
     }
 
     /// Types into a field, or chooses a file there.
+    #[track_caller]
     pub(crate) fn enter(&self, css: &str, text: &str) {
-        let element = self.element(css);
+        let element = self.element(&format!("$({css:?})"));
         self.ask(
             &format!("/element/{element}/value"),
             &json!({ "text": text }),
         );
     }
 
-    /// Takes an element in its middle and moves it by so many pixels to the right.
-    pub(crate) fn drag(&self, css: &str, by: i32) {
-        let origin = json!({ ELEMENT: self.element(css) });
-        let to = |x: i32, ms: u32| json!({ "type": "pointerMove", "origin": origin, "x": x, "y": 0, "duration": ms });
+    /// Puts a `pointer`, which is `mouse` or `touch`, on the middle of an element, and moves it right and down by so many pixels.
+    #[track_caller]
+    pub(crate) fn drag(&self, css: &str, pointer: &str, (right, down): (i32, i32)) {
+        let origin = json!({ ELEMENT: self.element(&format!("$({css:?})")) });
+        let half = json!({ "type": "pointerMove", "origin": "pointer", "x": right / 2, "y": down / 2, "duration": 50 });
         let steps = json!([
-            to(0, 0), { "type": "pointerDown", "button": 0 }, to(by / 2, 50), to(by, 50), { "type": "pointerUp", "button": 0 },
+            { "type": "pointerMove", "origin": origin, "x": 0, "y": 0 }, { "type": "pointerDown", "button": 0 }, half, half, { "type": "pointerUp", "button": 0 },
         ]);
-        let finger = json!({ "type": "pointer", "id": "finger", "actions": steps });
-        self.ask("/actions", &json!({ "actions": [finger] }));
+        let source = json!({ "type": "pointer", "id": pointer, "parameters": { "pointerType": pointer }, "actions": steps });
+        self.ask("/actions", &json!({ "actions": [source] }));
+    }
+
+    /// Waits until the node has confirmed every command.
+    #[track_caller]
+    pub(crate) fn settle(&self) {
+        self.wait("!$('.pending')");
     }
 }
 

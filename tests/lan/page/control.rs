@@ -61,36 +61,42 @@ impl Station {
     }
 }
 
-pub(crate) const TITLE: &str = "document.querySelector('#title').textContent";
-/// How loud it is in the bar.
-const BAR: &str = "Number([...document.querySelectorAll('.room')].find(room => room.textContent.includes('bar')).querySelector('input').value)";
+const BAR: &str = "[aria-label='Volume, bar']";
 
 #[test]
 fn what_is_done_at_one_page_is_seen_at_another() {
     let station = Station::on_air("first");
     let phone = station.open(0);
     let desk = station.open(1);
-    let plays = "document.querySelector('#toggle').title === 'Pause'";
-    phone.wait(&format!("{TITLE} === 'first' && !({plays})"));
-    phone.click("#skip");
-    assert_eq!(phone.text("#title"), "second", "at once");
-    phone.click("#toggle");
-    desk.wait(&format!("{TITLE} === 'second' && {plays}"));
+    phone.shows("#title", &["first"]);
+    phone.wait("$('#now .toggle').title === 'Play'");
+    // Only a microtask passes after the click, so the node cannot have answered.
+    let skip = "document.querySelector('#now .skip').click(); await null; return document.querySelector('#title').textContent";
+    assert_eq!(phone.run(skip), "second", "at once");
+    phone.click("#now .toggle");
+    desk.wait("$('#title').textContent === 'second' && $('#mini .toggle').title === 'Pause'");
+    desk.click("#mini .toggle");
+    phone.wait("$('#now .toggle').title === 'Play'");
 
+    let volume = format!("Number($({BAR:?}).value)");
+    for page in [&phone, &desk] {
+        page.tap("Rooms");
+        page.wait(&format!("{volume} === 100"));
+    }
     // If a stall makes one of the rooms lead, only the other one has a delivery.
-    desk.wait("[...document.querySelectorAll('.room .delivery')].some(cell => /^(multi|uni)cast$/.test(cell.textContent))");
-    desk.wait(&format!("{BAR} === 100"));
-    phone.wait(&format!("{BAR} === 100"));
-    phone.drag(".room:last-child .slider", -100);
-    let turned = phone.run(&format!("return {BAR}"));
+    desk.wait("$$('.room .delivery').some(cell => /(multi|uni)cast$/.test(cell.textContent))");
+    let slider = format!(".slider:has({BAR})");
+    phone.drag(&slider, "mouse", (-60, 0));
+    let turned = phone.wait(&volume).as_u64().unwrap();
     assert!(
-        turned
-            .as_u64()
-            .is_some_and(|volume| (40..95).contains(&volume)),
-        "{turned}"
+        (60..90).contains(&turned),
+        "it follows the finger from 100 %: {turned}"
     );
     station.rooms[1].wait_event_that("volume", |event| event["percent"] == turned);
-    desk.wait(&format!("{BAR} === {turned}"));
+    desk.wait(&format!("{volume} === {turned}"));
+    // A tap far from the thumb is one small step.
+    desk.click(&slider);
+    phone.wait(&format!("{volume} === {turned} - 5"));
 
     let song = wav(
         48_000,
@@ -99,28 +105,36 @@ fn what_is_done_at_one_page_is_seen_at_another() {
     );
     let file = station.studio.path("phone.wav");
     std::fs::write(&file, song).unwrap();
+    phone.tap("Playing");
     phone.enter("#files", file.to_str().unwrap());
     // The answer comes as soon as one computer has a copy.
-    phone.wait(
-        "/copied to (one|2) other computer/.test(document.querySelector('#uploads').textContent)",
-    );
-    desk.wait("document.querySelector('#songs').textContent.includes('from a phone')");
+    phone.wait("/copied to (one|2) other computer/.test($('#uploads').textContent)");
+    desk.tap("Playing");
+    desk.shows("#songs b", &["from a phone"]);
+
+    desk.tap("Open on another phone");
+    desk.wait("$('.share img').naturalWidth > 0");
 }
 
 #[test]
 fn the_page_goes_on_at_another_node_when_its_own_dies() {
     let station = Station::on_air("first");
     let page = station.open(0);
-    page.wait(&format!("{TITLE} === 'first'"));
+    page.tap("Rooms");
+    page.wait("$$('.delivery').some(cell => cell.textContent.includes('cast'))");
+    page.enter("#search", "second");
+    page.shows(".songs b", &["second"]);
     let before = station.address(0);
     station.rooms[0].signal(Signal::SIGKILL);
     page.wait(&format!(
-        "!location.href.startsWith({before:?}) && {TITLE} === 'first'"
+        "!location.href.startsWith({before:?}) && $('#search').value === 'second'"
     ));
-    page.click("#skip");
-    page.wait(&format!(
-        "{TITLE} === 'second' && !document.querySelector('.pending')"
-    ));
+    page.shows(".songs b", &["second"]);
+    page.tap("Playing");
+    page.shows("#title", &["first"]);
+    page.click("#now .skip");
+    page.settle();
+    page.shows("#title", &["second"]);
 }
 
 #[test]
@@ -128,21 +142,24 @@ fn a_title_made_of_html_stays_text() {
     let title = "<img src=x onerror=\"document.title='taken over'\"><script>document.title='taken over'</script>";
     let station = Station::on_air(title);
     let page = station.open(0);
-    page.wait(&format!(
-        "{TITLE} !== 'Loading…' && document.title.includes('lanradio')"
+    page.shows("#title, #mini b", &[title, title]);
+    page.wait("!$('#title *, #mini b *')");
+    page.enter("#search", "onerror");
+    page.shows(".songs b", &[title]);
+    page.tap(title);
+    page.shows("#sheet-title", &[title]);
+    page.tap("Add to the end of the queue");
+    page.wait(&format!("$('.toast').textContent.includes({title:?})"));
+    page.tap("Playing");
+    page.shows("#songs b", &["second", title]);
+    page.wait("!$('#app script, #app img')");
+    // Even HTML that slipped through would not run.
+    page.run(&format!(
+        "document.querySelector('#title').innerHTML = {title:?}"
     ));
-    assert_eq!(page.text("#title"), title);
-    assert_eq!(
-        page.run("return document.querySelectorAll('#title *').length"),
-        0
-    );
-    // Also what would slip through is not run.
-    let slips =
-        format!("document.querySelector('#title').innerHTML = {title:?}; return document.title");
-    page.run(&slips);
-    page.wait("document.querySelector('#title img').complete");
+    page.wait("$('#title img').complete");
     assert!(
-        page.run("return document.title")
+        page.wait("document.title")
             .as_str()
             .unwrap()
             .contains("lanradio")

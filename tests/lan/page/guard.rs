@@ -5,7 +5,7 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use crate::page::control::{Station, TITLE};
+use crate::page::control::Station;
 
 /// The answer's status to a request with these headers.
 fn status(page: &str, request: &str, headers: &str) -> u16 {
@@ -58,6 +58,36 @@ fn a_foreign_host_or_origin_is_refused() {
 }
 
 #[test]
+fn another_origin_is_accepted_only_with_the_id_of_that_node() {
+    let station = Station::on_air("first");
+    let [own, other] = [0, 1].map(|room| {
+        let agent = ureq::Agent::config_builder()
+            .proxy(None)
+            .build()
+            .new_agent();
+        let url = format!("{}/api/v1/rooms", station.rooms[room].page());
+        let text = agent
+            .get(url)
+            .call()
+            .unwrap()
+            .body_mut()
+            .read_to_string()
+            .unwrap();
+        let rooms: serde_json::Value = serde_json::from_str(&text).unwrap();
+        rooms["rooms"][0]["id"].as_str().unwrap().to_owned()
+    });
+    let headers = "Host: HERE\r\nOrigin: http://127.0.0.1:1";
+    for (id, expected) in [(&*own, 200), (&other, 403), (&own[..8], 403), ("", 403)] {
+        let request = format!("POST /api/v1/pause?node={id}");
+        assert_eq!(
+            status(&station.address(0), &request, headers),
+            expected,
+            "{id}"
+        );
+    }
+}
+
+#[test]
 fn the_page_of_another_address_skips_nothing() {
     let station = Station::on_air("first");
     let browser = station.open(0);
@@ -67,9 +97,12 @@ fn the_page_of_another_address_skips_nothing() {
         "return fetch('{other}/api/v1/next', {{ method: 'POST', mode: 'no-cors' }}).then(() => 'sent', () => 'not sent')"
     );
     assert_eq!(browser.run(&skip), "sent");
+    let read =
+        format!("return fetch('{other}/api/v1/rooms?node=0').then(() => 'read', () => 'hidden')");
+    assert_eq!(browser.run(&read), "hidden");
     // A command is answered once it has been carried out, so a skip would show by now.
     let status = station.studio.run("status --json").exits(0).stdout;
     let status: serde_json::Value = serde_json::from_slice(&status).unwrap();
     assert_eq!(status["playing"]["title"], "first");
-    browser.wait(&format!("{TITLE} === 'first'"));
+    browser.shows("#title", &["first"]);
 }

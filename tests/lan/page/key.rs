@@ -4,7 +4,7 @@ use nix::sys::signal::Signal;
 use testkit::Studio;
 
 use crate::page::browser::Browser;
-use crate::page::control::{Station, TITLE};
+use crate::page::control::Station;
 
 fn locked() -> Station {
     let studio = Studio::new();
@@ -23,19 +23,19 @@ fn printed(station: &Station, line: &str) -> String {
 fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
     let station = locked();
     let page = station.open(0);
-    page.wait("!$('lock').hidden && $('wrong').hidden");
+    page.wait("$('#lock') && !$('#wrong')");
     page.enter("#password", "let me in\n");
-    page.wait("!$('wrong').hidden");
+    page.wait("$('#wrong')");
     let password = printed(&station, "key page");
     page.enter("#password", &format!("{}\n", password.to_uppercase()));
-    page.wait(&format!("$('lock').hidden && {TITLE} === 'first'"));
+    page.wait("!$('#lock') && $('#title').textContent === 'first'");
 
     station.studio.tone("it's für you.wav", 2_000, 880.0);
     page.enter(
         "#files",
         station.studio.path("it's für you.wav").to_str().unwrap(),
     );
-    page.wait("$('songs').textContent.includes('für you')");
+    page.wait("$('#songs').textContent.includes('für you')");
     let asked = "performance.getEntriesByType('resource').map(entry => entry.name)";
     assert!(
         !page
@@ -44,16 +44,16 @@ fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
             .contains(&password)
     );
     let again = format!(
-        "return fetch({asked}.findLast(name => name.includes('rooms'))).then(answer => answer.status)"
+        "return fetch({asked}.findLast(name => name.includes('/api/v1/me'))).then(answer => answer.status)"
     );
     assert_eq!(page.run(&again), 401);
 
     let before = station.address(0);
     station.rooms[0].signal(Signal::SIGKILL);
     page.wait(&format!(
-        "!location.href.startsWith({before:?}) && !location.hash && {TITLE} === 'first'"
+        "!location.href.startsWith({before:?}) && !location.hash && $('#title').textContent === 'first'"
     ));
-    page.click("#skip");
+    page.click("#now .skip");
     testkit::wait_until("a skip", || printed(&station, "queue").contains("▶ 2"));
 }
 
@@ -61,13 +61,15 @@ fn the_password_is_typed_once_never_sent_and_goes_along_to_another_node() {
 fn the_address_in_the_code_opens_the_page_whose_hash_is_blake3() {
     let station = locked();
     let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
-    page.wait(&format!("{TITLE} === 'first'"));
+    page.shows("#title", &["first"]);
     for length in [
         0, 1, 63, 64, 65, 1_023, 1_024, 1_025, 2_048, 2_049, 3_072, 5_000,
     ] {
         let bytes: Vec<u8> = (0..length).map(|at| (at % 251) as u8).collect();
         let theirs = page.run(&format!(
-            "return [undefined, Array(32).fill(200)].map(key => hex(blake3({bytes:?}, key))).join()"
+            "const from = name => import(new URL(name, document.querySelector('script').src));
+             const [{{ blake3 }}, {{ hex }}] = await Promise.all([from('vendor.js'), from('model/browser.js')]);
+             return [undefined, Array(32).fill(200)].map(key => hex(blake3({bytes:?}, key))).join()"
         ));
         assert_eq!(
             theirs,
@@ -79,4 +81,43 @@ fn the_address_in_the_code_opens_the_page_whose_hash_is_blake3() {
             "{length}"
         );
     }
+}
+
+#[test]
+fn guest_wishes_up_to_the_limit_and_cannot_skip() {
+    let station = locked();
+    station.studio.run("site guests on").exits(0);
+    station.studio.run("site wish-limit 1").exits(0);
+    let phone = station.open(0);
+    // The room may learn of the settings after the page has asked it.
+    phone.wait(
+        "$('.invitation')?.textContent.includes('1 song') || ($('#lock') && location.reload())",
+    );
+    phone.shows("#title", &["first"]);
+    phone.shows("#tabs a", &["Playing", "Library"]);
+    phone.wait("$('#files') && !$('.skip, .toggle, .volume, .handle, #seek, #clear')");
+
+    phone.tap("Wish for a song");
+    phone.enter("#search:focus", "first");
+    phone.tap("first");
+    phone.shows("dialog .item", &["Wish for this song"]);
+    phone.tap("Wish for this song");
+    phone.shows(".toast p", &["Your wish “first” is in the queue"]);
+    phone.tap("Wish for first");
+    phone.wait("/^(?!Adding|Your wish).*wish/i.test($('.toast').textContent)");
+    phone.tap("Playing");
+    phone.shows("#songs :is(b, mark)", &["first", "Wish", "second"]);
+    let skip = "return fetch('/api/v1/next', { method: 'POST' }).then(response => response.status)";
+    assert_eq!(phone.run(skip), 403);
+
+    phone.tap("Staff sign-in");
+    phone.enter("#password", "let me in\n");
+    phone.wait("$('#wrong')");
+    phone.tap("Continue without it");
+    phone.wait("$('.invitation')");
+    // An open page notices that guests are locked out.
+    station.studio.run("site guests off").exits(0);
+    phone.enter("#password", &format!("{}\n", printed(&station, "key page")));
+    phone.shows("#tabs a", &["Playing", "Library", "Rooms"]);
+    phone.wait("$('#now .skip')");
 }

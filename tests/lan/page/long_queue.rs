@@ -8,6 +8,7 @@ use lanradio::control::request::{Answer, NodeHandle, RequestKind};
 use lanradio::control::songs::{Song, SongState};
 use lanradio::control::web::{HttpServer, Limits};
 use lanradio::event_loop::EventLoop;
+use lanradio::library::request::Role;
 use lanradio::monitor::status::Reason;
 use lanradio::wire::TrackId;
 use lanradio::wire::command::Change;
@@ -31,6 +32,9 @@ fn song(number: u128) -> Song {
             _ => SongState::Waiting,
         },
         unavailable: (number == 20_001).then_some(Reason::SenderGone),
+        source: None,
+        wish: false,
+        library_id: None,
     }
 }
 
@@ -53,52 +57,60 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
     let any = (Ipv4Addr::LOCALHOST, 0).into();
     let server =
         HttpServer::start(&EventLoop::start().unwrap(), any, node, Limits::default()).unwrap();
+    let (changes, changed) = std::sync::mpsc::channel();
+    let node = move || {
+        for request in requests {
+            let answer = match &request.kind {
+                RequestKind::Role => Answer::Role(Role::Staff, 1),
+                RequestKind::Queue(selection) => Answer::List(queue.to_json(selection, queue.at)),
+                RequestKind::Change { change, .. } => {
+                    changes.send(*change).unwrap();
+                    Answer::Content {
+                        kind: "application/json",
+                        bytes: b"{}".to_vec(),
+                    }
+                }
+                other => panic!("{other:?}"),
+            };
+            request.answer(answer);
+        }
+    };
+    lanradio_sys::thread::spawn("node", node).unwrap();
     let studio = Studio::new();
     let page = Browser::open(&studio.dir, &format!("http://{}", server.local_addr()));
-    let shows = |count: usize| {
+    let lists = |count: usize| {
         page.wait(&format!(
-            "document.querySelectorAll('#songs li').length === {count}"
+            "$$('#songs li').length === {count} && $('#queue .more')"
         ))
     };
 
-    shows(50);
+    lists(25);
     assert_eq!(page.text("#title"), "Song 20000");
     assert_eq!(page.text("#count"), "79,999");
-    assert_eq!(page.run("return told.queue.songs.length"), 1_001);
+    let received = "const { state } = await import(new URL('model/store.js', document.querySelector('script').src));
+                    return state.queue.songs.length";
+    assert_eq!(page.run(received), 55);
     assert_eq!(
         page.text("#unavailable"),
         "1 song is unavailable: 1 whose sender is gone."
     );
     assert_eq!(
-        page.text("#songs .unavailable .wide"),
+        page.text("#songs .unavailable .words"),
         "Song 20001Unavailable: sender gone"
     );
-    for count in [200, 800] {
-        page.run("document.querySelector('#more').click()");
-        shows(count);
+    for count in [100, 400] {
+        page.run("document.querySelector('#queue .more').scrollIntoView()");
+        lists(count);
     }
 
-    let (changes, changed) = std::sync::mpsc::channel();
-    let node = move || {
-        for request in requests {
-            match &request.kind {
-                RequestKind::Queue(selection) => {
-                    let list = queue.to_json(selection, queue.at);
-                    request.answer(Answer::List(list));
-                }
-                RequestKind::Change { change, .. } => return changes.send(*change).unwrap(),
-                other => panic!("{other:?}"),
-            }
-        }
-    };
-    lanradio_sys::thread::spawn("node", node).unwrap();
     page.enter("#find", "song 99998");
-    shows(1);
-    page.click("#songs .song");
-    assert_eq!(page.text("#songs .actions"), "Play nowPlay nextRemove");
-    page.click("#songs .actions button");
-    assert_eq!(
-        changed.recv_timeout(TIMEOUT),
-        Ok(Change::Play(song(99_998).id))
-    );
+    page.shows("#songs b", &["Song 99998"]);
+    page.tap("Song 99998");
+    page.shows("dialog .item", &["Play now", "Play next", "Remove"]);
+    page.tap("Play now");
+    // It is moved up first, so the songs in between keep waiting.
+    let (song, before) = (song(99_998).id, Some(song(20_001).id));
+    for change in [Change::Move { song, before }, Change::Play(song)] {
+        assert_eq!(changed.recv_timeout(TIMEOUT), Ok(change));
+    }
 }

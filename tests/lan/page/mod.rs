@@ -5,7 +5,9 @@
 mod announcing;
 pub(crate) mod browser;
 mod control;
+mod figures;
 mod guard;
 mod key;
+mod library;
 mod long_queue;
 mod site;

@@ -1,5 +1,6 @@
 //! "Listen here": the web page plays the station in Chromium, beside a `listen`.
 
+use nix::sys::signal::Signal;
 use testkit::measure::percentile;
 use testkit::sound::tone;
 use testkit::{Process, Studio, wait_until};
@@ -47,7 +48,9 @@ impl Pair {
 
     /// Moves the slider that makes the browser play earlier, and gives it a second to do so.
     pub(super) fn set_slider(&self, earlier_ms: usize) {
-        let script = format!("document.querySelector('#earlier').value = {earlier_ms}");
+        let script = format!(
+            "const slider = document.querySelector('#earlier'); slider.value = {earlier_ms}; slider.dispatchEvent(new Event('input'))"
+        );
         self.phone.run(&script);
         self.desk.record(1);
     }
@@ -76,12 +79,44 @@ fn a_hidden_page_hears_an_announcement() {
 }
 
 #[test]
+fn listening_page_stays_open_and_plays_on_when_its_node_dies() {
+    let (studio, desk) = (Studio::new(), Desk::start());
+    studio.run("key").exits(0);
+    studio.tone("music.wav", 30_000, 400.0);
+    studio.tone("phone.wav", 30_000, 1_500.0);
+    let _sender = studio.start("send music.wav --loop --buffer 1s");
+    // Not the usual page port, which a node of another test could take over.
+    let room = desk.node(&studio, 1, "listen --page 127.0.0.1:0");
+    let password = String::from_utf8(studio.run("key page").exits(0).stdout).unwrap();
+    let phone = listen_at(
+        &studio,
+        &desk,
+        &format!("{}/#key={}", room.page(), password.trim()),
+    );
+    phone.run("window.isSamePage = true");
+    room.signal(Signal::SIGKILL);
+    phone.wait("$('.toast').textContent.includes('Switched to another computer')");
+
+    // The dead node never had this song, so upload, command and sound all use the other one.
+    phone.enter("#files", studio.path("phone.wav").to_str().unwrap());
+    phone.tap("phone");
+    phone.tap("Play now");
+    wait_until("the browser plays the new song", || {
+        frames_with(&desk.record(1)[2], 1_500.0) > 10
+    });
+    phone.wait("window.isSamePage && $('#title').textContent === 'phone'");
+
+    phone.tap("Stop listening");
+    phone.wait("!window.isSamePage && $('#here').textContent === 'Listen here'");
+}
+
+#[test]
 fn live_sound_with_a_short_buffer_plays_late_and_the_page_says_so() {
     let (studio, desk) = (Studio::new(), Desk::start());
     let (_sender, pipe) = studio.start_piped("send --live - --live-rate 48000 --buffer 80ms");
     card(pipe, &tone(1_000, 400.0), 0.0, || false);
     let (_room, phone) = listen_here(&studio, &desk);
-    phone.wait("document.querySelector('#how-early').textContent.includes('behind the rooms')");
+    phone.wait("$('#how-early').textContent.includes('behind the rooms')");
     let [_, _, browser] = desk.record(6);
     // With so short a buffer every stall of the machine is a gap. A page that tried to keep up with the rooms would play nothing.
     let heard = frames_with(&browser[RATE..6 * RATE], 400.0);
@@ -91,16 +126,22 @@ fn live_sound_with_a_short_buffer_plays_late_and_the_page_says_so() {
 /// Starts a room on the second sink and its page on the third, and waits until the page plays.
 fn listen_here(studio: &Studio, desk: &Desk) -> (Process, Browser) {
     let room = desk.node(studio, 1, "listen");
+    let phone = listen_at(studio, desk, &room.page());
+    (room, phone)
+}
+
+/// Opens the page at `url` on the third sink, and waits until it plays.
+fn listen_at(studio: &Studio, desk: &Desk, url: &str) -> Browser {
     // A page that plays needs its main thread in time, so it has some priority over other tests.
     let mut driver = desk.client("nice", 2);
     driver.args(["-n", "-5", "chromedriver"]);
-    let phone = Browser::open_with(driver, &studio.dir, &room.page());
-    phone.wait("['music', 'Live'].includes(document.querySelector('#title').textContent)");
+    let phone = Browser::open_with(driver, &studio.dir, url);
+    phone.wait("['music', 'Live'].includes($('#title').textContent)");
     phone.click("#here");
     wait_until("the browser plays", || {
         desk.record(1)[2].iter().any(|value| *value > 0.05)
     });
-    (room, phone)
+    phone
 }
 
 /// The number of frames in which this tone has at least half the level that it has on a mono sink.
