@@ -147,6 +147,8 @@ struct Offered {
     volume: Arc<Volume>,
     /// Its first scan has ended.
     is_complete: bool,
+    /// Its songs by path, once it is complete. The keeper sorts them, because that walks the whole catalog.
+    by_path: Option<Arc<[SongId]>>,
 }
 
 struct Shared {
@@ -201,11 +203,15 @@ impl SiteLibrary {
 
     /// The songs of a folder that this process offers, by path. `None` while the folder is away, or its first scan runs.
     pub fn songs_in(&self, folder: &Path) -> Option<Vec<SongId>> {
-        let snapshot = self.snapshot();
-        let is_it = |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
-        let offer = snapshot.offers.iter().find(is_it)?;
-        let songs = snapshot.catalog.songs().map(|song| song.id());
-        (offer.is_complete).then(|| songs.filter(|id| offer.volume.contains(*id)).collect())
+        self.read(|snapshot| Some(snapshot.folder(folder)?.by_path.as_ref()?.to_vec()))
+    }
+
+    /// A number that changes with the files of such a folder. It is cheap, and `None` whenever [`SiteLibrary::songs_in`] is.
+    pub fn digest_of(&self, folder: &Path) -> Option<u64> {
+        self.read(|snapshot| {
+            let offer = snapshot.folder(folder)?;
+            offer.by_path.as_ref().map(|_| offer.volume.digest())
+        })
     }
 
     /// A song's artwork, from whichever computer has its file.
@@ -314,6 +320,13 @@ impl fmt::Debug for SiteLibrary {
     }
 }
 
+impl Snapshot {
+    fn folder(&self, folder: &Path) -> Option<&Offered> {
+        let is_it = |offer: &&Offered| matches!(&*offer.root, Root::Folder(path) if path == folder);
+        self.offers.iter().find(is_it)
+    }
+}
+
 impl Shared {
     fn need_keeper(&self) {
         if !self.is_needed.swap(true, Ordering::Relaxed) {
@@ -374,13 +387,14 @@ impl SiteLibrary {
             .filter(|(.., is_available)| *is_available);
         let offers = offers.map(|(folder, volume, _)| Offered {
             root: Arc::new(Root::Folder(folder)),
+            by_path: Some(keeper::by_path(&volume, &catalog)),
             volume,
             is_complete: true,
         });
         let snapshot = Snapshot {
+            offers: offers.collect(),
             catalog,
             revision: self.revision() + 1,
-            offers: offers.collect(),
             ..Snapshot::default()
         };
         let shared = self.shared.as_ref().unwrap();

@@ -8,6 +8,7 @@
 //! ahead it runs.
 
 mod radio;
+mod remote;
 
 use std::path::Path;
 use std::time::Duration;
@@ -338,14 +339,14 @@ impl Encoding {
                 is_in_album: item.is_in_album,
                 ..file
             }),
-            Located::Stream(stream) => self.open_stream(stream, item.is_in_album),
+            Located::Stream(stream) => self.open_stream(stream, item),
         }
     }
 
-    fn open_stream(self, stream: Stream, is_in_album: bool) -> Result<Source, String> {
-        let mut source = with_sound(ffmpeg::open_stream(stream.reader, &stream.name))?;
+    fn open_stream(self, stream: Stream, item: &Item) -> Result<Source, String> {
+        let mut source = with_sound(remote::open(stream.reader, &stream.name, item))?;
         if let Some(survey) = stream.survey.filter(|_| self.levels) {
-            source.even_out_by(is_in_album || stream.part.is_some(), survey);
+            source.even_out_by(item.is_in_album || stream.part.is_some(), survey);
         }
         if let Some(part) = &stream.part {
             source.limit_to(part.start, part.end);
@@ -373,7 +374,7 @@ impl Encoding {
 pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
     match locate(item)? {
         Located::File(file) => open(&file.path, trust_in(&file)),
-        Located::Stream(stream) => with_sound(ffmpeg::open_stream(stream.reader, &stream.name)),
+        Located::Stream(stream) => with_sound(remote::open(stream.reader, &stream.name, item)),
     }
 }
 

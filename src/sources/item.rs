@@ -1,7 +1,7 @@
 //! One thing to play, with whatever a playlist or cue sheet says about it.
 
 use std::fmt::Debug;
-use std::io::{self, Read};
+use std::io::{self, Read, Seek};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,13 +68,18 @@ pub(crate) enum Located {
 
 /// A file that comes from another computer, or from a cache.
 pub(crate) struct Stream {
-    pub(crate) reader: Box<dyn Read + Send + Sync>,
+    pub(crate) reader: Box<dyn ReadSeek>,
     /// Its extension helps to guess the format.
     pub(crate) name: String,
     pub(crate) part: Option<Box<Part>>,
     /// Has the file's computer measure its loudness. A cached copy has none, because it was levelled when it was encoded.
     pub(crate) survey: Option<Box<dyn FnOnce() -> Option<Survey>>>,
 }
+
+/// The content of a [`Stream`].
+pub(crate) trait ReadSeek: Read + Seek + Send + Sync {}
+
+impl<T: Read + Seek + Send + Sync> ReadSeek for T {}
 
 impl Item {
     /// The temporary file of an upload.

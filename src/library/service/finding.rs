@@ -2,7 +2,7 @@
 //!
 //! Another node's file is read in pieces as the decoder needs them, so the sound starts before a large file has arrived.
 
-use std::io::{self, Cursor, Read};
+use std::io::{self, Cursor, ErrorKind, Read, Seek, SeekFrom};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 
-/// The first piece of a file. Each further one is twice as long, up to the limit.
+/// The first piece of a file, and after each seek. Each further one is twice as long, up to the limit.
 const FIRST_PIECE_BYTES: u64 = 128 << 10;
 /// The time for one request, in which a disk may have to spin up.
 const DISK_TIMEOUT: Duration = Duration::from_secs(8);
@@ -43,7 +43,7 @@ struct Wanted {
     _upload: Option<Arc<Spool>>,
 }
 
-/// A file on another node, read from its beginning.
+/// A file on another node.
 struct RemoteFile {
     wanted: Wanted,
     holder: Holder,
@@ -51,6 +51,8 @@ struct RemoteFile {
     piece: Cursor<Vec<u8>>,
     /// The position after `piece`.
     next: u64,
+    /// No holder has come back in time.
+    is_lost: bool,
 }
 
 /// The item of an available song.
@@ -150,6 +152,7 @@ impl RemoteFile {
             holder,
             piece: Cursor::default(),
             next: 0,
+            is_lost: false,
         };
         file.fetch()?;
         Ok(file)
@@ -175,7 +178,8 @@ impl RemoteFile {
 
     fn fetch(&mut self) -> io::Result<()> {
         let (song, version, from) = (self.wanted.song, self.description.version, self.next);
-        let bytes = from.clamp(FIRST_PIECE_BYTES, MAX_PIECE_BYTES);
+        let bytes =
+            (2 * self.piece.get_ref().len() as u64).clamp(FIRST_PIECE_BYTES, MAX_PIECE_BYTES);
         let path = format!("songs/{song}/file?version={version}&from={from}&bytes={bytes}");
         let piece = self.holder.get(&path, bytes as usize, DISK_TIMEOUT);
         let piece = piece.map_err(io::Error::other)?;
@@ -197,19 +201,40 @@ impl RemoteFile {
             }
             thread::rest(RESUME_EVERY);
         }
-        // Decoders read again after an error, and must not wait again.
-        self.description.bytes = self.next;
+        self.is_lost = true;
         Err(failure)
     }
 }
 
 impl Read for RemoteFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        // Decoders may read again after an error. They must neither wait again, nor take the loss for the end of the file.
+        if self.is_lost {
+            return Err(io::Error::other("its computer or disk has gone away"));
+        }
         let is_used_up = self.piece.position() >= self.piece.get_ref().len() as u64;
         if is_used_up && self.next < self.description.bytes {
             self.fetch().or_else(|failure| self.resume(failure))?;
         }
         self.piece.read(buffer)
+    }
+}
+
+impl Seek for RemoteFile {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let start = self.next - self.piece.get_ref().len() as u64;
+        let position = match to {
+            SeekFrom::Start(position) => Some(position),
+            SeekFrom::End(offset) => self.description.bytes.checked_add_signed(offset),
+            SeekFrom::Current(offset) => (start + self.piece.position()).checked_add_signed(offset),
+        };
+        let position = position.filter(|at| *at <= i64::MAX as u64);
+        let position = position.ok_or(ErrorKind::InvalidInput)?;
+        match (start..=self.next).contains(&position) {
+            true => self.piece.set_position(position - start),
+            false => (self.piece, self.next) = (Cursor::default(), position),
+        }
+        Ok(position)
     }
 }
 

@@ -212,12 +212,15 @@ impl Keeper {
         let Some(followed) = self.roots.get_mut(&id) else {
             return;
         };
-        let was_complete = (followed.offered.as_ref()).is_some_and(|offered| offered.is_complete);
+        let before = followed.offered.take();
+        let was_complete = before.as_ref().is_some_and(|offered| offered.is_complete);
+        let unchanged = before.filter(|offered| offered.volume.digest() == scan.volume.digest());
         followed.is_starting = false;
         followed.offered = scan.is_available.then(|| Offered {
             root: Arc::clone(&followed.root),
             volume: Arc::clone(&scan.volume),
             is_complete: was_complete || !scan.is_scanning,
+            by_path: unchanged.and_then(|offered| offered.by_path),
         });
         let state = match (scan.is_available, scan.is_scanning) {
             (false, _) => State::Away,
@@ -305,13 +308,21 @@ impl Keeper {
             ..self.replica.manifest()
         };
         let before = self.shared.snapshot.borrow().clone();
-        let (catalog, unavailable, revision) = match self.new_catalog(&manifest.copies) {
+        let (catalog, unavailable, mut revision) = match self.new_catalog(&manifest.copies) {
             Some(catalog) => {
                 let unavailable = catalog.songs().filter(|song| !song.is_available()).count();
                 (Arc::new(catalog), unavailable, before.revision + 1)
             }
             None => (before.catalog.clone(), before.unavailable, before.revision),
         };
+        let offers = self
+            .roots
+            .values_mut()
+            .filter_map(|root| root.offered.as_mut());
+        for offer in offers.filter(|offer| offer.is_complete && offer.by_path.is_none()) {
+            offer.by_path = Some(by_path(&offer.volume, &catalog));
+            revision = before.revision + 1;
+        }
         let (versions, peers) = (|| self.replica.versions(), self.replica.manifests());
         let snapshot = Snapshot {
             catalog,
@@ -334,9 +345,15 @@ impl Keeper {
         };
         let visible = |one: &Snapshot| (one.revision, one.is_scanning, one.manifest.1);
         let concerns_node = visible(&snapshot) != visible(&before);
+        let is_rebuilt = !Arc::ptr_eq(&snapshot.catalog, &before.catalog);
         self.shared.snapshot.send_replace(Arc::new(snapshot));
         if concerns_node {
             self.shared.waker.wake();
+        }
+        // The allocator would keep the memory of the old catalog, and of building the new one.
+        drop(before);
+        if is_rebuilt {
+            lanradio_sys::system::trim_heap();
         }
     }
 
@@ -375,4 +392,10 @@ impl Keeper {
             Catalog::new(volumes, &self.ingredients.1)
         })
     }
+}
+
+/// The songs of a volume, in the order of the catalog.
+pub(super) fn by_path(volume: &Volume, catalog: &Catalog) -> Arc<[SongId]> {
+    let songs = catalog.songs().map(|song| song.id());
+    songs.filter(|id| volume.contains(*id)).collect()
 }

@@ -4,6 +4,7 @@
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use crossbeam_channel::bounded;
@@ -50,17 +51,13 @@ pub(crate) struct Piece {
 pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Description> {
     let item = local(library, song)?;
     let (_, bytes, version) = open(&item)?;
-    let record = library.catalog().song(song).map(|song| song.path());
-    let extension = record.and_then(|path| Some(path.rsplit_once('.')?.1.to_owned()));
+    // The real file may have no name, as that of an upload.
+    let path = library.catalog().song(song).map(|song| song.path());
+    let extension = path.and_then(|path| Some(Path::new(&path).extension()?.to_str()?.to_owned()));
     Ok(Description {
         bytes,
         version,
-        extension: (item
-            .path
-            .extension()
-            .map(|text| text.to_string_lossy().into()))
-        .or(extension)
-        .unwrap_or_default(),
+        extension: extension.unwrap_or_default(),
         part: item.part.map(|part| (part.start, part.end)),
     })
 }

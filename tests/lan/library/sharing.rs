@@ -68,7 +68,7 @@ fn files_go_only_to_computers_that_run_a_node() {
     let (lan, _attic) = offering(false);
     let song = wait_song(&lan, 0, true);
     let path = format!("/library/songs/{}", song["id"].as_str().unwrap());
-    if testkit::net::is_always_locked() {
+    if testkit::is_always_locked() {
         return assert_eq!(status(&lan, 1, &path), "401");
     }
     assert_eq!(status(&lan, 1, &path), "403");
@@ -85,7 +85,7 @@ fn with_a_passphrase_a_song_plays_elsewhere_and_its_dead_computer_stays_listed()
     assert_eq!(status(&lan, 1, "/library/manifest"), "401");
     wait_until("the song to be added", || {
         let added = lan.run(1, "add --find milord --station bar");
-        added.status.success()
+        added.code() == Some(0)
     });
     assert_eq!(bar.wait_event("track")["title"], "Milord");
     bar.wait_event("off_air");
