@@ -24,7 +24,7 @@ fn first_load() {
             values: vec![first_load_bytes(songs) as f64 / 1e3],
             goal: Some(Goal::AtMost(150.0)),
             method: "All bytes that a node sends to a new Chromium profile, with HTTP headers and events, until the page has shown the \
-                     queue and then the album grid. The songs have tags but no covers, and all of them are in the queue."
+                     queue and then the album grid. The songs have tags but no covers, and 100 of them are in the paused queue."
                 .into(),
         }
     }));
@@ -38,7 +38,7 @@ fn first_load_bytes(songs: usize) -> usize {
             .map(|(kind, size)| format!("{kind} number {}", number / size));
         let tags = [(b"INAM", &title), (b"IART", &artist), (b"IPRD", &album)]
             .map(|(name, text)| (name, text.as_bytes()));
-        let folder = studio.path(&format!("music/{album}"));
+        let folder = studio.path(&format!("music/{}", number / 100));
         fs::create_dir_all(&folder).unwrap();
         fs::write(
             folder.join(format!("{title}.wav")),
@@ -46,15 +46,20 @@ fn first_load_bytes(songs: usize) -> usize {
         )
         .unwrap();
     }
-    // The station is paused during a long first song, so that no further events are sent.
+    // Every change of the queue sends an event, which is not part of the load. So the station is paused, with all of its songs encoded.
     studio.tone("first.wav", 120_000, 440.0);
-    let sender = studio.start("send first.wav music --events -");
+    let sender = studio.start("send first.wav music/0 --library music --complexity 0 --events -");
     sender.wait_event("on_air");
     studio.run("pause").exits(0);
     let direct = Browser::open(&studio.dir, &format!("{}/#/library", sender.page()));
     direct.wait(&format!(
         "$('.title small').textContent === '{},001 songs' && !$('.note')",
         songs / 1_000
+    ));
+    let songs =
+        "fetch('/programme').then(response => response.json()).then(({ tracks }) => tracks)";
+    direct.wait(&format!(
+        "(await {songs}).filter(track => track.frames).length === 101"
     ));
     drop(direct);
 
