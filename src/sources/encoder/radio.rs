@@ -77,7 +77,15 @@ pub(super) fn encode(
     // The waits since the last sound, added up.
     let mut outage = Duration::ZERO;
     let failure = loop {
-        let tuner = match Tuner::new(item, |name| std::env::var(name).ok(), Arc::clone(&listener)) {
+        let addresses = item
+            .path
+            .to_str()
+            .into_iter()
+            .chain(item.mirrors.iter().map(String::as_str));
+        let (wanted, variable) = ((addresses, item.title.as_deref()), |name: &str| {
+            std::env::var(name).ok()
+        });
+        let tuner = match Tuner::new(wanted, item.reach, variable, Arc::clone(&listener)) {
             Ok(tuner) => tuner,
             Err(error) => break Some(error.into()),
         };

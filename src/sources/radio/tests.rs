@@ -102,7 +102,15 @@ fn tuner_with(item: &Item, variables: &[(&str, &str)]) -> (Tuner, Receiver<News>
         drop(to.send(news));
         true
     });
-    (Tuner::new(item, variable, listener).unwrap(), news)
+    let mirrors = item.mirrors.iter().map(String::as_str);
+    let wanted = (
+        item.path.to_str().into_iter().chain(mirrors),
+        item.title.as_deref(),
+    );
+    (
+        Tuner::new(wanted, item.reach, variable, listener).unwrap(),
+        news,
+    )
 }
 
 fn tuner(item: &Item) -> Tuner {

@@ -11,9 +11,9 @@ use super::connection::{Client, Extent};
 use super::error::RadioError;
 use super::mirrors::race;
 use super::proxy::Proxies;
+use super::reach::Reach;
 use super::rejoin::Link;
 use super::stream::{Listener, Route, Stream};
-use crate::sources::item::Item;
 
 /// Playlists that one address may lead to.
 const MAX_LISTS: usize = 8;
@@ -43,20 +43,16 @@ pub(crate) struct Tuner {
 }
 
 impl Tuner {
-    /// Prepares to fetch an item through the proxies that `variable` looks up in the environment.
+    /// Prepares to fetch an address, which is followed by its mirrors, through the proxies that `variable` looks up in the environment.
     ///
     /// # Errors
-    /// If the item has no valid address.
-    pub(crate) fn new(
-        item: &Item,
+    /// If none of the addresses is valid.
+    pub(crate) fn new<'a>(
+        (addresses, name): (impl Iterator<Item = &'a str>, Option<&str>),
+        reach: Reach,
         variable: impl Fn(&str) -> Option<String>,
         listener: Listener,
     ) -> Result<Tuner, RadioError> {
-        let addresses = item
-            .path
-            .to_str()
-            .into_iter()
-            .chain(item.mirrors.iter().map(String::as_str));
         let addresses: Vec<_> = addresses
             .filter_map(Address::parse)
             .take(MAX_MIRRORS)
@@ -64,7 +60,7 @@ impl Tuner {
         if addresses.is_empty() {
             return Err(RadioError::BadAddress);
         }
-        let name = item.title.as_deref().map(str::to_owned);
+        let name = name.map(str::to_owned);
         let (successor_to, successor) = bounded(1);
         Ok(Tuner {
             waiting: [Entry { addresses, name }].into(),
@@ -73,7 +69,7 @@ impl Tuner {
             lists: 0,
             client: Client {
                 proxies: Proxies::read(variable),
-                reach: item.reach,
+                reach,
                 ..Client::default()
             },
             listener,
