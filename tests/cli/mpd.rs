@@ -31,7 +31,7 @@ fn other_protocols_are_disconnected_and_unsupported_commands_get_errors() {
     assert!(["", "OK MPD 0.23.5\n"].contains(&&*said), "{said}");
     let said = say(
         studio,
-        "add file:///etc/passwd\nadd /etc/passwd\nlsinfo /etc\nkill\nidle\nping\n",
+        "add file:///etc/passwd\nadd /etc/passwd\nlsinfo /etc\nkill\nidle mount\nping\n",
     );
     let lines: Vec<&str> = said.lines().collect();
     let [greeting, url, path, folder, kill] = lines[..] else {

@@ -122,7 +122,11 @@ impl Client {
                 .node()
                 .and_then(|_| Subsystem::awaited(&line))
             {
-                Ok(awaited) => self.awaited = awaited,
+                Ok(awaited) => {
+                    self.awaited = awaited;
+                    // Earlier changes are reported even if `noidle` has already arrived.
+                    self.tell_changes();
+                }
                 Err(ack) => {
                     self.say(&ack.line(0, "idle"));
                     self.conversation.end_wait();

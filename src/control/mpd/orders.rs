@@ -11,7 +11,11 @@ use crate::control::songs::SongState;
 use lanradio_core::site::SavedEdit;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::room::VolumeChange;
+use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
+
+/// `play` does not restart a song that is younger than this. With nothing on air, the `add` before it has started the song.
+const JUST_BEGUN_MS: u64 = 1_000;
 
 /// A change that the node is asked to make.
 #[derive(Clone, Debug, PartialEq)]
@@ -32,14 +36,14 @@ impl Action {
 }
 
 /// What is to be asked for a command, one after the other; nothing, if it only wants to know something.
-pub(super) fn actions(view: &View, command: &Command) -> Result<Vec<Action>, Ack> {
+pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Vec<Action>, Ack> {
     Ok(match command {
         Command::Order(order) => {
-            let changes = changes(view, order)?;
+            let changes = changes(view, order, now)?;
             // A loop would play the hidden songs again.
             let is_looped = view.queue().repeat != Repeat::Off;
             let discards = changes.iter().any(|change| match change {
-                Change::Play(_) => is_looped,
+                Change::Play(_) | Change::Resume => is_looped,
                 change => *change == Change::Repeat(Repeat::All),
             });
             let discarded = view.hidden().filter(|_| discards).map(Action::Discard);
@@ -71,7 +75,7 @@ pub(super) fn actions(view: &View, command: &Command) -> Result<Vec<Action>, Ack
 }
 
 /// The changes of the queue that make up an order.
-fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
+fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack> {
     let id = |at: usize| view.song(at).id;
     let repeat = view.queue().repeat;
     Ok(match order {
@@ -80,7 +84,14 @@ fn changes(view: &View, order: &Order) -> Result<Vec<Change>, Ack> {
             vec![Change::Resume]
         }
         Order::Start => Vec::from_iter((!view.entries.is_empty()).then(|| Change::Play(id(0)))),
-        Order::Play(song) => vec![Change::Play(id(one(view, song)?))],
+        Order::Play(song) => {
+            let at = one(view, song)?;
+            let position_ms = view.queue().position_ms_at(now);
+            match view.current() == Some(at) && position_ms.is_some_and(|ms| ms < JUST_BEGUN_MS) {
+                true => vec![Change::Resume],
+                false => vec![Change::Play(id(at))],
+            }
+        }
         Order::Seek(song, frame) => {
             let at = one(view, song)?;
             let play = (view.current() != Some(at)).then_some(Change::Play(id(at)));

@@ -92,7 +92,7 @@ impl Session {
             Command::Stored(command) => self.stored(database, &command).await?,
             Command::Update => self.update().await?,
             Command::Order(_) | Command::Turn(_) | Command::Switch(..) => {
-                let actions = orders::actions(&station.view(), &command)?;
+                let actions = orders::actions(&station.view(), &command, station.clock.now())?;
                 self.link.act(actions).await?;
                 if command == Command::Order(Order::Plain(Change::Clear)) {
                     station.edit(|view, _| view.hide_all());

@@ -148,7 +148,10 @@ fn who_waits_hears_what_has_changed_since_it_knew() {
     assert_eq!(client.answer(), ["changed: player", "OK"]);
     // What comes while a client does something else is kept for it.
     scene.write(queue("aBc"));
-    assert_eq!(client.ask("idle playlist\n"), ["changed: playlist", "OK"]);
+    assert_eq!(
+        client.ask("idle playlist\nnoidle\n"),
+        ["changed: playlist", "OK"]
+    );
     assert_eq!(
         client.ask("idle\n"),
         ["changed: player", "changed: database", "OK"]

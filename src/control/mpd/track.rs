@@ -54,7 +54,12 @@ impl Tagged for Track<'_> {
                 (Field::Title, _) => &song.title,
                 (Field::Artist, _) => &song.artist,
                 (Field::Album, Some(_)) => song.album.as_deref().unwrap_or_default(),
-                (Field::Name, None) => song.album.as_deref().unwrap_or(&song.title),
+                (Field::Name, None) => match &song.album {
+                    Some(name) => name,
+                    // While a stream names no song, its title is its name.
+                    None if song.artist.is_empty() => &song.title,
+                    None => "",
+                },
                 _ => "",
             },
         })

@@ -19,7 +19,7 @@ fn put(letter: char, before: char) -> Change {
 
 fn read(view: &View, line: &str) -> Result<Vec<Change>, Ack> {
     match Command::read(line).1? {
-        Command::Order(order) => changes(view, &order),
+        Command::Order(order) => changes(view, &order, view.queue().at),
         other => panic!("{line}: {other:?}"),
     }
 }
@@ -76,7 +76,9 @@ fn a_played_song_that_is_not_in_the_library_is_added_by_moving_it() {
 #[test]
 fn after_clear_positions_count_from_the_first_added_song() {
     let mut view = view("aB");
-    let done = |view: &View, line| actions(view, &Command::read(line).1.unwrap()).unwrap();
+    let done = |view: &View, line| {
+        actions(view, &Command::read(line).1.unwrap(), view.queue().at).unwrap()
+    };
     view.hide_all();
     view.show(news(queue("aB"), vec![]));
     assert_eq!(done(&view, "play"), []);
@@ -100,6 +102,21 @@ fn after_clear_positions_count_from_the_first_added_song() {
 }
 
 #[test]
+fn play_restarts_the_current_song_unless_it_has_just_begun() {
+    let mut view = view("Ab");
+    assert_eq!(read(&view, "play 0"), Ok(vec![Change::Play(song('a'))]));
+    view.show(news(
+        Queue {
+            position_ms: Some(500),
+            ..queue("Ab")
+        },
+        vec![],
+    ));
+    assert_eq!(read(&view, "play 0"), Ok(vec![Change::Resume]));
+    assert_eq!(read(&view, "play 1"), Ok(vec![Change::Play(song('b'))]));
+}
+
+#[test]
 fn rooms_are_turned_together_and_switched_one_by_one() {
     let view = view("A");
     let (bar, hall) = (NodeId(3), NodeId(4));
@@ -113,12 +130,12 @@ fn rooms_are_turned_together_and_switched_one_by_one() {
         ("status", vec![]),
     ];
     for (line, expected) in table {
-        let actions = actions(&view, &Command::read(line).1.unwrap());
+        let actions = actions(&view, &Command::read(line).1.unwrap(), view.queue().at);
         assert_eq!(actions, Ok(expected), "{line}");
     }
     for (view, line) in [(&view, "enableoutput 2"), (&empty(), "setvol 10")] {
         assert!(
-            actions(view, &Command::read(line).1.unwrap()).is_err(),
+            actions(view, &Command::read(line).1.unwrap(), view.queue().at).is_err(),
             "{line}"
         );
     }
