@@ -4,7 +4,7 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use testkit::{Process, Studio, require};
+use testkit::{Process, Studio, require, wait_until};
 
 /// The port of a studio's station for these apps: the one that no node takes.
 fn port(studio: &Studio) -> u16 {
@@ -32,13 +32,17 @@ impl Station {
         sender.wait_stderr(&format!("host 127.0.0.1, port {at}"));
         sender.wait_event_that("safe", |event| event["title"] == "d");
         room.wait_event("tuned_in");
-        // That may have taken long.
-        studio.run("play 1").exits(0);
-        Station {
+        let station = Station {
             room,
             _sender: sender,
             studio,
-        }
+        };
+        wait_until("the library is listed", || {
+            station.mpc("listall").lines().count() == 4
+        });
+        // That may have taken long.
+        station.studio.run("play 1").exits(0);
+        station
     }
 
     /// A client's command, with the station's address in its environment.
@@ -108,10 +112,10 @@ fn mpc_controls_the_station() {
     heard(&station.mpc("repeat on"), "d\n", "repeat: on ");
     heard(&station.mpc("single on"), "d\n", "single: on ");
     heard(&station.mpc("repeat off"), "d\n", "repeat: off ");
-    // The song that was played is played again.
-    let found = station.mpc("search title a");
+    // The queue can have a song twice.
+    let found = station.mpc("find title a");
     station.mpc(&format!("add {found}"));
-    assert_eq!(station.titles(), "d b a ");
+    assert_eq!(station.titles(), "a d b a ");
     heard(&station.mpc("volume 40"), "d\n", "volume: 40%");
     let turned = station.room.wait_event("volume");
     assert_eq!(turned["percent"], 40);
@@ -122,7 +126,7 @@ fn mpc_controls_the_station() {
         "Output 1 (kitchen) is disabled\n"
     );
     assert_eq!(station.room.wait_events("volume", 2)[1]["muted"], true);
-    assert!(station.mpc("stats").contains("Songs:        3"));
+    assert!(station.mpc("stats").contains("Songs:        4"));
 }
 
 #[test]
@@ -203,7 +207,7 @@ fn home_assistants_library_hears_of_every_change() {
     for (asked, subsystem, key, value) in [
         ("setvol 55", "mixer", "volume", "55"),
         ("play 0", "player", "songid", "1"),
-        ("clear", "playlist", "playlistlength", "1"),
+        ("clear", "playlist", "playlistlength", "0"),
     ] {
         let mut stdin = watcher.stdin.as_ref().unwrap();
         writeln!(stdin, "{asked}").unwrap();
