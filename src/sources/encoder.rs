@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
-use crate::error::AppError;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
 use crate::sources::item::{Item, Located, Stream};
@@ -123,7 +122,11 @@ impl Encoder {
     ///
     /// # Errors
     /// If the thread cannot be started.
-    pub fn start(track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
+    pub fn start(
+        track: TrackId,
+        item: Item,
+        encoding: Encoding,
+    ) -> Result<Encoder, thread::ThreadError> {
         let (to, encoded) = bounded(CHANNEL_PACKETS);
         let (next, asked) = bounded(1);
         thread::spawn("encoder", move || {

@@ -43,7 +43,7 @@ impl Workers for Threads {
     }
 
     fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError> {
-        Encoder::start(track, item, encoding)
+        Ok(Encoder::start(track, item, encoding)?)
     }
 
     fn encode_voice(
