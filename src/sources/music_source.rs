@@ -66,6 +66,8 @@ pub(crate) struct MusicSource {
     missing: MissingFiles,
     /// The songs whose files were missing during the scan, so that their tags are unknown.
     untagged: BTreeSet<EntryId>,
+    /// The picked radios that have played before, and are therefore tried for as long as it takes.
+    proven_radios: BTreeSet<EntryId>,
     encoders: Vec<Working>,
     /// Titles of radio streams that are not on air yet.
     titles: Vec<Title>,
@@ -97,6 +99,7 @@ impl MusicSource {
             review: Review::default(),
             missing: MissingFiles::default(),
             untagged: BTreeSet::new(),
+            proven_radios: BTreeSet::new(),
             encoders: Vec::new(),
             titles: Vec::new(),
             pace: EasyPace::default(),
@@ -125,6 +128,8 @@ impl MusicSource {
     /// If a thread is needed and the system has none.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
         self.review.advance(member, now);
+        self.proven_radios
+            .extend(self.review.adopted_radios.drain(..));
         if self.is_idle(member) {
             return Ok(());
         }
@@ -139,8 +144,8 @@ impl MusicSource {
         self.retitle(member);
         self.schedule(member)?;
         // The station waits for the rest of the list, and briefly for files that may return. A loop never ends, and would fall silent.
-        let waits = self.missing.may_return()
-            && !self.is_stopped
+        let waits = (self.missing.may_return() && !self.is_stopped
+            || self.requests.may_fail() && !self.is_leaving)
             && !member.engine.node.plan().queue().is_looped();
         let is_listing = self.listing.as_ref().is_some_and(Listing::is_scanning)
             || self.batches.has_more()

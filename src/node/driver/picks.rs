@@ -17,12 +17,6 @@ pub(super) struct Picks {
     radios: Option<(NodeId, Arc<Saved>)>,
 }
 
-impl Picks {
-    pub(super) fn poll_timeout(&self) -> Option<lanradio_wire::time::Instant> {
-        None
-    }
-}
-
 impl Driver<'_> {
     /// Keeps the participant's radios up to date while it may have to adopt one.
     pub(super) fn run_picks(&mut self) {

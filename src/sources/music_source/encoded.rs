@@ -185,6 +185,11 @@ impl MusicSource {
                 if working.is_endless {
                     let node = &mut member.engine.node;
                     node.handle_encoder(encoding, EncoderEvent::Endless);
+                    self.proven_radios.extend(
+                        node.song(song)
+                            .filter(|song| song.is_pick())
+                            .map(|song| song.id),
+                    );
                 }
                 // The scan knows nothing of a file that was missing then.
                 if self.untagged.remove(&song) {
@@ -249,6 +254,7 @@ impl MusicSource {
                 match working.next.take_if(has_file) {
                     Some(song) if member.given_item(song).is_none() => {
                         self.missing.mark(song, &text, member);
+                        self.requests.handle_failure(song, &text);
                         self.review.handle_missing();
                     }
                     Some(song) => self.missing.insert(song, &text, member),
@@ -302,6 +308,7 @@ impl MusicSource {
                 .song(song)
                 .is_some_and(|song| song.is_pick());
             self.withdraw(song, member);
+            self.requests.handle_failure(song, &text);
             if self.uploads.handle_failure(song, &text) {
                 return;
             }

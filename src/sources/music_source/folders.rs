@@ -24,6 +24,8 @@ pub(super) struct Folders {
     is_shuffled: bool,
     /// The library's revision at the last look.
     revision: Option<u64>,
+    /// The digest of each folder then.
+    digests: Vec<Option<u64>>,
     /// The entries of files that have been deleted or changed.
     outdated: Vec<EntryId>,
 }
@@ -36,6 +38,7 @@ impl Folders {
             is_fallback,
             is_shuffled,
             revision: None,
+            digests: Vec::new(),
             outdated: Vec::new(),
         }
     }
@@ -64,8 +67,18 @@ impl Folders {
                 false => node.withdraw_song(song),
             }
         }
-        let revision = Some(member.site_library.revision());
-        if std::mem::replace(&mut self.revision, revision) != revision {
+        // A loop that users have cleared is over, unless they undo that.
+        if !self.is_fallback && node.history().was_cleared() {
+            return;
+        }
+        let (library, revision) = (&member.site_library, Some(member.site_library.revision()));
+        if std::mem::replace(&mut self.revision, revision) == revision {
+            return;
+        }
+        let digests: Vec<_> =
+            (self.folders.iter().map(|(path, _)| library.digest_of(path))).collect();
+        if digests != self.digests {
+            self.digests = digests;
             self.look(member, batches);
         }
     }

@@ -22,6 +22,8 @@ use lanradio_wire::time::Instant;
 const MAX_WAITING: usize = 64;
 /// How long the songs of a request may take to appear in the queue.
 const QUEUED_WITHIN: Duration = Duration::from_secs(30);
+/// How long the answer waits to learn whether a song that is to play now can be opened.
+const OPENS_WITHIN: Duration = Duration::from_secs(1);
 
 /// What the site and this node's flags say about a request.
 pub(crate) struct Terms<'a> {
@@ -40,10 +42,15 @@ pub(super) struct Requests {
 }
 
 struct Waiting {
-    request: Request,
+    /// `None` once it is answered.
+    request: Option<Request>,
     result: Enqueued,
     step: Step,
     since: Instant,
+    /// Why its only song cannot be played.
+    failure: Option<String>,
+    /// The song that it has interrupted, and the frame there unless that is a radio.
+    interrupted: Option<(EntryId, Option<u64>)>,
 }
 
 /// What remains to be done once the queue shows the first song.
@@ -54,7 +61,7 @@ enum Step {
     CountWishes(u16),
     /// Play it, by the command with this number.
     Play(u64),
-    /// Wait for that command.
+    /// Wait for that command, and then for the song's first packets.
     AwaitPlay(u64),
 }
 
@@ -78,10 +85,12 @@ impl MusicSource {
         match accepted {
             Ok((result, step)) => {
                 self.requests.waiting.push(Waiting {
-                    request,
+                    request: Some(request),
                     result,
                     step,
                     since: now,
+                    failure: None,
+                    interrupted: None,
                 });
                 self.batches.advance(member, self.encoding);
                 self.is_open = true;
@@ -156,7 +165,9 @@ impl MusicSource {
     }
 
     fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
-        let is_undo = |other: &Waiting| matches!(other.request.kind, RequestKind::Undo { .. });
+        let is_undo = |other: &Waiting| {
+            (other.request.iter()).any(|request| matches!(request.kind, RequestKind::Undo { .. }))
+        };
         let is_under_way = self.requests.waiting.iter().any(is_undo);
         if let Some((last, result)) = &self.requests.last_undo
             && (*last == number || is_under_way)
@@ -199,57 +210,121 @@ impl Requests {
         self.waiting.is_empty()
     }
 
+    /// Whether a song that is to play now may yet fail. The station must not end then, because the interrupted song continues.
+    pub(super) fn may_fail(&self) -> bool {
+        (self.waiting.iter())
+            .any(|waiting| matches!(waiting.step, Step::Play(_) | Step::AwaitPlay(_)))
+    }
+
+    /// A song cannot be played, for the reason `why`.
+    pub(super) fn handle_failure(&mut self, song: EntryId, why: &str) {
+        for waiting in self
+            .waiting
+            .iter_mut()
+            .filter(|waiting| waiting.result.ids == [song])
+        {
+            waiting.failure = Some(why.into());
+        }
+    }
+
     /// Answers the requests whose songs the queue shows.
     pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
-        for mut waiting in std::mem::take(&mut self.waiting) {
-            let answer = match waiting.advance(&mut member.engine.node, now) {
-                Ok(true) => Answer::Enqueued(waiting.result),
-                Ok(false) if now.since(waiting.since) < QUEUED_WITHIN => {
-                    self.waiting.push(waiting);
-                    continue;
-                }
-                Ok(false) => Answer::Refused(RequestError::Timeout),
-                Err(error) => Answer::Refused(error),
+        self.waiting.retain_mut(|waiting| {
+            let (progress, waited) = (waiting.advance(member, now), now.since(waiting.since));
+            let continues = matches!(progress, Ok(Progress::Waiting | Progress::Opening))
+                && waited < QUEUED_WITHIN;
+            let answer = match progress {
+                Ok(Progress::Waiting) if continues => return true,
+                Ok(Progress::Opening) if waited < OPENS_WITHIN => return true,
+                Ok(Progress::Waiting) => Err(RequestError::Timeout),
+                Ok(Progress::Opening | Progress::Done) => Ok(()),
+                Err(error) => Err(error),
             };
-            member.emit(Output::Answer(waiting.request, answer));
-        }
+            if let Some(request) = waiting.request.take() {
+                let answer = answer.map_or_else(Answer::Refused, |()| {
+                    Answer::Enqueued(waiting.result.clone())
+                });
+                member.emit(Output::Answer(request, answer));
+            }
+            continues
+        });
     }
 }
 
+/// How far a request has come.
+#[derive(Clone, Copy)]
+enum Progress {
+    Waiting,
+    /// Its song has been chosen, and its file or address is being opened.
+    Opening,
+    Done,
+}
+
 impl Waiting {
-    /// Returns whether the request has been carried out.
-    fn advance(&mut self, node: &mut Node, now: Instant) -> Result<bool, RequestError> {
+    fn advance(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
+        if let Some(why) = self.failure.take() {
+            self.resume_interrupted(member, now);
+            return Err(RequestError::Invalid(why));
+        }
+        let node = &mut member.engine.node;
         let (Some(&first), queue) = (self.result.ids.first(), node.plan().queue()) else {
-            return Ok(true);
+            return Ok(Progress::Done);
         };
         if !queue.knows(first) {
             // The station may have been stopped, or have ended since an undo that is now repeated.
-            return node
-                .supplies(first)
-                .then_some(false)
+            return (node.supplies(first).then_some(Progress::Waiting))
                 .ok_or(RequestError::NothingOnAir);
         }
-        match self.step {
-            Step::Answer => Ok(true),
-            _ if node.is_placing() => Ok(false),
+        let is_to_come = node.plan().is_to_come(first, node.play_position());
+        Ok(match self.step {
+            Step::Answer => Progress::Done,
+            _ if node.is_placing() => Progress::Waiting,
             Step::CountWishes(limit) if earlier_wishes(first, node) >= usize::from(limit) => {
                 node.withdraw_song(first);
-                Err(RequestError::TooManyWishes(limit))
+                return Err(RequestError::TooManyWishes(limit));
             }
-            Step::CountWishes(_) => Ok(true),
+            Step::CountWishes(_) => Progress::Done,
+            Step::Play(_)
+                if !is_to_come || current_song(node) == Some(first) && !queue.is_paused() =>
+            {
+                Progress::Done
+            }
             Step::Play(command) => {
-                let has_begun = current_song(node) == Some(first) && !queue.is_paused();
-                if has_begun || !node.plan().is_to_come(first, node.play_position()) {
-                    return Ok(true);
-                }
+                self.interrupted = node.current_song().and_then(|(on_air, frame)| {
+                    let song = queue
+                        .get(on_air.song()?)
+                        .filter(|song| song.turn != Turn::Fallback)?;
+                    Some((song.id, (!song.is_radio()).then_some(frame)))
+                });
                 if node.handle_command(command, Change::Play(first.into()), now) {
                     self.step = Step::AwaitPlay(command);
                 }
-                Ok(false)
+                Progress::Waiting
             }
-            Step::AwaitPlay(command) => {
-                Ok(queue.receipt(RequestId::Command(command)).is_some() || !node.is_asking())
+            Step::AwaitPlay(command)
+                if node.is_asking() && queue.receipt(RequestId::Command(command)).is_none() =>
+            {
+                Progress::Waiting
             }
+            Step::AwaitPlay(_) => match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
+                Some(cued) if cued.id == first && cued.packets.is_none() && !cued.is_missing => {
+                    Progress::Opening
+                }
+                _ => Progress::Done,
+            },
+        })
+    }
+
+    fn resume_interrupted(&self, member: &mut Member, now: Instant) {
+        let Some((song, frame)) = self.interrupted else {
+            return;
+        };
+        for change in [Change::Play(song.into())]
+            .into_iter()
+            .chain(frame.map(Change::Seek))
+        {
+            let number = member.command_number();
+            member.engine.node.handle_command(number, change, now);
         }
     }
 }

@@ -33,6 +33,8 @@ pub(super) struct Review {
     cause: Cause,
     /// The saved radios that this node may connect to.
     radios: BTreeMap<SourceId, Item>,
+    /// The radios that it has just offered to adopt.
+    pub(super) adopted_radios: Vec<EntryId>,
     /// This node has marked a song as missing because the library could not supply it.
     has_marked: bool,
     /// When the next review begins.
@@ -170,13 +172,16 @@ impl Review {
     }
 
     /// Returns whether this node offers to adopt the entry.
-    fn adopt(&self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
+    fn adopt(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
         if !entry.is_pick() || !self.cause.absent.contains(&entry.owner) {
             return false;
         }
         let radio = entry.source.and_then(|source| self.radios.get(&source));
         match radio {
-            Some(radio) => _ = member.files.insert(entry.id, radio.clone()),
+            Some(radio) => {
+                member.files.insert(entry.id, radio.clone());
+                self.adopted_radios.push(entry.id);
+            }
             None if is_available(catalog, entry) => {}
             None => return false,
         }

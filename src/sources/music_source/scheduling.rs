@@ -7,7 +7,7 @@ use super::MusicSource;
 use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
 use crate::error::AppError;
 use crate::node::member::{Member, library_song};
-use crate::sources::encoder::{Encoder, Next, Title};
+use crate::sources::encoder::{Encoder, Encoding, Next, Title};
 use crate::sources::item::Item;
 use crate::sources::radio::address_of;
 use lanradio_core::station::queue::EntryId;
@@ -77,6 +77,8 @@ impl MusicSource {
                 working.resume(Next::End);
             }
         }
+        self.proven_radios
+            .retain(|radio| member.files.contains_key(radio));
         self.schedule_list(member, false)?;
         if self.encoding.has_fallback {
             self.schedule_list(member, true)?;
@@ -97,8 +99,12 @@ impl MusicSource {
         item: Item,
         is_fallback: bool,
     ) -> Result<(), AppError> {
+        let encoding = Encoding {
+            has_fallback: self.encoding.has_fallback || self.proven_radios.contains(&song),
+            ..self.encoding
+        };
         self.encoders.push(Working {
-            encoder: self.workers.encode(song.into(), item, self.encoding)?,
+            encoder: self.workers.encode(song.into(), item, encoding)?,
             next: Some(song),
             current: None,
             previous: None,
@@ -204,6 +210,7 @@ impl MusicSource {
                         sanitize(&song.label.title)
                     );
                     self.missing.mark(entry, &why, member);
+                    self.requests.handle_failure(entry, &why);
                     self.review.handle_missing();
                 }
                 // A pipe cannot be encoded again.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::contest::Contest;
 use super::history::{Broadcast, Ending, History};
 use crate::station::Node;
+use crate::station::queue::is_idle_number;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::site::resume::Version;
 use lanradio_wire::time::Instant;
@@ -141,16 +142,21 @@ fn is_obsolete(node: &Node, broadcast: Broadcast, history: History, now: Instant
     let is_present = |owner| owner == node.config().node || node.roster().is_alive(owner, now);
     let was_stopped = (history.ended)
         .is_some_and(|ending| ending.was_stopped && ending.broadcast.station == broadcast.station);
+    // Whichever node is there adopts the picks, so they do not show that anybody wants the music.
+    let listed = || queue.encoded().filter(|entry| !entry.is_pick());
+    let is_sender = |owner: &_| {
+        queue.pick_owners().all(|other| other != *owner)
+            || listed().any(|entry| entry.owner == *owner)
+    };
     // A resumed queue begins without receipts and packets, so a song that its owner has encoded was added since.
     let is_untouched = broadcast.restarts > 0
-        && queue.state().commands.is_empty()
-        && queue
-            .encoded()
-            .all(|entry| !entry.is_encoded_by(entry.owner));
+        && (queue.state().commands.iter()).all(|(number, _)| is_idle_number(*number))
+        && listed().all(|entry| !entry.is_encoded_by(entry.owner));
     (was_stopped || is_untouched)
         && !plan.timeline.is_live()
         && !plan
             .owners(node.play_position())
             .into_iter()
+            .filter(is_sender)
             .any(is_present)
 }

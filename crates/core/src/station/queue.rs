@@ -7,6 +7,7 @@
 
 mod apply;
 mod entry;
+mod idle;
 mod lane;
 mod log;
 mod merge;
@@ -26,6 +27,7 @@ use serde::{Deserialize, Serialize};
 pub use entry::{
     Entry, EntryId, Finished, Label, ListId, Loss, MAX_FRAMES, Packets, SharedEntry, SourceId, Turn,
 };
+pub use idle::{idle_pause_number, idle_resume_number, is_idle_number};
 use lane::Lane;
 use lanradio_wire::command::{Outcome, Repeat};
 use lanradio_wire::{NodeId, TrackId};

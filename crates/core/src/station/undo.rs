@@ -28,6 +28,8 @@ const MAX_RESTORES: usize = MAX_LEVELS + 1;
 pub struct History {
     /// Oldest first. Together they have at most [`MAX_ENTRIES`] songs.
     levels: VecDeque<Level>,
+    /// How many times the queue has been cleared without an undo.
+    clears: usize,
 }
 
 /// What one undo restores.
@@ -101,6 +103,11 @@ impl History {
         self.levels.iter().any(|level| level.undone_at.is_none())
     }
 
+    /// Whether the queue has been cleared since this node started, and that has not been undone.
+    pub fn was_cleared(&self) -> bool {
+        self.clears > 0
+    }
+
     /// Whether this entry has been removed, and may yet return.
     pub fn contains(&self, id: EntryId) -> bool {
         let mut removals = self.levels.iter().flat_map(|level| &level.removals);
@@ -146,12 +153,13 @@ impl History {
     /// This node undoes the latest edit.
     pub fn pop(&mut self, now: Instant) {
         if let Some(level) = (self.levels.iter_mut()).rfind(|level| level.undone_at.is_none()) {
-            level.undone_at = Some(now);
+            self.clears -= level.mark_undone(now);
         }
     }
 
     /// Records a removal.
     pub fn push(&mut self, removal: Removal, now: Instant) {
+        self.clears += usize::from(removal.is_clear);
         let whole = removal.entries().filter(|entry| entry.is_whole());
         let encodings: Vec<TrackId> = whole.map(|entry| entry.encoding).collect();
         let continues = |level: &&mut Level| {
@@ -182,13 +190,22 @@ impl History {
     fn mark_undone(&mut self, is_restored: impl Fn(&Removal) -> bool, now: Instant) {
         for level in &mut self.levels {
             if level.undone_at.is_none() && level.removals.iter().any(&is_restored) {
-                level.undone_at = Some(now);
+                self.clears -= level.mark_undone(now);
             }
         }
     }
 }
 
 impl Level {
+    /// Returns the number of its clears.
+    fn mark_undone(&mut self, now: Instant) -> usize {
+        self.undone_at = Some(now);
+        self.removals
+            .iter()
+            .filter(|removal| removal.is_clear)
+            .count()
+    }
+
     fn count(&self) -> usize {
         self.removals.iter().map(Removal::count).sum()
     }

@@ -67,7 +67,12 @@ impl Node {
 
     /// Whether another node holds all that is listed. (Others may still add to the list.)
     pub(super) fn could_go_on(&self, peer: &Peer) -> bool {
-        let holds_all = peer.standing.complete || self.session.holdings.is_last(peer.held_to);
+        let queue = self.session.plan.queue();
+        let has_only_picks_to_adopt =
+            queue.encoded().next().is_none() && queue.pick_owners().next().is_some();
+        let holds_all = peer.standing.complete
+            || self.session.holdings.is_last(peer.held_to)
+            || has_only_picks_to_adopt;
         // Who has only made way for live sound needs nothing from here.
         let predecessor = self
             .role

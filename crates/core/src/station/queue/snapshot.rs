@@ -116,7 +116,8 @@ impl Queue {
             self.apply(0, Op::Owner(owner, Presence::Gone));
         }
         self.state.is_paused = is_paused;
-        self.state.commands.clear();
+        let pause = self.idle_pause();
+        (self.state.commands).retain(|(number, _)| Some(*number) == pause);
         self.state.proposals.clear();
         self.log = Log::starting_at(Stamp { author: 0, number });
     }
