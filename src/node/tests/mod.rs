@@ -1,6 +1,7 @@
 //! Tests of whole commands in virtual time, and the steps that they share.
 
 mod announcing;
+mod command_flags;
 mod commands;
 mod disk;
 mod events;
@@ -8,9 +9,11 @@ mod files;
 mod joining;
 mod listing;
 mod live;
+mod picks;
 mod radio;
 mod residence;
 mod resuming;
+mod site_library;
 mod song_cache;
 mod status;
 mod storage;
@@ -32,9 +35,10 @@ use crate::sources::song_list::Songs;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{self as upload, Upload};
 use crate::sources::workers::Workers;
+use command_flags::Flags;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
-use world::{Flags, Host, Id, World};
+use world::{Host, Id, World};
 
 /// The result of an upload.
 struct Uploaded {

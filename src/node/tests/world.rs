@@ -10,20 +10,21 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::command_flags::Flags;
 use super::disk::{Disk, Frame};
 use super::residence::Residence;
-use super::storage::Card;
+use super::site_library::Offers;
 use crate::control::error::RequestError;
-use crate::control::remotes::Control;
 use crate::control::request::{Answer, Request, RequestKind};
 use crate::error::AppError;
+use crate::library::service::SiteLibrary;
 use crate::node::http_client::{FetchError, Fetched, Job};
 use crate::node::member::{Member, MemberConfig, Network, Output};
 use crate::node::participant::{Participant, Role, Sources, SpeakerState};
 use crate::notice::Line;
-use crate::sources::encoder::Encoding;
+use crate::sources::radio::Reach;
 use lanradio_core::engine::{self, Datagram};
-use lanradio_core::playout::player::{self, BufferChoice};
+use lanradio_core::playout::player;
 use lanradio_core::station::node::{self, ProposalFormat};
 use lanradio_core::station::random::Random;
 use lanradio_core::station::replication::PlanRequest;
@@ -40,44 +41,6 @@ const PORT: u16 = 5007;
 /// A participant in a [`World`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Id(usize);
-
-/// The flags of a command.
-pub(super) struct Flags {
-    pub(super) standby: bool,
-    pub(super) looped: bool,
-    /// The buffer of a station that it founds.
-    pub(super) buffer: Duration,
-    pub(super) listener_buffer: BufferChoice,
-    pub(super) quorum: Option<u16>,
-    pub(super) control: Control,
-    pub(super) cache_bytes: u64,
-    pub(super) encoding: Encoding,
-    /// Other computers cannot reach the node API.
-    pub(super) hides_api: bool,
-    pub(super) priority: i16,
-    /// The disk of a resident.
-    pub(super) card: Option<Card>,
-    pub(super) disk_cache_bytes: Option<u64>,
-}
-
-impl Default for Flags {
-    fn default() -> Flags {
-        Flags {
-            standby: true,
-            looped: false,
-            buffer: Duration::from_millis(500),
-            listener_buffer: BufferChoice::Station,
-            quorum: None,
-            control: Control::Key,
-            cache_bytes: 64 << 20,
-            encoding: Encoding::default(),
-            hides_api: false,
-            priority: 0,
-            card: None,
-            disk_cache_bytes: None,
-        }
-    }
-}
 
 /// A participant, and what it has put out.
 pub(super) struct Host {
@@ -110,6 +73,7 @@ enum Input {
 /// See the module.
 pub(super) struct World {
     pub(super) disk: Disk,
+    pub(super) offers: Offers,
     pub(super) now: Instant,
     pub(super) random: Random,
     hosts: Vec<Host>,
@@ -119,6 +83,7 @@ impl World {
     pub(super) fn new() -> World {
         World {
             disk: Disk::default(),
+            offers: Offers::default(),
             now: Instant::default() + Duration::from_secs(1_000),
             random: Random::new(1),
             hosts: Vec::new(),
@@ -128,7 +93,7 @@ impl World {
     /// Starts a participant on a computer of its own.
     pub(super) fn start(&mut self, name: &str, flags: &Flags, role: Role, sources: Sources) -> Id {
         let addr = SocketAddr::from(([10, 0, 0, self.hosts.len() as u8 + 1], PORT));
-        let listens = !role.sends();
+        let listens = !role.sends() && !matches!(role, Role::Host);
         let node = node::Config {
             node: NodeId::current(self.random.bits()),
             name: name.into(),
@@ -172,6 +137,8 @@ impl World {
             refusals: Default::default(),
         };
         let mut member = Member::new(config, network, self.now);
+        (member.site_library, member.keeps_running) =
+            (SiteLibrary::for_test(), flags.keeps_running);
         let residence = Residence::new(
             &mut member,
             flags.card.clone(),
@@ -202,7 +169,14 @@ impl World {
             inbox: VecDeque::new(),
             wakes_at: self.now,
         });
+        self.share_library();
         Id(self.hosts.len() - 1)
+    }
+
+    /// The participants that have not exited.
+    pub(super) fn running(&self) -> Vec<Id> {
+        let ids = (0..self.hosts.len()).map(Id);
+        ids.filter(|id| self[*id].participant.is_some()).collect()
     }
 
     /// Like a power cut.
@@ -320,6 +294,9 @@ impl World {
         }
         if is_woken || !participant.handle_short_turn(now) {
             self[id].residence.run(&mut participant.member, now);
+            if participant.has_orphans() {
+                participant.set_radios(&self.offers.saved, Reach::default());
+            }
             participant.handle_sources(now);
             participant.handle_timeout(now);
         }
