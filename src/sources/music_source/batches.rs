@@ -5,7 +5,6 @@
 
 use std::collections::VecDeque;
 
-use super::listing::deviation;
 use super::streams::Stream;
 use super::undo;
 use crate::node::member::Member;
@@ -15,6 +14,7 @@ use lanradio_core::station::queue::{
     EntryId, Label, MAX_PROPOSED, Place, SharedEntry, SourceId, Turn,
 };
 use lanradio_core::station::supplier::NewSong;
+use lanradio_media::opus::EncoderConfig;
 
 /// A song that waits to be added.
 pub(super) struct Addition {
@@ -122,6 +122,12 @@ pub(super) fn label_of(song: Song<'_>) -> Label {
         expected_frames: song.frames(),
         ..Label::new(song.title(), song.artist())
     }
+}
+
+/// A number for the settings that change the sound. It is 0 for the command line's defaults, so those give the source ids of the releases.
+pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
+    let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
+    u64::from(bitrate) << 1 | u64::from(!levels)
 }
 
 /// Returns false if the song has left the library meanwhile.

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::MusicSource;
+use super::batches::deviation;
 use super::folders::Folders;
 use crate::error::AppError;
 use crate::node::member::Member;
-use crate::sources::encoder::{Encoding, is_stdin};
+use crate::sources::encoder::is_stdin;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::workers::Workers;
 use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
-use lanradio_media::opus::EncoderConfig;
 
 /// The state of the command's list.
 pub(super) struct Listing {
@@ -175,10 +175,4 @@ impl MusicSource {
         }
         Ok(())
     }
-}
-
-/// A number for the settings that change the sound. It is 0 for the command line's defaults, so those give the source ids of the releases.
-pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
-    let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
-    u64::from(bitrate) << 1 | u64::from(!levels)
 }

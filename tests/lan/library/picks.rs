@@ -48,7 +48,7 @@ fn songs_of_a_third_computer_play_on_when_the_room_that_picked_them_dies() {
         &format!("{url}/enqueue"),
     ]);
     assert_eq!(added["added"], 40, "{added}");
-    wait_until("a copy", || hall.has_copy());
+    wait_until("a copy", || hall.copied() > 0);
 
     bar.kill();
     hall.wait_event("took_over");
