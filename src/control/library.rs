@@ -134,14 +134,18 @@ impl Summary {
 
 impl Source {
     fn line(&self) -> String {
+        let folder = if self.folder.is_empty() {
+            "single files"
+        } else {
+            &self.folder
+        };
         let state = match (self.available, self.scanning) {
             (false, _) => ", unavailable",
             (true, true) => ", scanning",
             (true, false) => "",
         };
         sanitize(&format!(
-            "{} on {}: {}{state}",
-            self.folder,
+            "{folder} on {}: {}{state}",
             self.computer,
             count(self.songs, "song")
         )) + "\n"

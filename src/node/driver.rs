@@ -30,7 +30,6 @@ use crate::console::Console;
 use crate::control::publisher::Publisher;
 use crate::control::remotes::Control;
 use crate::error::AppError;
-use crate::library::offer::LibraryOptions;
 use crate::notice::{Line, Notice};
 use crate::output::loudspeaker::Loudspeaker;
 pub(crate) use config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
@@ -125,9 +124,8 @@ impl<'a> Driver<'a> {
             audience: audience::Audience::default(),
             send_failed_at: None,
         };
-        let is_thread = matches!(driver.config.site.library, LibraryOptions::Shared(_));
         driver.link.announces_guests =
-            !is_thread && driver.config.remotes.control == Control::Guests;
+            !driver.config.site.is_host() && driver.config.remotes.control == Control::Guests;
         driver.follow_guests();
         driver.update_activity();
         driver.report_servers();
@@ -258,7 +256,6 @@ impl<'a> Driver<'a> {
                 .poll_timeout()
                 .filter(|_| !self.tuner.is_moving()),
             self.clips.poll_timeout(),
-            self.picks.poll_timeout(),
         ];
         deadlines
             .into_iter()

@@ -118,6 +118,7 @@ impl Site {
                 playback: Playback::Waiting,
                 speaker: None,
                 library: 0,
+                is_host: false,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -394,6 +395,7 @@ impl Site {
             http_port: self.activity.http_port,
             playback: self.activity.playback,
             library: self.activity.library,
+            is_host: self.activity.is_host,
             station: Some(
                 self.flags
                     .station

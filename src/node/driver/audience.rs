@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::Driver;
 use lanradio_core::station::Node;
+use lanradio_core::station::queue::{idle_pause_number, idle_resume_number};
 use lanradio_wire::command::Change;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
@@ -16,39 +17,35 @@ const STREAMS_FOR: Duration = Duration::from_secs(15);
 /// How long a pause or a resume may take to show in the queue.
 const TAKES_AT_MOST: Duration = Duration::from_millis(500);
 
-/// What a host knows of its audience.
+/// What a node knows of its station's audience.
 #[derive(Default)]
 pub(super) struct Audience {
     /// When a client last asked for sound by HTTP.
     pub(super) streamed_at: Option<Instant>,
-    /// The host has paused the station, and no user.
-    has_paused: bool,
     commanded_at: Option<Instant>,
 }
 
 impl Driver<'_> {
-    /// Pauses or resumes the station of a host, as its listeners go and come.
+    /// Pauses a host's station when its listeners have gone, and resumes any station that was paused in this way when one comes.
     pub(super) fn watch_audience(&mut self) {
-        let now = self.now();
-        if !self.participant.is_host()
-            || (self.audience.commanded_at).is_some_and(|at| now < at + TAKES_AT_MOST)
-        {
+        let (now, member) = (self.now(), &self.participant.member);
+        if (self.audience.commanded_at).is_some_and(|at| now < at + TAKES_AT_MOST) {
             return;
         }
-        let node = &self.participant.member.engine.node;
-        let is_paused = node.plan().queue().is_paused();
-        self.audience.has_paused &= is_paused;
-        let change = match self.has_listeners(now) {
-            true if self.audience.has_paused => Change::Resume,
-            false if !is_paused && node.term().is_some() && plays_from_library(node) => {
-                Change::Pause
-            }
+        let node = &member.engine.node;
+        let may_pause = (self.participant.is_host() || member.keeps_running)
+            && node.term().is_some()
+            && !node.plan().queue().is_paused();
+        let (number, change) = match node.plan().queue().idle_pause() {
+            Some(pause) if self.has_listeners(now) => (idle_resume_number(pause), Change::Resume),
+            _ if may_pause && plays_from_library(node) && !self.has_listeners(now) => (
+                idle_pause_number(self.participant.member.command_number()),
+                Change::Pause,
+            ),
             _ => return,
         };
-        (self.audience.has_paused, self.audience.commanded_at) = (true, Some(now));
-        let member = &mut self.participant.member;
-        let number = member.command_number();
-        member.engine.node.handle_command(number, change, now);
+        self.audience.commanded_at = Some(now);
+        (self.participant.member.engine.node).handle_command(number, change, now);
     }
 
     fn has_listeners(&self, now: Instant) -> bool {
@@ -64,7 +61,9 @@ impl Driver<'_> {
         rooms.any(|room| room.station.as_deref().is_some_and(is_here))
             || peers.any(|(id, peer)| {
                 !peer.fell_silent
-                    && (peer.volume.is_some() || peer.report.is_some() || !id.is_current())
+                    && (peer.volume.is_some()
+                        || (peer.report.as_ref()).is_some_and(|(report, _)| report.listens)
+                        || !id.is_current())
             })
             || (self.audience.streamed_at).is_some_and(|at| now < at + STREAMS_FOR)
     }
@@ -76,5 +75,5 @@ fn plays_from_library(node: &Node) -> bool {
         .scheduled(node.play_position())
         .next()
         .or(queue.next().map(|(song, _)| song));
-    song.is_some_and(|song| song.list.is_none()) && !plan.timeline.is_live()
+    song.is_some_and(|song| song.is_pick()) && !plan.timeline.is_live()
 }

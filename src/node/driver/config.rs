@@ -74,6 +74,11 @@ pub(crate) struct SiteOptions {
 }
 
 impl SiteOptions {
+    /// Whether another node of this process has started this one, to carry a station.
+    pub(super) fn is_host(&self) -> bool {
+        matches!(self.library, LibraryOptions::Shared(_))
+    }
+
     /// Whether the command has `--library`.
     pub(crate) fn offers_folders(&self) -> bool {
         matches!(&self.library, LibraryOptions::Own(offer) if !offer.folders.is_empty())

@@ -159,6 +159,7 @@ impl Driver<'_> {
             },
             released: released_rooms(node),
             library: self.library.digest(),
+            is_host: self.config.site.is_host(),
         });
     }
 

@@ -241,7 +241,14 @@ impl Driver<'_> {
             return None;
         }
         let directory = &self.session.directory;
-        match directory.choices()[..] {
+        // Music that somebody has started for one room is not meant for all.
+        let hosts = self.site.neighbours().filter(|node| node.presence.is_host);
+        let hosted: Vec<_> = hosts
+            .filter_map(|node| node.presence.station.as_deref())
+            .collect();
+        let mut choices = directory.choices();
+        choices.retain(|name| !hosted.iter().any(|hosted| is_same_name(hosted, name)));
+        match choices[..] {
             [] => {}
             [only] => return Some((directory.group_for(only), only.into())),
             ref several if several.len() > self.tuner.reported_choices => {

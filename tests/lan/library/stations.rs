@@ -1,9 +1,10 @@
 //! Stations that are started from the library, and the role of guests.
 
+use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use testkit::capture::Capture;
 use testkit::sound::{tone, wav};
-use testkit::{Lan, Process, wait_until};
+use testkit::{Host, Lan, Process, wait_until};
 
 /// A network whose first host offers the long songs "Édith", "Bob" and "Cleo", and has no speaker.
 fn with_library(hosts: usize, flags: &str) -> (Lan, Process) {
@@ -47,8 +48,12 @@ fn request(
     (node, path): (&Process, &str),
     body: Option<Value>,
 ) -> (u16, Value) {
-    let url = format!("{}/api/v1/{path}", node.page().trim_end_matches('/'));
-    lan.hosts[phone].enter(move || {
+    request_at(&lan.hosts[phone], (&node.page(), path), body)
+}
+
+fn request_at(phone: &Host, (page, path): (&str, &str), body: Option<Value>) -> (u16, Value) {
+    let url = format!("{}/api/v1/{path}", page.trim_end_matches('/'));
+    phone.enter(move || {
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None);
@@ -102,6 +107,68 @@ fn station_sends_media_only_while_a_room_listens() {
         [0, 1].map(|at| &queue["songs"][at]["title"]),
         ["Édith", "Bob"]
     );
+}
+
+#[test]
+fn station_with_several_hosts_pauses_and_is_not_borrowed() {
+    let (lan, server) = with_library(2, "");
+    let room = start(&lan, 1, "bar", "listen --output null");
+    wait_until("the library to spread", || {
+        json_of(&lan, 1, "library --json")["songs"] == 3
+    });
+    let pages = [&server, &room].map(Process::page);
+    std::thread::scope(|scope| {
+        for (host, page) in lan.hosts.iter().zip(&pages) {
+            let body = Some(json!({ "find": "bob" }));
+            scope.spawn(move || {
+                assert_eq!(
+                    request_at(host, (page, "stations/jazz/enqueue"), body).0,
+                    200
+                )
+            });
+        }
+    });
+    // A room picks a station by itself after 1.5 s, and reports once a second.
+    let reports = room.events_named("stats").len();
+    room.wait_events("stats", reports + 3);
+    wait_until("the station to pause", || {
+        json_of(&lan, 0, "queue --json --station jazz")["paused"] == true
+    });
+    assert!(room.events_named("track").is_empty());
+}
+
+#[test]
+fn restarted_resident_continues_when_a_room_comes() {
+    let (lan, first) = with_library(2, "");
+    drop(first);
+    let (line, disk) = (
+        ["send", "--resident", "--library", &lan.path("music")],
+        lan.dir.join("disk"),
+    );
+    let resident = |name| {
+        lan.start_with(0, name, &line, |command| {
+            _ = command.env("XDG_STATE_HOME", &disk)
+        })
+    };
+    let server = resident("before");
+    wait_until("the song to be added", || {
+        lan.run(0, "add --find cleo").code() == Some(0)
+    });
+    wait_until("the station to pause", || {
+        json_of(&lan, 0, "queue --json")["paused"] == true
+    });
+    wait_until("the queue to be stored", || {
+        disk.join("lanradio/resident/1/queues")
+            .read_dir()
+            .is_ok_and(|mut files| files.next().is_some())
+    });
+    server.signal(Signal::SIGTERM);
+    server.wait();
+    let server = resident("after");
+    server.wait_event("restored");
+    let room = start(&lan, 1, "bar", "listen --output null");
+    room.wait_event_that("track", |track| track["title"] == "Cleo");
+    assert_eq!(json_of(&lan, 0, "queue --json")["paused"], false);
 }
 
 #[test]

@@ -37,6 +37,8 @@ pub struct Activity {
     pub released: Vec<ReleasedRoom>,
     /// See [`Presence::library`](lanradio_wire::site::Presence::library).
     pub library: u64,
+    /// See `Presence::is_host`.
+    pub is_host: bool,
 }
 
 /// Where a datagram goes.

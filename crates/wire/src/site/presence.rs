@@ -27,6 +27,10 @@ pub struct Presence {
     pub playback: Playback,
     /// `None` if it plays no sound.
     pub speaker: Option<Speaker>,
+    /// The digest of what it offers to the library; 0 if that is nothing.
+    pub library: u64,
+    /// It exists only to carry a station that was started from the library, which no room plays unless it is tuned to it.
+    pub is_host: bool,
 }
 
 /// What a node's station is doing.
