@@ -8,16 +8,17 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
+use serde_json::Value;
 
 use super::Driver;
 use crate::control::answers::JSON;
-use crate::control::error::RequestError;
+use crate::control::error::{ErrorClass, RequestError};
 use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::node::http_client::{Client, FetchError, Fetched, Fetcher, Job};
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::Playback;
+use lanradio_wire::site::{Playback, Presence};
 
 /// How long a node of another station has to answer.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
@@ -36,7 +37,13 @@ pub(super) struct Forwarder {
 
 impl Driver<'_> {
     /// Passes on a request that names a station. Returns all others, and songs that this node is to add itself.
-    pub(super) fn take_station_request(&mut self, request: Request) -> Option<Request> {
+    pub(super) fn take_station_request(&mut self, mut request: Request) -> Option<Request> {
+        if let RequestKind::Site(SiteRequest::Forward {
+            body: Some(body), ..
+        }) = &mut request.kind
+        {
+            give_id(body, self.participant.member.command_number());
+        }
         let station = match &request.kind {
             RequestKind::Site(SiteRequest::Forward { station, .. }) => station,
             RequestKind::Enqueue(enqueue) => match &enqueue.station {
@@ -45,7 +52,7 @@ impl Driver<'_> {
             },
             _ => return Some(request),
         };
-        let nodes = self.nodes_of(station);
+        let nodes = self.nodes_of(station, matches!(request.kind, RequestKind::Enqueue(_)));
         self.forward(request, nodes, RequestError::NothingOnAir);
         None
     }
@@ -60,13 +67,12 @@ impl Driver<'_> {
             };
             match fetched.result {
                 Ok(bytes) => request.answer(Answer::Content { kind: JSON, bytes }),
-                Err(FetchError::Refused {
-                    status: 503, why, ..
-                }) if !others.is_empty() => {
-                    self.forward(request, others, RequestError::System(why));
-                }
                 Err(FetchError::Refused { status, why, .. }) => {
-                    request.answer(Answer::Refused(RequestError::Forwarded { status, why }));
+                    let error = RequestError::Forwarded { status, why };
+                    match error.class() {
+                        ErrorClass::Unavailable => self.forward(request, others, error),
+                        _ => request.answer(Answer::Refused(error)),
+                    }
                 }
                 Err(error) => self.forward(
                     request,
@@ -89,43 +95,36 @@ impl Driver<'_> {
         own.is_some_and(|own| is_same_name(own, station)) && !self.tuner.is_moving()
     }
 
-    /// Some nodes that can answer for a station, the best last.
-    fn nodes_of(&self, station: &str) -> Vec<SocketAddr> {
-        let others = self.site.neighbours().filter(|node| {
-            let presence = &node.presence;
-            let is_tuned =
-                (presence.station.as_deref()).is_some_and(|name| is_same_name(name, station));
-            is_tuned && presence.playback != Playback::Waiting && presence.http_port != 0
+    /// Some nodes that can answer for a station, the best last. One that is off the air can still undo, and a host can start it again.
+    fn nodes_of(&self, station: &str, is_for_songs: bool) -> Vec<SocketAddr> {
+        let own = (!is_for_songs && !self.tuner.is_moving())
+            .then(|| (self.session.sockets.local_addr(), self.site.presence()));
+        let others = self
+            .site
+            .neighbours()
+            .map(|node| (node.addr, &node.presence));
+        let can_answer = |(_, node): &(_, &Presence)| {
+            let is_idle_room = node.playback == Playback::Waiting && node.speaker.is_some();
+            (node.station.as_deref()).is_some_and(|name| is_same_name(name, station))
+                && node.http_port != 0
+                && !(is_for_songs && is_idle_room)
+        };
+        let mut nodes: Vec<_> = own.into_iter().chain(others).filter(can_answer).collect();
+        nodes.sort_by_key(|(_, node)| {
+            (node.playback == Playback::Waiting).then_some(node.speaker.is_some())
         });
-        let others = others.map(|node| at_port(node.addr, node.presence.http_port));
-        let (own, port) = (
-            self.session.sockets.local_addr(),
-            self.site.presence().http_port,
-        );
-        let is_on_air = self.site.presence().playback != Playback::Waiting;
-        // A node remembers what there is to undo even after its station has ended.
-        let own = (self.is_tuned_to(station) && port != 0).then(|| at_port(own, port));
-        let (first, last) = if is_on_air { (own, None) } else { (None, own) };
-        let mut nodes: Vec<_> = first
-            .into_iter()
-            .chain(others)
-            .chain(last)
-            .take(MAX_TRIED)
-            .collect();
-        nodes.reverse();
-        nodes
+        let best = nodes.into_iter().take(MAX_TRIED).rev();
+        best.map(|(addr, node)| at_port(addr, node.http_port))
+            .collect()
     }
 
     /// Sends a request to the last of `nodes`. If there is none, a host takes it, or it fails with `otherwise`.
     fn forward(&mut self, request: Request, mut nodes: Vec<SocketAddr>, otherwise: RequestError) {
-        let own = self.session.sockets.local_addr();
-        let own = at_port(own, self.site.presence().http_port);
         let (path, body) = match &request.kind {
             RequestKind::Site(SiteRequest::Forward { path, body, .. }) => {
                 (path.clone(), body.clone())
             }
             RequestKind::Enqueue(enqueue) => {
-                nodes.retain(|node| *node != own);
                 if nodes.is_empty() {
                     return self.pass_to_host(request);
                 }
@@ -165,5 +164,39 @@ impl Driver<'_> {
             }
         };
         (fetcher.submit(session.home(), job)).map_err(|_| RequestError::TooManyRequests)
+    }
+}
+
+/// Gives a command's JSON body an `id`, unless it has one. A malformed body is left for the other node to refuse.
+fn give_id(body: &mut Vec<u8>, number: u64) {
+    let text = if body.is_empty() {
+        &b"{}"[..]
+    } else {
+        &body[..]
+    };
+    if let Ok(mut command @ Value::Object(_)) = serde_json::from_slice(text)
+        && command["id"].is_null()
+    {
+        command["id"] = format!("{number:x}").into();
+        *body = command.to_string().into_bytes();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn forwarded_command_always_has_an_id() {
+        for (given, sent) in [
+            ("", r#"{"id":"1f"}"#),
+            (r#"{"by_ms":5}"#, r#"{"by_ms":5,"id":"1f"}"#),
+            (r#"{"id":"7"}"#, r#"{"id":"7"}"#),
+            ("[", "["),
+        ] {
+            let mut body = given.as_bytes().to_vec();
+            give_id(&mut body, 31);
+            assert_eq!(body, sent.as_bytes());
+        }
     }
 }
