@@ -9,9 +9,9 @@ use super::Driver;
 use crate::control::error::RequestError;
 use crate::control::neighbours::is_neighbour;
 use crate::control::remotes::Control;
-use crate::control::request::{Request, RequestKind};
+use crate::control::request::{Request, RequestKind, SiteRequest};
 use crate::library::request::{Choice, Enqueue, Role, When};
-use lanradio_core::site::Edit;
+use lanradio_core::site::{Edit, SavedEdit};
 
 /// The ticket of an edit that no client waits for.
 const NO_TICKET: u64 = 0;
@@ -41,6 +41,15 @@ impl Driver<'_> {
         if let Some(error) = (self.participant.member).refusal(request, || is_neighbour(from), now)
         {
             return Err(error);
+        }
+        // With a passphrase, ffmpeg may be given an address, and follows its links unchecked.
+        if self.session.target.passphrase.is_some()
+            && !request.has_key
+            && names_address(&request.kind)
+        {
+            return Err(RequestError::Forbidden(
+                "only clients with the password can give addresses; lanradio qr shows it",
+            ));
         }
         let is_guest =
             matches!(request.kind, RequestKind::Enqueue(_)) && self.role(request) == Role::Guest;
@@ -105,5 +114,16 @@ impl Driver<'_> {
         let tag = u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
         (enqueue.when, enqueue.repeat, enqueue.guest) = (When::Wish, false, Some(tag));
         Ok(())
+    }
+}
+
+fn names_address(request: &RequestKind) -> bool {
+    match request {
+        RequestKind::Enqueue(enqueue) => matches!(enqueue.choice, Choice::Address(_)),
+        RequestKind::Site(SiteRequest::Edit { edit, .. }) => matches!(
+            edit,
+            Edit::Saved(SavedEdit::SaveRadio(..)) | Edit::Import(_)
+        ),
+        _ => false,
     }
 }

@@ -10,22 +10,19 @@ use super::address::{Address, address_of};
 use super::error::RadioError;
 use lanradio_sys::system::interfaces::networks;
 
-/// The IPv4 networks that are not globally reachable (RFC 6890), with their prefix lengths.
-const NOT_GLOBAL_V4: [([u8; 4], u32); 14] = [
-    ([0, 0, 0, 0], 8),       // this host
-    ([10, 0, 0, 0], 8),      // private
-    ([100, 64, 0, 0], 10),   // carrier-grade NAT
-    ([127, 0, 0, 0], 8),     // loopback
-    ([169, 254, 0, 0], 16),  // link-local
-    ([172, 16, 0, 0], 12),   // private
-    ([192, 0, 0, 0], 24),    // protocol assignments
-    ([192, 0, 2, 0], 24),    // documentation
-    ([192, 88, 99, 0], 24),  // 6to4 relays
-    ([192, 168, 0, 0], 16),  // private
-    ([198, 18, 0, 0], 15),   // benchmarks
-    ([198, 51, 100, 0], 24), // documentation
-    ([203, 0, 113, 0], 24),  // documentation
-    ([224, 0, 0, 0], 3),     // multicast, reserved and broadcast
+/// The IPv4 networks that are not globally reachable (RFC 6890), with their prefix lengths. Those for documentation lead nowhere, and are left out.
+const NOT_GLOBAL_V4: [([u8; 4], u32); 11] = [
+    ([0, 0, 0, 0], 8),      // this host
+    ([10, 0, 0, 0], 8),     // private
+    ([100, 64, 0, 0], 10),  // carrier-grade NAT
+    ([127, 0, 0, 0], 8),    // loopback
+    ([169, 254, 0, 0], 16), // link-local
+    ([172, 16, 0, 0], 12),  // private
+    ([192, 0, 0, 0], 24),   // protocol assignments
+    ([192, 88, 99, 0], 24), // 6to4 relays
+    ([192, 168, 0, 0], 16), // private
+    ([198, 18, 0, 0], 15),  // benchmarks
+    ([224, 0, 0, 0], 3),    // multicast, reserved and broadcast
 ];
 
 /// Where an address may lead. The default is anywhere, for the addresses on a node's own command line.
@@ -161,7 +158,7 @@ mod tests {
     #[test]
     fn addresses_that_are_not_global_are_recognised_in_every_spelling() {
         let hosts = "0.0.0.0 0 10.0.0.1 10.255.255.255 100.64.0.0 100.127.255.255 127.0.0.1 127.9.9.9. 169.254.0.9 172.16.0.0 \
-            172.31.255.255 192.0.0.8 192.0.2.1 192.168.1.1 198.19.0.1 198.51.100.1 203.0.113.1 224.0.0.1 239.255.77.77 240.0.0.1 \
+            172.31.255.255 192.0.0.8 192.168.1.1 198.19.0.1 224.0.0.1 239.255.77.77 240.0.0.1 \
             255.255.255.255 127.1 10.1.515 2130706433 017700000001 0177.0.0.1 0x7f000001 0X7F.1 0xc0.0250.1.1 %31%32%37.0.0.1 \
             localhost LocalHost. radio.localhost me:pw@127.0.0.1:81 [::] [::1] [fe80::1] [fec0::1] [fc00::1] [fd12::1] [ff02::1] \
             [::127.0.0.1] [::ffff:127.0.0.1] [::ffff:a00:1] [::ffff:0:a00:1] [64:ff9b::10.0.0.1] [64:ff9b:1::1] [2002:c0a8:101::1] \
@@ -174,7 +171,7 @@ mod tests {
     #[test]
     fn global_addresses_pass_and_names_need_a_lookup() {
         let hosts = "9.255.255.255 11.0.0.0 100.63.255.255 100.128.0.0 128.0.0.1 169.255.0.0 172.15.255.255 172.32.0.0 192.169.0.0 \
-            223.255.255.255 0xb000001 11.1 [2a00::1] [2001:200::1] [::ffff:11.0.0.1] [64:ff9b::11.0.0.1] [2002:b00:1::1]";
+            203.0.113.1 223.255.255.255 0xb000001 11.1 [2a00::1] [2001:200::1] [::ffff:11.0.0.1] [64:ff9b::11.0.0.1] [2002:b00:1::1]";
         for host in hosts.split_whitespace() {
             assert_eq!(is_public(host), Some(true), "{host}");
         }
