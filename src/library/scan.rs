@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 
-use crate::error::AppError;
 use lanradio_catalog::{Volume, VolumeBuilder};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system::trim_heap;
@@ -73,7 +72,7 @@ impl Scanner {
         root: Root,
         stored: Option<Arc<Volume>>,
         report: impl FnMut(Scan) + Send + 'static,
-    ) -> Result<Scanner, AppError> {
+    ) -> Result<Scanner, thread::ThreadError> {
         Scanner::polling(root, stored, report, POLL_INTERVAL)
     }
 
@@ -88,7 +87,7 @@ impl Scanner {
         stored: Option<Arc<Volume>>,
         report: impl FnMut(Scan) + Send + 'static,
         interval: Duration,
-    ) -> Result<Scanner, AppError> {
+    ) -> Result<Scanner, thread::ThreadError> {
         let (sender, rescans) = crossbeam_channel::bounded(1);
         thread::spawn("library scan", move || {
             let id = root.volume_id();

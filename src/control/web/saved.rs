@@ -130,7 +130,7 @@ async fn change_playlist(
     body: Body,
 ) -> Outcome {
     let (number, name, given) = arguments(&client, &headers, body).await?;
-    let needs = |what: &str| refused(400, &format!("{command} needs {what}"));
+    let needs = |what: &str| Box::new(refused(400, &format!("{command} needs {what}")));
     let position = || {
         given
             .position

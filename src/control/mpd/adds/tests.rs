@@ -98,7 +98,8 @@ fn positions_become_places_in_the_stations_queue() {
 #[test]
 fn commands_are_batched_while_their_songs_end_up_together() {
     // For each list: the songs of its first batch, and for each of its commands the index of the song whose id it reports.
-    let table: [(&str, &[u64], &[Option<usize>]); 9] = [
+    type Row = (&'static str, &'static [u64], &'static [Option<usize>]);
+    let table: [Row; 9] = [
         (
             "add top.flac;add Mix;addid top.flac;play",
             &[1, 6, 7, 1],

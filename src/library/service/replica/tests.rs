@@ -62,7 +62,7 @@ impl Site {
 
     fn run(&mut self, seconds: u64) {
         for _ in 0..seconds * 10 {
-            self.now = self.now + Duration::from_millis(100);
+            self.now += Duration::from_millis(100);
             let alive = self.nodes.keys().filter(|node| !self.dead.contains(node));
             for node in alive.copied().collect::<Vec<_>>() {
                 self.turn(node);
@@ -143,7 +143,7 @@ fn folder_of_a_vanished_computer_stays_and_reaches_a_later_node() {
     site.node(3);
     site.run(1);
     site.kill(2);
-    site.now = site.now + 2 * KEPT_AWAY;
+    site.now += 2 * KEPT_AWAY;
     site.assert_quiet();
     site.assert_all(&[(1, State::Away)]);
     site.scan(4, 2, State::Ready);
@@ -174,7 +174,7 @@ fn goodbye_takes_along_all_but_library_folders_even_if_a_node_misses_it() {
 fn volume_of_a_crashed_sender_expires_everywhere_at_once() {
     let mut site = Site::offering(2, false);
     site.kill(1);
-    site.now = site.now + KEPT_AWAY / 2;
+    site.now += KEPT_AWAY / 2;
     site.node(3);
     site.run(1);
     site.assert_all(&[(1, State::Away)]);
