@@ -9,14 +9,13 @@ use crate::library::offer::Offer;
 use crate::sources::encoder::is_stdin;
 use crate::sources::files::music_files;
 use crate::sources::item::Item;
+use crate::sources::music_source::MAX_FALLBACK;
 use crate::sources::radio::address_of;
 use lanradio_core::station::random::Random;
 use lanradio_sys::random;
 
 /// Of what is left out, so many files are named.
 const NAMED: usize = 3;
-/// Songs of a fallback: they keep their places in the list, of which the queue needs most.
-const MAX_FALLBACK: usize = 1_000;
 /// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
 const MAX_WATCHED: usize = 32;
 

@@ -37,6 +37,7 @@ use super::workers::Workers;
 use crate::error::AppError;
 use crate::node::member::Member;
 use batches::Batches;
+pub(crate) use folders::MAX_FALLBACK;
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::FRAME;

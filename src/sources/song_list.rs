@@ -58,6 +58,10 @@ pub struct Songs {
     pub files: Vec<Item>,
     /// What plays when there is nothing else.
     pub fallback: Vec<Item>,
+    /// The folders from which [`Songs::files`] came.
+    pub folders: Vec<PathBuf>,
+    /// The same for [`Songs::fallback`].
+    pub fallback_folders: Vec<PathBuf>,
     /// They are played even if the same files are in the queue already.
     pub is_new: bool,
     /// They play on repeat.
