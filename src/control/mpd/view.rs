@@ -16,6 +16,7 @@ use crate::control::news::{News, Queue, Room};
 use crate::control::songs::{Song, SongState};
 use lanradio_catalog::{Catalog, SongId};
 use lanradio_core::station::queue::MAX_ENTRIES;
+use lanradio_wire::command::Repeat;
 use lanradio_wire::{NodeId, TrackId};
 
 /// The news, with the numbers that clients need.
@@ -33,6 +34,8 @@ pub(super) struct View {
     songs: Numbers<TrackId>,
     /// The hidden songs, each with its latest state.
     hidden: BTreeMap<TrackId, SongState>,
+    /// The song that was playing when they were hidden, and its position then in milliseconds.
+    cleared_at: Option<(TrackId, u64)>,
     /// The addresses that clients have added.
     addresses: BTreeMap<TrackId, Rc<str>>,
     /// The audible rooms in order of arrival, so that a new room does not renumber the others.
@@ -66,6 +69,7 @@ impl View {
             // As MPD counts.
             songs: Numbers::from(1),
             hidden: BTreeMap::new(),
+            cleared_at: None,
             addresses: BTreeMap::new(),
             outputs: Vec::new(),
             changes: Changes::default(),
@@ -110,6 +114,9 @@ impl View {
 
     /// Hides all songs with the next update. On a follower, these may include songs that the leader has already removed.
     pub(super) fn hide_all(&mut self) {
+        let queue = self.queue();
+        let playing = (queue.songs.iter()).find(|song| song.state == SongState::Playing);
+        self.cleared_at = playing.map(|song| song.id).zip(queue.position_ms);
         self.hidden = self
             .queue()
             .songs
@@ -229,6 +236,16 @@ impl View {
             positions.is_some_and(|(expected, position)| position + RESTARTED_MS < expected);
         let (mut hidden, mut addresses) = (BTreeMap::new(), BTreeMap::new());
         for song in queue.songs.iter() {
+            // For a moment after a skip, the queue may show the song again, because its last frames are still being sent.
+            let is_ending = self.hidden.get(&song.id) == Some(&SongState::Played)
+                && self.cleared_at.is_some_and(|(id, at_ms)| match song.state {
+                    SongState::Playing => id == song.id && queue.position_ms >= Some(at_ms),
+                    _ => id == song.id && queue.repeat == Repeat::Off,
+                });
+            if is_ending {
+                hidden.insert(song.id, SongState::Played);
+                continue;
+            }
             let stays_hidden =
                 self.hidden
                     .get(&song.id)

@@ -119,7 +119,8 @@ fn cleared_songs_are_hidden_until_they_get_another_turn() {
         ("", vec![], None),
         ("aBc", vec![3], None),
         ("abC", vec![3], Some(0)),
-        ("aBc", vec![2, 3], Some(0)),
+        ("aBc", vec![3], None), // its last frames are still being sent
+        ("abC", vec![3], Some(0)),
     ] {
         view.show(news(queue(letters), vec![]));
         assert_eq!(
@@ -128,14 +129,19 @@ fn cleared_songs_are_hidden_until_they_get_another_turn() {
             "{letters}"
         );
     }
+    let from_start = |letters| Queue {
+        position_ms: Some(0),
+        ..queue(letters)
+    };
+    view.show(news(from_start("aBc"), vec![]));
+    assert_eq!(
+        (ids(&view), view.current()),
+        (vec![2, 3], Some(0)),
+        "a user has gone back"
+    );
+    view.show(news(queue("aBc"), vec![]));
     view.hide_all();
-    view.show(news(
-        Queue {
-            position_ms: Some(0),
-            ..queue("aB")
-        },
-        vec![],
-    ));
+    view.show(news(from_start("aB"), vec![]));
     assert_eq!(ids(&view), [2], "a loop has begun the song again");
 }
 
