@@ -47,3 +47,4 @@ pub mod library;
 mod notice;
 mod resident;
 mod storage;
+mod timetable;

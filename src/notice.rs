@@ -2,6 +2,8 @@
 //!
 //! Nodes emit a [`Notice`] and know neither destination, so a line and its event cannot drift apart.
 
+mod timetable;
+
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -19,13 +21,16 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::SpeakerId;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
+pub(crate) use timetable::TimetableNotice;
 
 /// One report. `docs/events-and-api.md` describes the events and their fields.
 #[derive(Clone, Debug)]
 pub(crate) enum Notice {
     /// A line for the console only.
     Note(String),
-    /// The same, shown with `-v`.
+    /// Something about the timetable.
+    Timetable(TimetableNotice),
+    /// A line for the console only, shown with `-v`.
     Detail(String),
     /// Something is wrong, and the node continues.
     Warning(String),
@@ -230,6 +235,7 @@ impl Notice {
             | Notice::Replica { .. }
             | Notice::Room { .. }
             | Notice::Clip { .. }
+            | Notice::Timetable(_)
             | Notice::Announced { .. }
             | Notice::Relay { .. }
             | Notice::Stats(_) => return None,
@@ -295,6 +301,7 @@ impl Notice {
             Notice::Restored { songs, is_paused } => {
                 ("restored", json!({ "songs": songs, "paused": is_paused }))
             }
+            Notice::Timetable(notice) => notice.event(),
             Notice::Clip { id, state } => ("clip", json!({ "id": id.to_string(), "state": state })),
             Notice::Announced {
                 id,

@@ -51,6 +51,7 @@ pub(crate) fn answer(view: &mut NodeView<'_>, kind: &RequestKind) -> Answer {
         | RequestKind::Clip(..)
         | RequestKind::CancelClips(_)
         | RequestKind::Site(_)
+        | RequestKind::Timetable(_)
         | RequestKind::Enqueue(_)
         | RequestKind::Undo { .. }
         | RequestKind::Saved

@@ -27,5 +27,6 @@ pub mod rooms;
 pub mod site;
 pub mod songs;
 mod status;
+pub mod timetable;
 pub(crate) mod view;
 pub mod web;

@@ -14,6 +14,7 @@ use super::error::RequestError;
 use super::json_list::JsonList;
 use super::news::NewsBoard;
 use super::songs::Selection;
+use super::timetable::request::TimetableRequest;
 use crate::key::passphrase::Passphrase;
 use crate::library::request::{Enqueue, Enqueued, Role};
 use crate::library::service::SiteLibrary;
@@ -24,6 +25,7 @@ use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_sys::host;
 use lanradio_sys::wait::Waker;
+use lanradio_timetable::Timetable;
 use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
@@ -305,6 +307,8 @@ pub enum RequestKind {
     Role,
     /// Something that concerns the whole site.
     Site(SiteRequest),
+    /// Something that concerns the timetable.
+    Timetable(TimetableRequest),
     /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
     OnAir(Wanted),
     /// `GET /metrics`: figures for Prometheus.
@@ -399,6 +403,8 @@ pub enum Answer {
     Enqueued(Enqueued),
     /// The saved playlists and radios.
     Saved(Arc<Saved>),
+    /// The timetable, and the site's time if that can be trusted.
+    Timetable(Arc<Timetable>, Option<jiff::Timestamp>),
     /// The client's role, and how many wishes of one guest can wait.
     Role(Role, u16),
     /// A picture.

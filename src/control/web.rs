@@ -21,6 +21,8 @@ pub(crate) mod places;
 mod routes;
 mod saved;
 mod site;
+mod sounds;
+mod timetable;
 mod tracks;
 mod upload;
 
@@ -337,6 +339,7 @@ impl Client {
             RequestKind::Change { .. }
             | RequestKind::Volume { .. }
             | RequestKind::Site(_)
+            | RequestKind::Timetable(_)
             | RequestKind::Enqueue(_)
             | RequestKind::Undo { .. } => self.shared.limits.command,
             _ => self.shared.limits.answer,
@@ -372,6 +375,7 @@ async fn respond(answer: Answer) -> Response {
             serde_json::json!({ "role": role, "wish_limit": wish_limit }).to_string(),
         ),
         Answer::Saved(_)
+        | Answer::Timetable(..)
         | Answer::File { .. }
         | Answer::OnAir(_)
         | Answer::Volumes(_)

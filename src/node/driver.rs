@@ -19,6 +19,7 @@ mod searching;
 mod servers;
 mod site;
 mod site_requests;
+mod timetable;
 mod tuning;
 
 use crossbeam_channel::Receiver;
@@ -71,6 +72,7 @@ pub(crate) struct Driver<'a> {
     forwarder: forwarding::Forwarder,
     hosts: hosts::Hosts,
     audience: audience::Audience,
+    timetable: timetable::Timekeeping,
     send_failed_at: Option<Instant>,
 }
 
@@ -95,6 +97,7 @@ impl<'a> Driver<'a> {
         let servers = Servers::start(&session, &config.remotes, library.handle())?;
         let residence =
             resident::Residence::new(link.storage.clone(), config.site.disk_cache_bytes)?;
+        let timetable = timetable::Timekeeping::start(&session, link.storage.as_ref(), &config)?;
         let member = new_member(&session, &servers, &config, role.sends())?;
         let now = session.clock.now();
         let mut driver = Driver {
@@ -122,6 +125,7 @@ impl<'a> Driver<'a> {
             forwarder: forwarding::Forwarder::default(),
             hosts: hosts::Hosts::default(),
             audience: audience::Audience::default(),
+            timetable,
             send_failed_at: None,
         };
         driver.link.announces_guests =
@@ -193,6 +197,7 @@ impl<'a> Driver<'a> {
             self.participant.handle_timeout(now);
         }
         self.flush();
+        self.run_timetable();
         self.run_clips();
         self.flush_site();
         self.publish_site();
@@ -256,6 +261,7 @@ impl<'a> Driver<'a> {
                 .poll_timeout()
                 .filter(|_| !self.tuner.is_moving()),
             self.clips.poll_timeout(),
+            self.timetable.poll_timeout(),
         ];
         deadlines
             .into_iter()

@@ -44,6 +44,7 @@ const PURE: &[&str] = &[
     "crates/wire",
     "crates/core",
     "crates/catalog",
+    "crates/timetable",
     "src/control/mpd/protocol",
     "src/library/service/manifest",
     "src/library/service/replica",

@@ -46,6 +46,7 @@ mod station;
 mod stopping;
 mod suffering;
 mod terminal;
+mod timetable;
 mod typed;
 mod uploads;
 mod usage;

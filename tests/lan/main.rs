@@ -11,6 +11,7 @@
 //! * `site`: rooms that move between stations, partitions and cloned cards
 //! * `library`: music that is shared between computers, and saved radios
 //! * `clips`: announcements to chosen rooms
+//! * `timetable`: bells, scheduled music and the alarm, with wrong clocks and failing nodes
 //! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
 //! * `sound`, `insync`: the output of a sound device
 //! * `systems`: the builds for Windows and the Raspberry Pi, emulated
@@ -42,4 +43,5 @@ mod sound;
 mod sources;
 mod systems;
 mod takeover;
+mod timetable;
 mod unicast;

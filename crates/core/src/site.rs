@@ -119,6 +119,8 @@ impl Site {
                 speaker: None,
                 library: 0,
                 is_host: false,
+                clock: Default::default(),
+                sounds: 0,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -396,6 +398,8 @@ impl Site {
             playback: self.activity.playback,
             library: self.activity.library,
             is_host: self.activity.is_host,
+            clock: self.activity.clock,
+            sounds: self.activity.sounds,
             station: Some(
                 self.flags
                     .station

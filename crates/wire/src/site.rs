@@ -6,6 +6,7 @@ pub mod clip;
 mod field;
 mod presence;
 pub mod resume;
+pub mod time;
 
 use std::net::SocketAddr;
 
@@ -75,6 +76,8 @@ pub enum Body {
     Resume(resume::Message),
     /// An announcement to chosen rooms.
     Clip(clip::Message),
+    /// Agreement on the time of day.
+    Time(time::Message),
 }
 
 /// A node's periodic sign of life.
@@ -152,6 +155,7 @@ impl Packet {
             }
             Body::Resume(message) => message.is_valid(),
             Body::Clip(message) => message.is_valid(),
+            Body::Time(message) => message.is_valid(),
         };
         is_valid
             .then_some(packet)
@@ -218,7 +222,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_parses_is_written_back_the_same(kind in 0..9_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
+        fn whatever_parses_is_written_back_the_same(kind in 0..10_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
             if let Ok(packet) = Packet::parse(&[MAGIC, &[0; 7], &[kind], &rest].concat()) {
                 prop_assert_eq!(Packet::parse(&packet.to_bytes()), Ok(packet));
             }

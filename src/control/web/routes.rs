@@ -15,7 +15,7 @@ use axum::routing::{get, post, put};
 use super::body::{self, Unread};
 use super::{
     Client, JSON, RequestKind, commands, cover, enqueue, events, guard, library, listening, page,
-    refused, saved, site, track_id, upload,
+    refused, saved, site, sounds, timetable, track_id, upload,
 };
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
@@ -77,6 +77,8 @@ pub(super) fn router(client: Client) -> Router {
         .route("/api/v1/me", get(|client| ask(client, RequestKind::Role)))
         .merge(library::routes())
         .merge(saved::routes())
+        .merge(timetable::routes())
+        .merge(sounds::routes())
         .merge(page::routes())
         .route("/api/v1/{command}", post(commands::command))
         .route("/plan/{digest}", get(plan))

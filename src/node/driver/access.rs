@@ -27,6 +27,7 @@ impl Driver<'_> {
         let spans_stations = matches!(
             request.kind,
             RequestKind::Site(_)
+                | RequestKind::Timetable(_)
                 | RequestKind::Change { .. }
                 | RequestKind::Volume { .. }
                 | RequestKind::PlanVolumes { .. }

@@ -95,6 +95,7 @@ impl Driver<'_> {
             match message.body {
                 Body::Resume(resume) => self.handle_resume(from, process, resume),
                 Body::Clip(clip) => self.handle_clip(from, process, clip, message.arrived),
+                Body::Time(time) => self.handle_time(from, process, time, message.arrived),
                 body => {
                     if body == Body::Goodbye {
                         self.library.handle_goodbye(process);
@@ -160,6 +161,8 @@ impl Driver<'_> {
             released: released_rooms(node),
             library: self.library.digest(),
             is_host: self.config.site.is_host(),
+            clock: self.timetable.clock.offer(),
+            sounds: self.timetable.sounds.digest(),
         });
     }
 

@@ -12,6 +12,7 @@ use crate::control::neighbours::is_neighbour;
 use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::control::site::backup;
 use crate::control::site::report::{self, Report};
+use crate::control::timetable::request::TimetableRequest;
 use crate::library::offer::LibraryOptions;
 use lanradio_core::site::{Confirmation, Edit};
 
@@ -52,6 +53,10 @@ impl Driver<'_> {
             RequestKind::Site(kind) => {
                 let kind = std::mem::replace(kind, SiteRequest::Show);
                 self.handle_site_request(kind, request);
+            }
+            RequestKind::Timetable(kind) => {
+                let kind = std::mem::replace(kind, TimetableRequest::Table);
+                self.handle_timetable_request(kind, request);
             }
             RequestKind::Saved => request.answer(Answer::Saved(self.site.saved())),
             RequestKind::Role => {

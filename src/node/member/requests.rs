@@ -161,6 +161,8 @@ impl Member {
         let (from, own) = (request.from.ip(), self.network.addr.ip());
         let may_stop = || self.engine.may_stop(from, own, now);
         match request.kind {
+            RequestKind::Timetable(ref kind) if kind.is_for_staff() => (is_guest || !may_stop() && !is_neighbour())
+                .then_some("only staff can change the timetable or use the alarm; do this on a computer that sends or listens"),
             RequestKind::Change { .. }
             | RequestKind::Volume { .. }
             | RequestKind::Stop

@@ -32,6 +32,8 @@ pub struct Document {
     fields: BTreeMap<Key, (Field, u8)>,
     /// For each bucket, the exclusive or of its fields' hashes.
     sums: [u64; BUCKETS],
+    /// The same for each table that has fields.
+    table_sums: BTreeMap<String, u64>,
     /// The highest counter seen.
     clock: u64,
 }
@@ -41,6 +43,7 @@ impl Default for Document {
         Document {
             fields: BTreeMap::new(),
             sums: [0; BUCKETS],
+            table_sums: BTreeMap::new(),
             clock: 0,
         }
     }
@@ -123,7 +126,7 @@ impl Document {
     }
 
     /// The keys of a table, including those of tombstones.
-    pub(super) fn keys<'a>(&'a self, table: &'a str) -> impl Iterator<Item = &'a Key> {
+    pub fn keys<'a>(&'a self, table: &'a str) -> impl Iterator<Item = &'a Key> {
         let keys = self
             .fields
             .range(Key::new(table, "", "")..)
@@ -155,6 +158,11 @@ impl Document {
     /// A checksum of everything.
     pub fn digest(&self) -> u64 {
         self.sums.iter().fold(0, |digest, sum| digest ^ sum)
+    }
+
+    /// A checksum of one table; 0 if it has no fields.
+    pub fn table_digest(&self, table: &str) -> u64 {
+        self.table_sums.get(table).copied().unwrap_or(0)
     }
 
     /// The checksum of each bucket.
@@ -195,9 +203,14 @@ impl Document {
             .filter_map(|(key, (field, _))| Some((key, field.value.as_ref()?)))
     }
 
-    /// Adds a field to its bucket's checksum, or takes it out again.
+    /// Adds a field to the checksums of its bucket and its table, or takes it out again.
     fn toggle(&mut self, key: &Key, field: &Field, bucket: u8) {
-        self.sums[usize::from(bucket)] ^= hash(&(key, field));
+        let hash = hash(&(key, field));
+        self.sums[usize::from(bucket)] ^= hash;
+        let sum = self.table_sums.remove(&key.table).unwrap_or(0) ^ hash;
+        if sum != 0 {
+            self.table_sums.insert(key.table.clone(), sum);
+        }
     }
 }
 

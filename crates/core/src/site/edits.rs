@@ -45,6 +45,8 @@ pub enum Edit {
     WishLimit(u16),
     /// Changes a playlist or a radio.
     Saved(SavedEdit),
+    /// Writes fields that another part of the program has checked, and that concern all rooms.
+    Write(Changes),
     /// Restores the rows of a backup. Other rows stay.
     Import(Vec<(Key, Value)>),
 }
@@ -116,6 +118,10 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
         }
         Edit::Saved(edit) => {
             editor.effect.changes = saved::changes(edit, document)?;
+            editor.target_all();
+        }
+        Edit::Write(changes) => {
+            editor.effect.changes = changes;
             editor.target_all();
         }
         Edit::Import(values) => editor.import(values)?,

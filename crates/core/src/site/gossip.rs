@@ -57,7 +57,7 @@ impl Site {
                 self.neighbours.handle_released(process, rooms, self.now);
                 self.revision += 1;
             }
-            Body::Resume(_) | Body::Clip(_) => {}
+            Body::Resume(_) | Body::Clip(_) | Body::Time(_) => {}
         }
         Ok(())
     }

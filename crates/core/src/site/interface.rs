@@ -7,6 +7,7 @@ use super::pending::Confirmation;
 use super::schema::{Flags, Settings};
 use super::speaker::SpeakerConfig;
 use lanradio_wire::NodeId;
+use lanradio_wire::site::time::ClockOffer;
 use lanradio_wire::site::{Body, Playback, ReleasedRoom};
 
 /// What a node's part of the site starts with.
@@ -39,6 +40,10 @@ pub struct Activity {
     pub library: u64,
     /// See `Presence::is_host`.
     pub is_host: bool,
+    /// See `Presence::clock`.
+    pub clock: ClockOffer,
+    /// See `Presence::sounds`.
+    pub sounds: u64,
 }
 
 /// Where a datagram goes.

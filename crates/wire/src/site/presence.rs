@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::time::ClockOffer;
 use crate::NodeId;
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
@@ -31,6 +32,10 @@ pub struct Presence {
     pub library: u64,
     /// It exists only to carry a station that was started from the library, which no room plays unless it is tuned to it.
     pub is_host: bool,
+    /// Its clock.
+    pub clock: ClockOffer,
+    /// The digest of the timetable's sounds that it holds; 0 if it holds none.
+    pub sounds: u64,
 }
 
 /// What a node's station is doing.

@@ -1,0 +1,1 @@
+//! When a room rings, and its record of that.

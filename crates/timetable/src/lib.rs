@@ -1,0 +1,32 @@
+//! The timetable: bells, opening hours and the alarm, with no controller that can fail.
+//!
+//! The rules are part of the site's document, so every node has them. Each room works out by itself what is due, on a clock that the nodes
+//! agree on. This crate is pure: time, bytes and seeds are arguments. `docs/timetable-protocol.md` has the rules.
+//!
+//! * [`Timetable`], [`Rule`], [`When`], [`Calendar`] and [`Edit`]: the data, and the changes that people make
+//! * [`clock`]: the site's time; [`bells`]: when a room rings, and its record of that; [`states`]: music and volume
+//! * [`sounds`]: the copies of the sounds; [`alarm`]: the alarm in one room
+//! * [`spreadsheet`] and [`ics`]: the files that schools keep their times in
+
+pub mod alarm;
+pub mod bells;
+mod calendar;
+pub mod clock;
+mod edits;
+pub mod ics;
+mod occurrences;
+mod refusal;
+mod rule;
+pub mod sounds;
+pub mod spreadsheet;
+pub mod states;
+mod table;
+mod when;
+
+pub use calendar::{Calendar, DayType, Days, SpecialDay};
+pub use edits::{Edit, Effect};
+pub use occurrences::{Edge, Occurrence};
+pub use refusal::Refusal;
+pub use rule::{Action, Rule, RuleId};
+pub use table::{Alarm, BUILT_IN_SOUNDS, MAX_RULES, Sound, SoundId, Timetable};
+pub use when::{Times, Weekdays, When};

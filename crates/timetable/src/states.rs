@@ -1,0 +1,1 @@
+//! Music and volume, which hold from one boundary to the next.

@@ -1,0 +1,3 @@
+//! Remote control of the timetable.
+
+pub mod request;

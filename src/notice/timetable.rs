@@ -1,0 +1,57 @@
+//! What a running node reports about the timetable.
+
+use serde_json::{Value, json};
+
+use lanradio_timetable::{Alarm, RuleId};
+use lanradio_wire::site::time::Source;
+
+/// One report about the timetable. Whatever deserves a line on the console is reported as a note or a warning as well.
+#[derive(Clone, Debug)]
+pub(crate) enum TimetableNotice {
+    /// This room has dealt with a bell.
+    Bell {
+        rule: RuleId,
+        sound: String,
+        /// When it was due, in RFC 3339.
+        due: String,
+        /// `rang`, `muted` or `missed`.
+        outcome: &'static str,
+        reason: Option<String>,
+    },
+    /// This node has applied a rule's music or volume, or ended that.
+    Applied { rule: RuleId, is_end: bool },
+    /// The site's time comes from another kind of clock now.
+    Clock(Source),
+    /// The alarm has begun or ended.
+    Alarm(Option<Alarm>),
+}
+
+impl TimetableNotice {
+    /// The name and the fields of its event.
+    pub(super) fn event(&self) -> (&'static str, Value) {
+        match self {
+            TimetableNotice::Bell {
+                rule,
+                sound,
+                due,
+                outcome,
+                reason,
+            } => (
+                "bell",
+                json!({ "rule": rule.to_string(), "sound": sound, "due": due, "outcome": outcome, "reason": reason }),
+            ),
+            TimetableNotice::Applied { rule, is_end } => (
+                "scheduled",
+                json!({ "rule": rule.to_string(), "edge": if *is_end { "end" } else { "start" } }),
+            ),
+            TimetableNotice::Clock(source) => (
+                "site_clock",
+                json!({ "source": source, "trusted": *source != Source::Untrusted }),
+            ),
+            TimetableNotice::Alarm(alarm) => (
+                "alarm",
+                json!({ "on": alarm.is_some(), "sound": alarm.as_ref().map(|alarm| &alarm.sound) }),
+            ),
+        }
+    }
+}

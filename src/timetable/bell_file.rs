@@ -1,0 +1,1 @@
+//! A room's record of its bells, on the disk.
