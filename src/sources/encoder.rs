@@ -17,7 +17,7 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
-use crate::sources::item::{Item, Located, Stream};
+use crate::sources::item::{Item, Located, Lookup, Stream};
 use crate::sources::radio::{address_of, shown};
 use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
@@ -99,6 +99,8 @@ pub enum Encoded {
     TrackEnd,
     /// A file cannot be opened, for this reason. It may be back later.
     Unopened(String),
+    /// The rest of a file did not arrive from its computer, for this reason. It may be back later.
+    Lost(String),
     /// A file was not played, or not to its end.
     Problem {
         /// What to tell the user: the file, what is wrong, what to do.
@@ -221,6 +223,7 @@ struct Track {
     artist: String,
     album: String,
     cover: Option<Picture>,
+    lookup: Option<Lookup>,
     /// Packets of it that were sent.
     frames: u64,
 }
@@ -241,6 +244,7 @@ impl Track {
             artist: label.artist.into(),
             album: listed_album.unwrap_or_else(|| label.album.into()),
             cover: source.artwork().or_else(beside),
+            lookup: item.lookup.clone(),
             frames: 0,
         }
     }
@@ -327,6 +331,9 @@ impl Sound {
                 }
             }
             Ok(None) => return Ok(false),
+            Err(error) if (track.lookup.as_ref()).is_some_and(|lookup| lookup.0.is_lost()) => {
+                to.send(Encoded::Lost(format!("{}: {error}", track.name)))?
+            }
             Err(error) => {
                 to.send(track.problem(&format!("{error}; it will play up to that point")))?
             }

@@ -57,6 +57,8 @@ pub(crate) trait Find: Debug + Send + Sync {
     fn cover(&self) -> Option<Picture>;
     /// The title of its album.
     fn album(&self) -> Option<String>;
+    /// Whether the computer that was sending its file has gone away before the end.
+    fn is_lost(&self) -> bool;
 }
 
 /// A song that has been found.

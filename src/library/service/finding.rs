@@ -5,6 +5,7 @@
 use std::io::{self, Cursor, ErrorKind, Read, Seek, SeekFrom};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use super::SiteLibrary;
@@ -41,6 +42,8 @@ struct Wanted {
     song: SongId,
     /// An upload of this process is not evicted while a queue needs it.
     _upload: Option<Arc<Spool>>,
+    /// No holder has come back in time, in the middle of the file.
+    is_lost: Arc<AtomicBool>,
 }
 
 /// A file on another node.
@@ -51,8 +54,6 @@ struct RemoteFile {
     piece: Cursor<Vec<u8>>,
     /// The position after `piece`.
     next: u64,
-    /// No holder has come back in time.
-    is_lost: bool,
 }
 
 /// The item of an available song.
@@ -66,6 +67,7 @@ pub(super) fn item(library: &SiteLibrary, id: SongId) -> Option<Item> {
         library: library.clone(),
         song: id,
         _upload: snapshot.uploads.get(&id).and_then(|file| file.upgrade()),
+        is_lost: Arc::default(),
     };
     Some(Item {
         path: format!("library/{}", song.path()).into(),
@@ -116,6 +118,10 @@ impl Find for Wanted {
     fn album(&self) -> Option<String> {
         Some(self.library.catalog().song(self.song)?.album().to_owned())
     }
+
+    fn is_lost(&self) -> bool {
+        self.is_lost.load(Ordering::Relaxed)
+    }
 }
 
 impl Wanted {
@@ -152,7 +158,6 @@ impl RemoteFile {
             holder,
             piece: Cursor::default(),
             next: 0,
-            is_lost: false,
         };
         file.fetch()?;
         Ok(file)
@@ -201,7 +206,7 @@ impl RemoteFile {
             }
             thread::rest(RESUME_EVERY);
         }
-        self.is_lost = true;
+        self.wanted.is_lost.store(true, Ordering::Relaxed);
         Err(failure)
     }
 }
@@ -209,7 +214,7 @@ impl RemoteFile {
 impl Read for RemoteFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         // Decoders may read again after an error. They must neither wait again, nor take the loss for the end of the file.
-        if self.is_lost {
+        if self.wanted.is_lost() {
             return Err(io::Error::other("its computer or disk has gone away"));
         }
         let is_used_up = self.piece.position() >= self.piece.get_ref().len() as u64;

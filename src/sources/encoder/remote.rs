@@ -42,3 +42,79 @@ fn find_again(item: &Item) -> io::Result<Box<dyn ReadSeek>> {
         _ => Err(io::ErrorKind::NotFound.into()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Cursor, SeekFrom};
+
+    use super::*;
+    use crate::sources::encoder::{Encoded, Encoder, Encoding};
+    use crate::sources::item::{Find, Lookup, Stream};
+    use lanradio_media::picture::Picture;
+    use lanradio_wire::TrackId;
+
+    /// A song whose file fails after a few seconds.
+    #[derive(Debug)]
+    struct Failing {
+        is_lost: bool,
+    }
+
+    struct FailingFile(Cursor<Vec<u8>>);
+
+    impl Find for Failing {
+        fn find(&self) -> io::Result<Located> {
+            let silent_mp3 = [&[0xFF, 0xFB, 0x10, 0][..], &[0; 100]].concat().repeat(800);
+            Ok(Located::Stream(Stream {
+                reader: Box::new(FailingFile(Cursor::new(silent_mp3))),
+                name: "song.mp3".into(),
+                part: None,
+                survey: None,
+            }))
+        }
+
+        fn cover(&self) -> Option<Picture> {
+            None
+        }
+
+        fn album(&self) -> Option<String> {
+            None
+        }
+
+        fn is_lost(&self) -> bool {
+            self.is_lost
+        }
+    }
+
+    impl Read for FailingFile {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            match self.0.read(buffer)? {
+                0 => Err(io::Error::other("gone")),
+                read => Ok(read),
+            }
+        }
+    }
+
+    impl Seek for FailingFile {
+        fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+            self.0.seek(to)
+        }
+    }
+
+    #[test]
+    fn file_whose_computer_goes_away_is_lost_and_not_damaged() {
+        for is_lost in [true, false] {
+            let item = Item {
+                lookup: Some(Lookup::new(Failing { is_lost })),
+                ..Item::default()
+            };
+            let encoder = Encoder::start(TrackId([1; 16]), item, Encoding::default()).unwrap();
+            let is_sound =
+                |one: &Encoded| matches!(one, Encoded::Track { .. } | Encoded::Packet(_));
+            let end = encoder.encoded().iter().find(|one| !is_sound(one)).unwrap();
+            match is_lost {
+                true => assert!(matches!(end, Encoded::Lost(_)), "{end:?}"),
+                false => assert!(matches!(end, Encoded::Problem { .. }), "{end:?}"),
+            }
+        }
+    }
+}

@@ -147,9 +147,17 @@ impl MusicSource {
         encoded: Encoded,
         member: &mut Member,
     ) -> bool {
-        let has_gone_away = matches!(encoded, Encoded::Problem { .. })
-            && (working.current)
-                .is_some_and(|(song, _)| member.has_file(song) && member.item(song).is_none());
+        let has_gone_away = || {
+            (working.current)
+                .is_some_and(|(song, _)| member.has_file(song) && member.item(song).is_none())
+        };
+        let encoded = match encoded {
+            Encoded::Problem {
+                text,
+                skipped: false,
+            } if has_gone_away() => Encoded::Lost(text),
+            encoded => encoded,
+        };
         let (node, library) = (&mut member.engine.node, &mut member.library);
         match (encoded, working.encoding()) {
             (
@@ -247,7 +255,7 @@ impl MusicSource {
                     ..title
                 });
             }
-            (Encoded::Unopened(text), _) => {
+            (Encoded::Unopened(text), _) | (Encoded::Lost(text), None) => {
                 let has_file = |song: &mut EntryId| {
                     member.has_file(*song) && self.uploads.name_of(*song).is_none()
                 };
@@ -262,13 +270,7 @@ impl MusicSource {
                 }
             }
             // The song must not be finished, or it would be stored and played cut short from now on.
-            (
-                Encoded::Problem {
-                    text,
-                    skipped: false,
-                },
-                Some(_),
-            ) if has_gone_away => {
+            (Encoded::Lost(text), Some(_)) => {
                 if let Some((song, _)) = working.current {
                     self.missing.mark(song, &text, member);
                     self.review.handle_missing();
