@@ -39,6 +39,8 @@ pub struct Scan {
     pub is_available: bool,
     /// True during the first pass, and during a later one that takes long.
     pub is_scanning: bool,
+    /// The folder has more songs than a volume holds, and the rest are left out.
+    pub is_full: bool,
 }
 
 /// The handle of a scanner's thread. Dropping it ends the thread without waiting for it, since a disk can hang.
@@ -96,6 +98,7 @@ impl Scanner {
                 volume: stored.unwrap_or_else(|| Arc::new(VolumeBuilder::new(id).build())),
                 is_available: root.seems_present(),
                 is_scanning: true,
+                is_full: false,
             };
             let follower = Follower {
                 root,
@@ -154,6 +157,7 @@ impl<R: FnMut(Scan)> Follower<R> {
                 (reported_at, interval) = (clock.now(), MAX_REPORT_INTERVAL.min(2 * interval));
             }
         }
+        self.scan.is_full = pass.is_full;
         let outcome = pass.finish(&mut self.memory);
         self.stamp = stamp.filter(|_| matches!(outcome, Outcome::Complete(_)));
         match outcome {

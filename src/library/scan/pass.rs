@@ -41,6 +41,8 @@ pub(super) struct Pass<'a> {
     /// A song was read since the latest call of [`Pass::progress`].
     has_news: bool,
     has_disk_failed: bool,
+    /// A song did not fit into the volume.
+    pub(super) is_full: bool,
 }
 
 impl Memory {
@@ -64,6 +66,7 @@ impl<'a> Pass<'a> {
             latest: None,
             has_news: false,
             has_disk_failed: false,
+            is_full: false,
         }
     }
 
@@ -73,7 +76,9 @@ impl<'a> Pass<'a> {
             return false;
         };
         let record = self.unchanged(&found).or_else(|| self.read(found));
-        record.is_none_or(|record| self.builder.push(&record) != Err(VolumeError::TooLarge))
+        self.is_full =
+            record.is_some_and(|record| self.builder.push(&record) == Err(VolumeError::TooLarge));
+        !self.is_full
     }
 
     /// The previous songs together with those read so far, if there are further ones since the latest call.

@@ -17,8 +17,9 @@ use super::{Config, Input, Offered, Output, Shared, Snapshot};
 use crate::library::scan::{self, Root, Scan, Scanner};
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
-use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeId};
+use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeError, VolumeId};
 use lanradio_sys::clock::Clock;
+use lanradio_sys::terminal::sanitize;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::clip;
 use lanradio_wire::time::Instant;
@@ -231,6 +232,13 @@ impl Keeper {
             Root::Folder(path) => std::path::absolute(path).unwrap_or_else(|_| path.clone()),
             Root::Files(_) => "".into(),
         };
+        if scan.is_full && !scan.is_scanning {
+            let folder = sanitize(&folder.to_string_lossy());
+            (self.shared).emit(Output::Warning(format!(
+                "{folder}: {}",
+                VolumeError::TooLarge
+            )));
+        }
         let is_lasting = followed.is_lasting;
         self.offer(scan.volume, &folder.to_string_lossy(), is_lasting, state);
     }
