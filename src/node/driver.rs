@@ -4,7 +4,6 @@
 //! other threads reach it through channels and a waker.
 
 mod access;
-mod audience;
 mod clips;
 mod config;
 mod forwarding;
@@ -71,7 +70,6 @@ pub(crate) struct Driver<'a> {
     picks: picks::Picks,
     forwarder: forwarding::Forwarder,
     hosts: hosts::Hosts,
-    audience: audience::Audience,
     timetable: timetable::Timekeeping,
     send_failed_at: Option<Instant>,
 }
@@ -124,7 +122,6 @@ impl<'a> Driver<'a> {
             picks: picks::Picks::default(),
             forwarder: forwarding::Forwarder::default(),
             hosts: hosts::Hosts::default(),
-            audience: audience::Audience::default(),
             timetable,
             send_failed_at: None,
         };
@@ -191,8 +188,8 @@ impl<'a> Driver<'a> {
         self.watch_link();
         self.run_site();
         self.run_hosts();
-        self.watch_audience();
         let now = self.now();
+        (self.participant).watch_listeners(|| site::has_tuned_room(&self.site), now);
         if !self.session.sockets.is_behind(now) {
             self.participant.handle_timeout(now);
         }

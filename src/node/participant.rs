@@ -12,6 +12,7 @@
 mod adding;
 mod bridging;
 mod events;
+mod idle_pause;
 mod keys;
 mod picks;
 mod sources;
@@ -58,8 +59,8 @@ pub(crate) enum Role {
     Add(Place),
     /// `announce`, which leaves once its announcement has played.
     Announce,
-    /// A node without a speaker, which carries a station that was started from the library.
-    Host,
+    /// A node without a speaker that plays only from the library: a host, or `send --library` without files.
+    Library,
     /// One side of `bridge`.
     Bridge(Box<BridgeSide>),
 }
@@ -96,6 +97,7 @@ pub(crate) struct Participant {
     sources: Sources,
     phase: Phase,
     audience: Audience,
+    idle_pause: idle_pause::IdlePause,
     /// When the program started, which may be long before it had a network.
     started: Instant,
     /// By then, a station that is on air has been heard.
@@ -128,11 +130,12 @@ impl Participant {
         now: Instant,
     ) -> Participant {
         member.mixer.get_mut().config = sources.music.encoding.config;
-        if matches!(role, Role::Host) || member.keeps_running && matches!(role, Role::Send) {
+        if matches!(role, Role::Library) || member.keeps_running && matches!(role, Role::Send) {
             member.engine.keep_running();
         }
         Participant {
             audience: Audience::of(&role, now),
+            idle_pause: Default::default(),
             member,
             speaker: None,
             role,
@@ -197,7 +200,7 @@ impl Participant {
         matches!(
             (&self.role, &self.phase),
             (
-                Role::Listen { .. } | Role::Send | Role::Host,
+                Role::Listen { .. } | Role::Send | Role::Library,
                 Phase::Running
             )
         ) && now < self.next_tick

@@ -154,7 +154,7 @@ pub(crate) fn run_with_extras(
         && extras.fallback.is_empty()
         && options.live.is_none());
     let role = match extras.site.offers_folders() && !has_music {
-        true => Role::Host,
+        true => Role::Library,
         false => Role::Send,
     };
     start(config, target, options, (role, None, extras), console)

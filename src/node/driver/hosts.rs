@@ -254,7 +254,7 @@ fn run(plan: Plan, inbox: Receiver<Request>, console: &mut HostConsole) -> Resul
     let mut driver = Driver::start(
         session,
         plan.node,
-        Role::Host,
+        Role::Library,
         Sources::for_uploads(plan.encoding),
         console,
     )?;

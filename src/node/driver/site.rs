@@ -17,6 +17,7 @@ use lanradio_core::station::Node;
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::system::interfaces::hardware_addresses;
 use lanradio_sys::{host, random};
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Body, Playback, ReleasedRoom, SpeakerId};
 
 /// What the driver keeps beside the [`Site`].
@@ -245,6 +246,15 @@ impl Driver<'_> {
             }
         }
     }
+}
+
+/// Whether a running speaker is tuned to this node's station.
+pub(super) fn has_tuned_room(site: &Site) -> bool {
+    let own = site.presence();
+    let is_here =
+        |station: &str| (own.station.as_deref()).is_some_and(|own| is_same_name(own, station));
+    let mut nodes = site.neighbours().map(|node| &node.presence).chain([own]);
+    nodes.any(|node| node.speaker.is_some() && node.station.as_deref().is_some_and(is_here))
 }
 
 /// The released listeners in this node's station. Only the current node with the lowest id reports them.

@@ -47,7 +47,7 @@ impl Driver<'_> {
             return;
         };
         if let RequestKind::OnAir(_) = request.kind {
-            self.audience.streamed_at = Some(now);
+            self.participant.handle_streaming(now);
         }
         match &mut request.kind {
             RequestKind::Site(kind) => {

@@ -41,8 +41,8 @@ impl Participant {
     }
 
     /// Whether this node exists only to carry a station that was started from the library.
-    pub(crate) fn is_host(&self) -> bool {
-        matches!(self.role, Role::Host)
+    pub(crate) fn is_library_only(&self) -> bool {
+        matches!(self.role, Role::Library)
     }
 
     /// Whether anything is on air, paused or still to come in this node's station, or is on its way there from here.

@@ -12,7 +12,12 @@ impl Participant {
         let network = &self.member.network;
         // A warning has then said why the station that is on air is not heard.
         let is_explained = network.stranger.is_some() || network.must_choose;
-        if self.role.sends() || self.is_host() || self.has_heard || self.is_off() || is_explained {
+        if self.role.sends()
+            || self.is_library_only()
+            || self.has_heard
+            || self.is_off()
+            || is_explained
+        {
             return;
         }
         let (waited, foreign) = (

@@ -311,7 +311,7 @@ fn a_sender_with_a_library_and_a_host_outlast_their_stations() {
         let (mut world, hall, bar) = rooms(5);
         let node = match files {
             Some(files) => world.send("nas", files, &library),
-            None => world.start("host", &flags(), Role::Host, world.sources(&flags())),
+            None => world.start("host", &flags(), Role::Library, world.sources(&flags())),
         };
         world.run(10.0);
         let has_music = |world: &World| {
@@ -342,4 +342,27 @@ fn a_sender_with_a_library_and_a_host_outlast_their_stations() {
         world[node].is_stopping = true;
         world.wait_success(node);
     }
+}
+
+#[test]
+fn a_host_pauses_while_nobody_listens_and_continues_where_it_was() {
+    let mut world = World::new();
+    world.disk.put("a", 60);
+    let host = world.start("host", &flags(), Role::Library, world.sources(&flags()));
+    world.offer(host, &["a"]);
+    world.pick(host, &["a"], When::Now);
+    world.run(120.0);
+    assert_eq!(world.queue(host)["paused"], true);
+    let hall = world.listen("hall", &flags());
+    world.run(10.0);
+    assert_eq!(world.queue(host)["paused"], false);
+    let runs = world[hall].runs();
+    assert!(
+        matches!(runs[..], [("a", first, _)] if first < 100),
+        "{runs:?}"
+    );
+    world.kill(hall);
+    world.run(120.0);
+    assert_eq!(world.queue(host)["paused"], true);
+    assert_eq!(world.titles(host), ["a*"]);
 }

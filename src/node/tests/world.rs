@@ -93,7 +93,7 @@ impl World {
     /// Starts a participant on a computer of its own.
     pub(super) fn start(&mut self, name: &str, flags: &Flags, role: Role, sources: Sources) -> Id {
         let addr = SocketAddr::from(([10, 0, 0, self.hosts.len() as u8 + 1], PORT));
-        let listens = !role.sends() && !matches!(role, Role::Host);
+        let listens = !role.sends() && !matches!(role, Role::Library);
         let node = node::Config {
             node: NodeId::current(self.random.bits()),
             name: name.into(),
@@ -298,6 +298,7 @@ impl World {
                 participant.set_radios(&self.offers.saved, Reach::default());
             }
             participant.handle_sources(now);
+            participant.watch_listeners(|| false, now);
             participant.handle_timeout(now);
         }
         self.flush(id, &mut participant);
