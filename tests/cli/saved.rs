@@ -244,3 +244,26 @@ fn private_radio_is_saved_but_not_fetched() {
     server.set_nonblocking(true).unwrap();
     assert!(server.accept().is_err(), "it has connected");
 }
+
+#[test]
+fn clear_of_another_station_is_undone_after_its_music_has_ended() {
+    let studio = studio_with_library();
+    let room = room(&studio, "--library music");
+    wait_for_songs(&studio, 3);
+    let post = |command: &str, body: Value| {
+        let (status, answer) = api(&room, &format!("stations/bar/{command}"), Some(body));
+        assert_eq!(status, 200, "{command}: {answer}");
+    };
+    let total = || api(&room, "stations/bar/queue", None).1["total"].as_u64();
+    post("enqueue", json!({ "folder": "" }));
+    wait_until("the songs to be queued", || total() == Some(3));
+    post("clear", json!({}));
+    post("next", json!({}));
+    wait_until("the music to end", || {
+        let site = api(&room, "site", None).1;
+        let mut stations = site["stations"].as_array().unwrap().iter();
+        !stations.any(|station| station["on_air"] == true)
+    });
+    post("undo", json!({}));
+    wait_until("the songs to be back", || total() >= Some(2));
+}

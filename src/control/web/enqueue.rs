@@ -7,6 +7,7 @@ use axum::response::Response;
 use serde::Deserialize;
 
 use super::commands::{MAX_BYTES, arguments, json_body, number};
+use super::site::station_name;
 use super::{Client, RequestKind, refused, track_id};
 use crate::control::request::SiteRequest;
 use crate::library::request::{Choice, Enqueue, When};
@@ -104,10 +105,6 @@ async fn enqueue(
         Ok(Err(why)) => refused(400, &why),
         Err((status, why)) => refused(status, &why),
     }
-}
-
-fn station_name(word: String) -> String {
-    if word == "-" { String::new() } else { word }
 }
 
 fn parse(body: &[u8]) -> Result<Enqueue, String> {

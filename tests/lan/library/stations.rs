@@ -237,3 +237,20 @@ fn guests_flag_on_one_node_holds_on_all_and_wishes_are_counted_across_them() {
     lan.run(1, "site guests off").exits(0);
     assert_eq!(role(), "staff");
 }
+
+#[test]
+fn with_a_passphrase_an_address_needs_the_password() {
+    let lan = Lan::new(2);
+    lan.wait_links();
+    lan.lock();
+    let room = start(&lan, 0, "bar", "listen --output null --control everyone");
+    let address = format!("http://{}:9/jazz.mp3", lan.hosts[1].ip);
+    for (path, body) in [
+        ("enqueue", json!({ "address": address })),
+        ("radios/save", json!({ "name": "Jazz", "address": address })),
+    ] {
+        let (status, answer) = request(&lan, 1, (&room, path), Some(body));
+        assert_eq!(status, 403, "{answer}");
+        assert!(answer.to_string().contains("password"), "{answer}");
+    }
+}
