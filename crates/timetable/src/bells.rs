@@ -1,1 +1,24 @@
 //! When a room rings, and its record of that.
+//!
+//! A room *claims* a bell in its record, gives the disk a second to store that, and then rings. So no bell rings twice, and no room needs
+//! another one. `docs/timetable-protocol.md` has the rules.
+//!
+//! * [`Bells`] is the state machine of one room. It takes a [`View`], and returns [`Output`]s.
+//! * [`Entry`] is a line of its record, and [`Contents`] reads the record's file.
+//! * [`merge`] joins the records of all rooms into the site's log.
+
+mod entry;
+mod file;
+mod log;
+mod machine;
+mod record;
+mod ringer;
+mod search;
+mod view;
+
+pub use entry::{Bell, Entry, Outcome, Reason};
+pub use file::{Contents, MAX_FILE_BYTES};
+pub use log::{Line, RoomLog, merge};
+pub use machine::{Bells, MAX_BACKLOG};
+pub use record::{Disk, MAX_ENTRIES};
+pub use view::{MAX_LATE, Output, Room, View};

@@ -1,0 +1,94 @@
+//! The site's log, which is merged from the records of the rooms.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::entry::{Bell, Entry, Outcome};
+use super::search;
+use super::view::Room;
+use crate::rule::Rule;
+use crate::table::Timetable;
+
+/// What is known of one speaker.
+#[derive(Clone, Copy, Debug)]
+pub struct RoomLog<'a> {
+    /// The speaker.
+    pub room: Room<'a>,
+    /// Its latest entries; `None` if it is offline, or does not answer.
+    pub entries: Option<&'a [Entry]>,
+}
+
+/// One bell of the site's log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Line {
+    /// The bell.
+    pub bell: Bell,
+    /// The positions of its speakers among those that were merged, each with its outcome if that is known.
+    pub rooms: Vec<(usize, Option<Outcome>)>,
+}
+
+/// The latest `limit` bells, newest first. With the site's `time`, they include those that were due only in rooms whose logs are missing.
+pub fn merge(
+    table: &Timetable,
+    logs: &[RoomLog<'_>],
+    time: Option<Timestamp>,
+    limit: usize,
+) -> Vec<Line> {
+    let mut lines = BTreeMap::new();
+    for (index, log) in logs.iter().enumerate() {
+        for entry in log.entries.unwrap_or_default().iter().take(limit) {
+            if let Some(line) = line_of(&mut lines, &entry.bell, limit) {
+                line.add(index, Some(entry.outcome));
+            }
+        }
+    }
+    let missing = logs
+        .iter()
+        .enumerate()
+        .filter(|(_, log)| log.entries.is_none());
+    // Most rooms hear the same rules, and then share one search.
+    let mut searches = BTreeMap::new();
+    for ((index, log), time) in missing.filter_map(|log| Some((log, time?))) {
+        let hears = |rule: &Rule| log.room.hears(rule);
+        let key: Vec<_> = table.rules.iter().map(hears).collect();
+        let search = || search::latest(table, (Timestamp::MIN, time), limit, hears);
+        for bell in searches.entry(key).or_insert_with(search) {
+            if let Some(line) = line_of(&mut lines, bell, limit) {
+                line.add(index, None);
+            }
+        }
+    }
+    let mut lines: Vec<_> = lines.into_values().flatten().take(limit).collect();
+    lines
+        .iter_mut()
+        .for_each(|line| line.rooms.sort_by_key(|room| room.0));
+    lines
+}
+
+/// Finds or adds the line of a bell. One instant has at most `limit` lines.
+fn line_of<'a>(
+    lines: &'a mut BTreeMap<Reverse<Timestamp>, Vec<Line>>,
+    bell: &Bell,
+    limit: usize,
+) -> Option<&'a mut Line> {
+    let together = lines.entry(Reverse(bell.at)).or_default();
+    let known = together.iter().position(|line| line.bell.is_same(bell));
+    let place = known.unwrap_or(together.len());
+    if known.is_none() && place < limit {
+        together.push(Line {
+            bell: bell.clone(),
+            rooms: Vec::new(),
+        });
+    }
+    together.get_mut(place)
+}
+
+impl Line {
+    fn add(&mut self, index: usize, outcome: Option<Outcome>) {
+        if self.rooms.last().is_none_or(|(last, _)| *last != index) {
+            self.rooms.push((index, outcome));
+        }
+    }
+}
