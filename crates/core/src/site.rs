@@ -33,7 +33,7 @@ use std::time::Duration;
 use crate::station::budget::Budget;
 use crate::station::random::Random;
 use beacons::Beacons;
-pub use document::{Changes, Document, FULL_AT, MAX_FIELDS};
+pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, TIMETABLE_TABLES};
 pub use edits::{Edit, backup};
 use exchange::Exchange;
 pub use interface::{Activity, Config, Destination, Output};

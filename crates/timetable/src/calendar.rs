@@ -1,45 +1,51 @@
 //! Special days: the day type of each date, and the dates without bells.
 
+use std::cmp::Reverse;
+
 use jiff::civil::Date;
+use serde::{Deserialize, Serialize};
 
-use crate::when::Weekdays;
-
-/// The name of a kind of day, in lower case: `normal`, `short`, `exam`, `holiday` or one of the user's own. It has `FromStr` and `Display`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct DayType(String);
-
-/// The days that a day type is assigned to. It is parsed from and displayed as `wed`, `2027-03-01` or `2027-03-01..2027-03-05`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Days {
-    /// These days of every week.
-    Weekdays(Weekdays),
-    /// From the first date up to and including the second.
-    Dates(Date, Date),
-}
+pub(crate) use crate::days::{DayType, Days};
 
 /// The assignment of a day type.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SpecialDay {
     /// The days that it covers.
     pub days: Days,
     /// Their type.
+    #[serde(rename = "type")]
     pub day_type: DayType,
     /// What people call it, such as "Easter holidays"; may be empty.
+    #[serde(default)]
     pub label: String,
 }
 
 /// The special days of a site.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Calendar {
-    /// The assignments, in order.
+    /// The assignments: first the weekdays, then the dates in order.
     pub special: Vec<SpecialDay>,
-    /// The dates on which no bell rings.
+    /// The dates on which no bell rings, in order. Past ones stay for up to a year.
     pub silent: Vec<Date>,
 }
 
 impl Calendar {
     /// The type of a date, and the assignment that decides it. A shorter range beats a longer one, and any date beats a weekday.
-    pub fn day(&self, _date: Date) -> (DayType, Option<&SpecialDay>) {
-        todo!()
+    pub fn day(&self, date: Date) -> (DayType, Option<&SpecialDay>) {
+        let covering = self.special.iter().filter(|day| day.days.contains(date));
+        let decisive = covering.min_by_key(|day| {
+            let breadth = match day.days {
+                Days::Dates(first, last) => (0, first.duration_until(last).as_hours()),
+                Days::Weekdays(weekdays) => (1, weekdays.count().into()),
+            };
+            (breadth, Reverse(day.days))
+        });
+        let day_type = decisive.map_or_else(DayType::normal, |day| day.day_type.clone());
+        (day_type, decisive)
+    }
+
+    /// Whether no bell rings on a date.
+    pub fn is_silent(&self, date: Date) -> bool {
+        self.silent.contains(&date)
     }
 }

@@ -1,19 +1,28 @@
 //! The edits that people make to the timetable, and their translation into changes of the site's document.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use serde::Serialize;
 
-use crate::calendar::{Days, SpecialDay};
-use crate::refusal::Refusal;
-use crate::rule::{Rule, RuleId};
-use crate::table::{Alarm, Sound, Timetable};
+use crate::calendar::SpecialDay;
+use crate::days::{Days, parse_date};
+use crate::refusal::{Refusal, quoted};
+use crate::rule::{Rule, RuleId, check_label};
+use crate::table::{
+    self, Alarm, DAYS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, RULES, SOUNDS,
+    Sound, Timetable,
+};
 use lanradio_core::site::{Changes, Document};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Key, Value};
 
 /// A change of the timetable. It is made as a whole, or refused as a whole.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Edit {
-    /// Adds rules, except those that the timetable has already.
+    /// Adds rules, except those that the timetable has already. Their day types and sounds need not exist.
     AddRules {
         /// Their ids and `since` are ignored.
         rules: Vec<Rule>,
@@ -53,7 +62,7 @@ pub struct Effect {
     pub changes: Changes,
     /// The ids of the rules of an [`Edit::AddRules`], in its order, including those that existed.
     pub rules: Vec<RuleId>,
-    /// How many rules are new.
+    /// How many rules or special days are new.
     pub added: usize,
     /// How many rules are removed.
     pub removed: usize,
@@ -66,11 +75,352 @@ impl Edit {
     /// If the edit is invalid, or exceeds a limit.
     pub fn effect(
         self,
-        _table: &Timetable,
-        _document: &Document,
-        _now: Option<Timestamp>,
-        _seed: u64,
+        table: &Timetable,
+        document: &Document,
+        now: Option<Timestamp>,
+        seed: u64,
     ) -> Result<Effect, Refusal> {
-        todo!()
+        let mut editor = Editor {
+            table,
+            document,
+            now,
+            seed,
+            changes: BTreeMap::new(),
+            effect: Effect::default(),
+        };
+        match self {
+            Edit::AddRules {
+                rules,
+                replaces,
+                zone,
+            } => {
+                editor.add_rules(&rules, replaces)?;
+                if table.zone_name.is_none() && !rules.is_empty() {
+                    editor.set_zone(zone.as_ref())?;
+                }
+            }
+            Edit::ChangeRule(rule) => {
+                rule.check()?;
+                table.check_day_type(&rule)?;
+                editor.change_rule(editor.rule(rule.id)?, rule);
+            }
+            Edit::RemoveRules(ids) => {
+                for id in BTreeSet::from_iter(ids) {
+                    editor.remove(RULES.key(editor.rule(id)?.id.0));
+                    editor.effect.removed += 1;
+                }
+            }
+            Edit::EnableRules(ids, is_enabled) => {
+                for id in BTreeSet::from_iter(ids) {
+                    let old = editor.rule(id)?;
+                    editor.change_rule(
+                        old,
+                        Rule {
+                            is_enabled,
+                            ..old.clone()
+                        },
+                    );
+                }
+            }
+            Edit::RenameRoom(old, new) => editor.rename_room(&old, &new)?,
+            Edit::Zone(zone) => editor.set_zone(Some(&zone))?,
+            Edit::AssignDays(days) => editor.assign(days)?,
+            Edit::UnassignDays(days) => editor.unassign(days)?,
+            Edit::Silence(date, is_on) => editor.silence(date, is_on)?,
+            Edit::PutSound(sound) => editor.put_sound(&sound)?,
+            Edit::RemoveSound(name) => editor.remove_sound(&name)?,
+            Edit::Alarm(None) => editor.remove(table::alarm_key()),
+            Edit::Alarm(Some(alarm)) => {
+                alarm.check()?;
+                editor.put(table::alarm_key(), json(&alarm));
+            }
+        }
+        let mut changes = Changes::from_iter(editor.changes);
+        // Only the beginning of a large edit is broadcast. No rule works without the zone, and a bell too many is the worse error.
+        changes.sort_by_key(|(key, value)| (key.table == RULES.table, value.is_some()));
+        Ok(Effect {
+            changes,
+            ..editor.effect
+        })
     }
+}
+
+struct Editor<'a> {
+    table: &'a Timetable,
+    document: &'a Document,
+    now: Option<Timestamp>,
+    seed: u64,
+    changes: BTreeMap<Key, Option<Value>>,
+    effect: Effect,
+}
+
+impl<'a> Editor<'a> {
+    fn add_rules(&mut self, rules: &[Rule], replaces: bool) -> Result<(), Refusal> {
+        rules.iter().try_for_each(Rule::check)?;
+        let known = BTreeMap::from_iter(self.table.rules.iter().map(|rule| (identity(rule), rule)));
+        let (mut ids, mut seen, mut new) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        for rule in rules.iter().filter(|rule| seen.insert(identity(rule))) {
+            let Some(&old) = known.get(&identity(rule)) else {
+                new.push(rule);
+                continue;
+            };
+            ids.insert(identity(rule), old.id);
+            if old.is_enabled != rule.is_enabled {
+                self.change_rule(old, rule.clone());
+            }
+        }
+        let staying = if replaces {
+            ids.len()
+        } else {
+            self.table.rules.len()
+        };
+        // Simultaneous edits can exceed the limit, so whatever adds nothing is always allowed.
+        if !new.is_empty() && staying + new.len() > MAX_RULES {
+            return Err(Refusal::Full(format!(
+                "a site can have {MAX_RULES} rules, and this would make {}; remove some, or combine them with weekdays or \"every\"",
+                staying + new.len()
+            )));
+        }
+        let mut freed = Vec::new();
+        if replaces {
+            let kept = BTreeSet::from_iter(ids.values().map(|id| id.0));
+            let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
+            freed.extend(rows.filter(|row| !kept.contains(row)));
+            freed.iter().for_each(|row| self.remove(RULES.key(*row)));
+            self.effect.removed = self.table.rules.len() - kept.len();
+        }
+        self.effect.added = new.len();
+        let rows = RULES.take(self.document, new.len(), &freed, self.seed)?;
+        for (rule, row) in new.into_iter().zip(rows) {
+            ids.insert(identity(rule), RuleId(row));
+            let rule = Rule {
+                since: self.now,
+                ..rule.clone()
+            };
+            self.put(RULES.key(row), rule.to_stored());
+        }
+        let in_order = rules
+            .iter()
+            .filter_map(|rule| ids.get(&identity(rule)).copied());
+        self.effect.rules = in_order.collect();
+        Ok(())
+    }
+
+    fn change_rule(&mut self, old: &Rule, new: Rule) {
+        let is_same = old.meaning() == new.meaning() && old.is_enabled == new.is_enabled;
+        let since = if is_same { old.since } else { self.now };
+        self.put(RULES.key(old.id.0), Rule { since, ..new }.to_stored());
+    }
+
+    fn rename_room(&mut self, old: &str, new: &str) -> Result<(), Refusal> {
+        let is_old = |room: &String| is_same_name(room, old);
+        for rule in self
+            .table
+            .rules
+            .iter()
+            .filter(|rule| rule.rooms.iter().any(is_old))
+        {
+            let mut rule = rule.clone();
+            for room in rule.rooms.iter_mut().filter(|room| is_old(room)) {
+                *room = new.into();
+            }
+            let mut seen = BTreeSet::new();
+            rule.rooms.retain(|room| seen.insert(room.to_lowercase()));
+            rule.check().map_err(|refusal| {
+                Refusal::Invalid(format!(
+                    "cannot rename the room in rule {}: {refusal}",
+                    rule.id
+                ))
+            })?;
+            self.put(RULES.key(rule.id.0), rule.to_stored());
+        }
+        Ok(())
+    }
+
+    fn set_zone(&mut self, zone: Option<&TimeZone>) -> Result<(), Refusal> {
+        let name = zone.and_then(TimeZone::iana_name).ok_or_else(|| {
+            Refusal::Invalid(
+                "the site needs the name of its time zone; set it as in lanradio schedule zone Europe/Berlin".into(),
+            )
+        })?;
+        self.put(table::zone_key(), name.into());
+        Ok(())
+    }
+
+    fn assign(&mut self, days: Vec<SpecialDay>) -> Result<(), Refusal> {
+        let mut wanted = BTreeMap::new();
+        for day in days {
+            check_label(&day.label)?;
+            wanted.insert(day.days.to_string().parse::<Days>()?, day);
+        }
+        let (mut rows, mut freed) = (BTreeMap::new(), Vec::new());
+        for (row, day) in table::special_days(self.document) {
+            freed.extend(rows.insert(day.days, row));
+        }
+        let new = wanted
+            .keys()
+            .filter(|days| !rows.contains_key(days))
+            .count();
+        if new > 0 && rows.len() + new > MAX_SPECIAL_DAYS {
+            let others = rows.iter().filter(|(days, _)| !wanted.contains_key(days));
+            let past =
+                others.filter(|(days, _)| days.last().is_some_and(|last| self.is_past(last)));
+            let excess = rows.len() + new - MAX_SPECIAL_DAYS;
+            let past = Vec::from_iter(past.map(|(_, row)| *row).take(excess));
+            if past.len() < excess {
+                return Err(Refusal::Full(format!(
+                    "a site can have {MAX_SPECIAL_DAYS} special days; remove some, or use ranges of dates"
+                )));
+            }
+            freed.extend(past);
+        }
+        freed.iter().for_each(|row| self.remove(DAYS.key(*row)));
+        let mut taken = DAYS.take(self.document, new, &freed, self.seed)?;
+        for (days, day) in wanted {
+            if let Some(row) = rows.get(&days).copied().or_else(|| taken.pop()) {
+                self.put(DAYS.key(row), json(&day));
+            }
+        }
+        self.effect.added = new;
+        Ok(())
+    }
+
+    fn unassign(&mut self, days: Days) -> Result<(), Refusal> {
+        for (row, _) in table::special_days(self.document).filter(|(_, day)| day.days == days) {
+            self.remove(DAYS.key(row));
+        }
+        match self.changes.is_empty() {
+            false => Ok(()),
+            true => Err(Refusal::NotFound(format!(
+                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
+            ))),
+        }
+    }
+
+    fn silence(&mut self, date: Date, is_on: bool) -> Result<(), Refusal> {
+        let key = table::silent_key(parse_date(&date.to_string())?);
+        let mut others = self
+            .table
+            .calendar
+            .silent
+            .iter()
+            .filter(|other| **other != date);
+        match (
+            others.find(|other| table::silent_key(**other) == key),
+            is_on,
+        ) {
+            (Some(other), true) if self.now.is_some() && !self.is_past(*other) => {
+                return Err(Refusal::Invalid(format!(
+                    "{other} has no bells, and only one year of a date can be silenced; undo that, or make {date} a holiday"
+                )));
+            }
+            (_, true) => self.put(key, date.to_string()),
+            (None, false) => self.remove(key),
+            (Some(_), false) => {}
+        }
+        Ok(())
+    }
+
+    fn put_sound(&mut self, sound: &Sound) -> Result<(), Refusal> {
+        sound.check()?;
+        let others =
+            (self.table.sounds.iter()).filter(|other| !is_same_name(&other.name, &sound.name));
+        let bytes: u64 = others
+            .chain([sound])
+            .map(|sound| u64::from(sound.bytes))
+            .sum();
+        let is_too_much = match self.table.sound(&sound.name) {
+            Some(old) => bytes > MAX_SOUNDS_BYTES && sound.bytes > old.bytes,
+            None => bytes > MAX_SOUNDS_BYTES || self.table.sounds.len() >= MAX_SOUNDS,
+        };
+        if is_too_much {
+            return Err(Refusal::Full(format!(
+                "a site can have {MAX_SOUNDS} sounds, with {} MiB together; remove one with lanradio schedule sound remove NAME",
+                MAX_SOUNDS_BYTES >> 20
+            )));
+        }
+        let row = match self.clear_sound(&sound.name) {
+            Some(row) => row,
+            None => SOUNDS.take(self.document, 1, &[], self.seed)?[0],
+        };
+        self.put(SOUNDS.key(row), json(sound));
+        Ok(())
+    }
+
+    fn remove_sound(&mut self, name: &str) -> Result<(), Refusal> {
+        let is_it = |sound: &str| is_same_name(sound, name);
+        let in_use = |reason: &str| {
+            Err(Refusal::Invalid(format!(
+                "cannot remove {}: {reason}",
+                quoted(name)
+            )))
+        };
+        if self.clear_sound(name).is_none() {
+            return match self.table.has_sound(name) {
+                true => in_use("it is built in"),
+                false => Err(table::no_such_sound(name)),
+            };
+        }
+        if let Some(rule) = self
+            .table
+            .rules
+            .iter()
+            .find(|rule| rule.sound().is_some_and(is_it))
+        {
+            return in_use(&format!(
+                "rule {} rings it; remove that rule first",
+                rule.id
+            ));
+        }
+        match &self.table.alarm {
+            Some(alarm) if is_it(&alarm.sound) => in_use("the alarm plays it; end that first"),
+            _ => Ok(()),
+        }
+    }
+
+    /// Empties the rows of a sound, and returns the one that counted.
+    fn clear_sound(&mut self, name: &str) -> Option<u32> {
+        let mut last = None;
+        for (row, sound) in table::sounds(self.document) {
+            if is_same_name(&sound.name, name) {
+                self.remove(SOUNDS.key(row));
+                last = Some(row);
+            }
+        }
+        last
+    }
+
+    /// Whether a date is before yesterday, whose overnight rules may still be running.
+    fn is_past(&self, date: Date) -> bool {
+        let zone = self.table.zone.clone().unwrap_or(TimeZone::UTC);
+        let yesterday = self
+            .now
+            .and_then(|now| zone.to_datetime(now).date().yesterday().ok());
+        yesterday.is_some_and(|yesterday| date < yesterday)
+    }
+
+    fn rule(&self, id: RuleId) -> Result<&'a Rule, Refusal> {
+        self.table.rule(id).ok_or_else(|| {
+            Refusal::NotFound(format!(
+                "there is no rule {id}; lanradio schedule lists the rules"
+            ))
+        })
+    }
+
+    fn put(&mut self, key: Key, text: String) {
+        self.changes.insert(key, Some(Value::Text(text)));
+    }
+
+    fn remove(&mut self, key: Key) {
+        self.changes.insert(key, None);
+    }
+}
+
+/// What makes two rules the same one.
+fn identity(rule: &Rule) -> impl Ord {
+    (rule.meaning(), &rule.label)
+}
+
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default()
 }

@@ -9,9 +9,11 @@
 //! * [`spreadsheet`] and [`ics`]: the files that schools keep their times in
 
 pub mod alarm;
+mod as_text;
 pub mod bells;
 mod calendar;
 pub mod clock;
+mod days;
 mod edits;
 pub mod ics;
 mod occurrences;
@@ -23,10 +25,14 @@ pub mod states;
 mod table;
 mod when;
 
-pub use calendar::{Calendar, DayType, Days, SpecialDay};
+pub use calendar::{Calendar, SpecialDay};
+pub use days::{BUILT_IN_DAY_TYPES, DayType, Days, Weekdays, parse_date};
 pub use edits::{Edit, Effect};
 pub use occurrences::{Edge, Occurrence};
 pub use refusal::Refusal;
-pub use rule::{Action, Rule, RuleId};
-pub use table::{Alarm, BUILT_IN_SOUNDS, MAX_RULES, Sound, SoundId, Timetable};
-pub use when::{Times, Weekdays, When};
+pub use rule::{Action, MAX_LABEL_BYTES, MAX_SOUND_NAME_BYTES, Rule, RuleId, check_sound_name};
+pub use table::{
+    Alarm, BUILT_IN_SOUNDS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, Sound,
+    SoundId, Timetable,
+};
+pub use when::{Times, When, format_time, parse_time};

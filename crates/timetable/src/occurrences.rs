@@ -1,10 +1,18 @@
 //! The instants at which rules take effect.
+//!
+//! A rule can be due 8,640 times a day, so occurrences are never listed in advance. A heap holds the next one of each rule, and a date
+//! is looked at only when the search has reached it.
 
-use jiff::Timestamp;
-use jiff::civil::{Date, DateTime};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 
-use crate::rule::Rule;
+use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use jiff::{SignedDuration, Timestamp};
+
+use crate::rule::{Rule, RuleId};
 use crate::table::Timetable;
+use crate::when::{DAY_S, Times, second_of_day};
 
 /// One time at which a rule takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,18 +39,225 @@ pub enum Edge {
 impl Timetable {
     /// The occurrences of the enabled rules that begin on this date, in order. An overnight span's end belongs to the date of its start.
     /// A date without bells has none of those.
-    pub fn day(&self, _date: Date) -> Vec<Occurrence<'_>> {
-        Vec::new()
+    pub fn day(&self, date: Date) -> Vec<Occurrence<'_>> {
+        self.day_iter(date).collect()
+    }
+
+    /// The same as [`Timetable::day`], but lazily. A day can have millions of occurrences.
+    pub fn day_iter(&self, date: Date) -> impl Iterator<Item = Occurrence<'_>> {
+        let search = Search::new(self, Timestamp::MIN, Timestamp::MAX, |_| true);
+        search.into_iter().flat_map(move |mut search| {
+            search.open(date);
+            search.next_date = None;
+            search
+        })
+    }
+
+    /// How many occurrences a date has, without listing them. On the day when the clocks go forward, it may count a few too many.
+    pub fn day_count(&self, date: Date) -> usize {
+        let rules = self
+            .rules
+            .iter()
+            .filter(|rule| rule.is_enabled && self.zone.is_some());
+        let runs = self.runs_on(date);
+        (rules
+            .filter(|rule| runs(rule))
+            .map(|rule| steps(rule).1 as usize))
+        .sum()
     }
 
     /// The occurrences with `after < at <= until` of the enabled rules that `keep` accepts, in order. It works lazily, day by day, and
-    /// every node gets the same order.
+    /// every node gets the same order. The times of one rule that daylight saving skips together are one occurrence, and a span that it
+    /// skips entirely has none.
     pub fn between<'a>(
         &'a self,
-        _after: Timestamp,
-        _until: Timestamp,
-        _keep: impl Fn(&Rule) -> bool + 'a,
+        after: Timestamp,
+        until: Timestamp,
+        keep: impl Fn(&Rule) -> bool + 'a,
     ) -> impl Iterator<Item = Occurrence<'a>> {
-        std::iter::empty()
+        Search::new(self, after, until, keep).into_iter().flatten()
+    }
+
+    /// The instant of a time on the site's clocks, as for an [`Occurrence`]; `None` without a zone.
+    pub fn instant(&self, local: DateTime) -> Option<Timestamp> {
+        instant(self.zone.as_ref()?, local)
+    }
+
+    fn runs_on(&self, date: Date) -> impl Fn(&Rule) -> bool + use<> {
+        let (day_type, _) = self.calendar.day(date);
+        let is_silent = self.calendar.is_silent(date);
+        move |rule| rule.when.runs_on(date, &day_type) && !(is_silent && rule.sound().is_some())
+    }
+}
+
+/// The merge of the rules' occurrences.
+struct Search<'a> {
+    table: &'a Timetable,
+    zone: &'a TimeZone,
+    rules: Vec<&'a Rule>,
+    after: Timestamp,
+    until: Timestamp,
+    /// The first date whose occurrences are not in the heap yet.
+    next_date: Option<Date>,
+    /// All weeks after this date are alike, so the search ends with the first one in which no rule runs.
+    last_special: Date,
+    empty_days: u8,
+    heap: BinaryHeap<Reverse<Cursor>>,
+}
+
+/// The next occurrence of a rule on a date. The order of the fields is that of the occurrences.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Cursor {
+    at: Timestamp,
+    edge: Edge,
+    local: DateTime,
+    id: RuleId,
+    /// An index of `Search::rules`.
+    rule: usize,
+    date: Date,
+    step: u32,
+}
+
+impl<'a> Search<'a> {
+    fn new(
+        table: &'a Timetable,
+        after: Timestamp,
+        until: Timestamp,
+        keep: impl Fn(&Rule) -> bool,
+    ) -> Option<Search<'a>> {
+        let zone = table.zone.as_ref()?;
+        let today = zone.to_datetime(after).date();
+        let first = today.yesterday().unwrap_or(today);
+        let is_over = |rule: &Rule| rule.when.days().last().is_some_and(|last| last < first);
+        let rules = table.rules.iter();
+        let rules =
+            Vec::from_iter(rules.filter(|rule| rule.is_enabled && !is_over(rule) && keep(rule)));
+        let days = table.calendar.special.iter().map(|day| day.days);
+        let days = days.chain(rules.iter().map(|rule| rule.when.days()));
+        let dates = days
+            .filter_map(|days| days.last())
+            .chain(table.calendar.silent.iter().copied());
+        Some(Search {
+            table,
+            zone,
+            after,
+            until,
+            next_date: (!rules.is_empty()).then_some(first),
+            last_special: dates.fold(first, Date::max),
+            empty_days: 0,
+            heap: BinaryHeap::new(),
+            rules,
+        })
+    }
+
+    fn open(&mut self, date: Date) {
+        let runs = self.table.runs_on(date);
+        let mut is_empty = true;
+        for rule in (0..self.rules.len()).filter(|rule| runs(self.rules[*rule])) {
+            is_empty = false;
+            let cursor = self.seek(rule, date, 0, self.after);
+            self.heap.extend(cursor.map(Reverse));
+        }
+        self.empty_days = match is_empty && date > self.last_special {
+            true => self.empty_days + 1,
+            false => 0,
+        };
+        self.next_date = date.tomorrow().ok().filter(|_| self.empty_days < 7);
+    }
+
+    /// The first occurrence of a rule on a date, from the step `from`, that is later than `after`.
+    fn seek(&self, rule: usize, date: Date, from: u32, after: Timestamp) -> Option<Cursor> {
+        let Rule { id, when, .. } = self.rules[rule];
+        let (step_s, count) = steps(self.rules[rule]);
+        let start_s = second_of_day(when.times().start());
+        let time_of = |step: u32| {
+            let since_midnight = SignedDuration::from_secs((start_s + step * step_s).into());
+            let local = date
+                .to_datetime(Time::midnight())
+                .checked_add(since_midnight)
+                .ok()?;
+            Some((local, instant(self.zone, local)?))
+        };
+        // The instants never decrease with the steps, so this is a binary search. The first step is the likeliest.
+        let (mut low, mut high, mut probe) = (from, count, from);
+        let mut found = None;
+        while low < high {
+            match time_of(probe)? {
+                (local, at) if at > after => (high, found) = (probe, Some((probe, local, at))),
+                _ => low = probe + 1,
+            }
+            probe = low.midpoint(high);
+        }
+        let (step, local, at) = found.filter(|(.., at)| *at <= self.until)?;
+        let edge = match when.times() {
+            Times::Span(..) if time_of(1 - step)?.1 == at => return None,
+            Times::Span(..) if step == 1 => Edge::End,
+            _ => Edge::Start,
+        };
+        Some(Cursor {
+            at,
+            edge,
+            local,
+            id: *id,
+            rule,
+            date,
+            step,
+        })
+    }
+}
+
+impl<'a> Iterator for Search<'a> {
+    type Item = Occurrence<'a>;
+
+    fn next(&mut self) -> Option<Occurrence<'a>> {
+        while let Some(date) = self.next_date {
+            let limit = self
+                .heap
+                .peek()
+                .map_or(self.until, |Reverse(first)| first.at);
+            match instant(self.zone, date.to_datetime(Time::midnight())) {
+                Some(midnight) if midnight > limit => break,
+                _ => self.open(date),
+            }
+        }
+        let Reverse(Cursor {
+            at,
+            edge,
+            local,
+            rule,
+            date,
+            step,
+            ..
+        }) = self.heap.pop()?;
+        let following = self.seek(rule, date, step + 1, at);
+        self.heap.extend(following.map(Reverse));
+        Some(Occurrence {
+            rule: self.rules[rule],
+            local,
+            at,
+            edge,
+        })
+    }
+}
+
+/// The seconds between a rule's times on one date, and how many those are.
+fn steps(rule: &Rule) -> (u32, u32) {
+    match rule.when.times() {
+        Times::At(_) => (0, 1),
+        times @ Times::Span(..) => (times.length_s(), 2),
+        times @ Times::Every(.., interval) => {
+            let step_s = interval.as_secs() as u32;
+            (step_s, times.length_s().min(DAY_S - 1) / step_s + 1)
+        }
+    }
+}
+
+fn instant(zone: &TimeZone, local: DateTime) -> Option<Timestamp> {
+    let ambiguous = zone.to_ambiguous_timestamp(local);
+    let is_skipped = matches!(ambiguous.offset(), AmbiguousOffset::Gap { .. });
+    let earlier = ambiguous.earlier().ok()?;
+    match is_skipped {
+        true => Some(zone.following(earlier).next()?.timestamp()),
+        false => Some(earlier),
     }
 }

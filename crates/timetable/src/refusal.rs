@@ -11,3 +11,10 @@ pub enum Refusal {
     #[error("{0}")]
     Full(String),
 }
+
+/// A user's text in quotation marks, short enough for a message.
+pub(crate) fn quoted(text: &str) -> String {
+    let start = lanradio_wire::clip(text, 64);
+    let rest = if start.len() < text.len() { "…" } else { "" };
+    format!("\"{}{rest}\"", start.replace(char::is_control, " "))
+}

@@ -1,11 +1,27 @@
 //! A rule of the timetable: what happens, when and where.
 
+use std::fmt;
+use std::str::FromStr;
+
 use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
 
-use crate::refusal::Refusal;
-use crate::when::When;
+use crate::as_text::serde_as_text;
+use crate::refusal::{Refusal, quoted};
+use crate::when::{Times, When};
+use lanradio_core::site::has_id;
+use lanradio_wire::control::MAX_NAME_BYTES;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::room::MAX_VOLUME;
+use lanradio_wire::site::{MAX_VALUE_BYTES, SpeakerId};
 
-/// Names a rule for as long as it exists. It has `FromStr`, `Display` (a few characters) and serde (as that text).
+/// The longest label of a rule or a special day.
+pub const MAX_LABEL_BYTES: usize = 100;
+/// The longest name of a sound.
+pub const MAX_SOUND_NAME_BYTES: usize = 64;
+const MAX_MUSIC_BYTES: usize = 300;
+
+/// Names a rule for as long as it exists. Its text is six hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RuleId(pub u32);
 
@@ -31,7 +47,8 @@ pub struct Rule {
 }
 
 /// What a rule does.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Action {
     /// Rings the sound with this name.
     Announce(String),
@@ -44,6 +61,24 @@ pub enum Action {
     },
     /// Sets the volume, in per cent.
     Volume(u16),
+}
+
+/// A rule as the JSON in its field. The id is the field's row.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    when: When,
+    #[serde(rename = "do")]
+    action: Action,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    rooms: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    station: Option<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    label: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    disabled: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    since_us: Option<i64>,
 }
 
 impl Rule {
@@ -66,22 +101,173 @@ impl Rule {
     /// # Errors
     /// If they do not.
     pub fn check(&self) -> Result<(), Refusal> {
-        todo!()
+        self.check_parts()?;
+        // It must still fit when it is disabled or gets another time.
+        let longest = Rule {
+            is_enabled: false,
+            since: Some(Timestamp::MIN),
+            ..self.clone()
+        };
+        match longest.to_stored().len() <= MAX_VALUE_BYTES {
+            true => Ok(()),
+            false => Err(Refusal::Invalid(
+                "this rule is too long; shorten its label, or divide its rooms among several rules"
+                    .into(),
+            )),
+        }
     }
 
     /// Whether it addresses a speaker in the room `name`, which is tuned to `station`, or is off.
-    pub fn addresses(
-        &self,
-        _name: &str,
-        _id: lanradio_wire::site::SpeakerId,
-        _station: Option<&str>,
-    ) -> bool {
-        todo!()
+    pub fn addresses(&self, name: &str, id: SpeakerId, station: Option<&str>) -> bool {
+        let is_tuned_to = |wanted: &str| station.is_some_and(|own| is_same_name(own, wanted));
+        let has_own_id = |room: &str| {
+            room.bytes().all(|byte| byte.is_ascii_hexdigit()) && has_id(&id.to_string(), room)
+        };
+        match (&self.rooms[..], &self.station, &self.action) {
+            ([_, ..], ..) => {
+                (self.rooms.iter()).any(|room| is_same_name(room, name) || has_own_id(room))
+            }
+            ([], Some(wanted), _) => is_tuned_to(wanted),
+            ([], None, Action::Announce(_)) => station.is_some(),
+            ([], None, Action::Play { .. }) => is_tuned_to(""),
+            ([], None, Action::Volume(_)) => true,
+        }
+    }
+
+    /// The name of the sound that it rings, if it is a bell.
+    pub fn sound(&self) -> Option<&str> {
+        match &self.action {
+            Action::Announce(sound) => Some(sound),
+            _ => None,
+        }
+    }
+
+    /// When it does what, and where.
+    pub(crate) fn meaning(&self) -> (&When, &Action, &[String], Option<&str>) {
+        (
+            &self.when,
+            &self.action,
+            &self.rooms,
+            self.station.as_deref(),
+        )
+    }
+
+    pub(crate) fn to_stored(&self) -> String {
+        let rule = self.clone();
+        let stored = Stored {
+            when: rule.when,
+            action: rule.action,
+            rooms: rule.rooms,
+            station: rule.station,
+            label: rule.label,
+            disabled: !rule.is_enabled,
+            since_us: rule.since.map(Timestamp::as_microsecond),
+        };
+        serde_json::to_string(&stored).unwrap_or_default()
+    }
+
+    pub(crate) fn from_stored(id: RuleId, text: &str) -> Option<Rule> {
+        let stored: Stored = serde_json::from_str(text).ok()?;
+        let rule = Rule {
+            id,
+            when: stored.when,
+            action: stored.action,
+            rooms: stored.rooms,
+            station: stored.station,
+            label: stored.label,
+            is_enabled: !stored.disabled,
+            since: (stored.since_us).and_then(|us| Timestamp::from_microsecond(us).ok()),
+        };
+        rule.check_parts().is_ok().then_some(rule)
+    }
+
+    fn check_parts(&self) -> Result<(), Refusal> {
+        let invalid = |message: &str| Err(Refusal::Invalid(message.into()));
+        match (&self.action, self.when.times()) {
+            (Action::Announce(_), Times::Span(..)) => {
+                return invalid(
+                    "a sound cannot last for a span; give one time, or an interval as in 10:00-18:00 every 20m",
+                );
+            }
+            (Action::Announce(sound), _) => check_sound_name(sound)?,
+            (_, Times::Every(..)) => {
+                return invalid(
+                    "only a sound can repeat with \"every\"; give music or a volume one time, or a span such as 08:00-23:00",
+                );
+            }
+            (Action::Play { .. }, _) if !self.rooms.is_empty() => {
+                return invalid(
+                    "music plays on a station, not in single rooms; name the station instead",
+                );
+            }
+            (Action::Play { music, .. }, _) => check_name("the music", music, MAX_MUSIC_BYTES)?,
+            (Action::Volume(percent), _) => check_volume(*percent)?,
+        }
+        for room in &self.rooms {
+            check_name("a room's name", room, MAX_NAME_BYTES)?;
+        }
+        let station = self.station.as_deref().unwrap_or_default();
+        check_text("a station's name", station, MAX_NAME_BYTES)?;
+        check_label(&self.label)
     }
 }
 
-impl std::fmt::Display for RuleId {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:x}", self.0)
+serde_as_text!(RuleId);
+
+impl FromStr for RuleId {
+    type Err = Refusal;
+
+    fn from_str(text: &str) -> Result<RuleId, Refusal> {
+        let id = u32::from_str_radix(text.trim(), 16).map(RuleId);
+        id.map_err(|_| {
+            Refusal::Invalid(format!(
+                "{} is not the id of a rule; lanradio schedule lists them",
+                quoted(text)
+            ))
+        })
+    }
+}
+
+impl fmt::Display for RuleId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.pad(&format!("{:06x}", self.0))
+    }
+}
+
+/// Checks that a sound can have this name.
+///
+/// # Errors
+/// If it is empty or too long, or has control characters.
+pub fn check_sound_name(name: &str) -> Result<(), Refusal> {
+    check_name("a sound's name", name, MAX_SOUND_NAME_BYTES)
+}
+
+pub(crate) fn check_label(label: &str) -> Result<(), Refusal> {
+    check_text("a label", label, MAX_LABEL_BYTES)
+}
+
+pub(crate) fn check_volume(percent: u16) -> Result<(), Refusal> {
+    match percent <= MAX_VOLUME {
+        true => Ok(()),
+        false => Err(Refusal::Invalid(format!(
+            "use a volume from 0 to {MAX_VOLUME}"
+        ))),
+    }
+}
+
+fn check_name(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
+    match text.trim().is_empty() {
+        true => Err(Refusal::Invalid(format!("{what} cannot be empty"))),
+        false => check_text(what, text, max_bytes),
+    }
+}
+
+fn check_text(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
+    match text.len() <= max_bytes && !text.contains(char::is_control) {
+        true => Ok(()),
+        false => Err(Refusal::Invalid(format!(
+            "{} cannot be {what}; use up to {max_bytes} bytes, without control characters",
+            quoted(text)
+        ))),
     }
 }

@@ -1,15 +1,56 @@
 //! The timetable, as the site's document holds it.
 
-use jiff::tz::TimeZone;
+mod rows;
 
-use crate::calendar::Calendar;
-use crate::rule::{Rule, RuleId};
-use lanradio_core::site::Document;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use crate::as_text::serde_as_text;
+use crate::calendar::{Calendar, SpecialDay};
+use crate::days::{BUILT_IN_DAY_TYPES, DayType, parse_date};
+use crate::refusal::{Refusal, quoted};
+use crate::rule::{Rule, RuleId, check_label, check_sound_name, check_volume};
+use lanradio_core::site::{Document, TIMETABLE_TABLES};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Key, Value};
+use rows::Rows;
 
 /// The most rules.
 pub const MAX_RULES: usize = 2_500;
+/// The most assignments of day types. Past ones give way to new ones.
+pub const MAX_SPECIAL_DAYS: usize = 1_000;
+/// The most stored sounds.
+pub const MAX_SOUNDS: usize = 64;
+/// The most bytes in all their files together. Every node holds them in memory.
+pub const MAX_SOUNDS_BYTES: u64 = 24 << 20;
 /// The sounds that every node can make by itself.
 pub const BUILT_IN_SOUNDS: [&str; 3] = ["bell", "chime", "siren"];
+
+pub(crate) const RULES: Rows = Rows {
+    table: "rules",
+    column: "rule",
+    size: 2 * MAX_RULES,
+};
+pub(crate) const DAYS: Rows = Rows {
+    table: "days",
+    column: "day",
+    size: 2 * MAX_SPECIAL_DAYS,
+};
+pub(crate) const SOUNDS: Rows = Rows {
+    table: "sounds",
+    column: "sound",
+    size: 4 * MAX_SOUNDS,
+};
+/// It has the zone, and the dates without bells.
+const TIMETABLE: &str = "timetable";
+const SILENT: &str = "silent";
+/// A table of its own, because it is no part of a backup.
+const ALARM: &str = "alarm";
 
 /// A snapshot of the timetable.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -28,12 +69,12 @@ pub struct Timetable {
     pub alarm: Option<Alarm>,
 }
 
-/// The hash of a sound's file. It has `FromStr` and `Display`, as 32 hexadecimal digits.
+/// The hash of a sound's file. Its text is 32 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SoundId(pub [u8; 16]);
 
 /// A sound that rules can ring.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sound {
     /// Usually the name of the file that it came from.
     pub name: String,
@@ -46,23 +87,57 @@ pub struct Sound {
 }
 
 /// The alarm, while it is on.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Alarm {
     /// The name of its sound.
     pub sound: String,
     /// Its volume, in per cent.
     pub volume: u16,
+    /// The site's time at which its sound first begins, in microseconds since 1970. Repeats count from then, so it need not be right.
+    pub start_us: u64,
 }
 
 impl Timetable {
-    /// Reads the timetable. `find_zone` looks up an IANA name.
-    pub fn of(_document: &Document, _find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
-        Timetable::default()
+    /// Reads the timetable, without the values that are invalid. `find_zone` looks up an IANA name.
+    pub fn of(document: &Document, find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
+        let text = |key: &Key| as_text(document.field(key)?.value.as_ref()?);
+        let rules = RULES.texts(document).into_iter();
+        let mut rules =
+            Vec::from_iter(rules.filter_map(|(row, text)| Rule::from_stored(RuleId(row), text)));
+        rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
+        // Where simultaneous edits have given two rows the same days or name, the later one counts.
+        let special = special_days(document).map(|(_, day)| (day.days, day));
+        let sounds = sounds(document).map(|(_, sound)| (sound.name.to_lowercase(), sound));
+        let silent = (document.keys(TIMETABLE)).filter_map(|key| read_silent(key, text(key)?));
+        let zone_name = text(&zone_key()).filter(|name| is_zone_name(name));
+        Timetable {
+            zone_name: zone_name.map(Into::into),
+            zone: zone_name.and_then(find_zone),
+            rules,
+            calendar: Calendar {
+                special: latest(special),
+                silent: Vec::from_iter(BTreeSet::from_iter(silent)),
+            },
+            sounds: latest(sounds),
+            alarm: text(&alarm_key()).and_then(read_alarm),
+        }
     }
 
-    /// A checksum of the timetable's part of a document, which is cheap to compute.
-    pub fn digest(_document: &Document) -> u64 {
-        0
+    /// A checksum of the timetable's part of a document, which is cheap to compute. It is 0 if there has never been one.
+    pub fn digest(document: &Document) -> u64 {
+        let tables = TIMETABLE_TABLES.iter().chain(&[ALARM]);
+        tables.fold(0, |digest, table| digest ^ document.table_digest(table))
+    }
+
+    /// Whether a backup may have this value in one of the timetable's tables.
+    pub fn is_valid(key: &Key, value: &Value) -> bool {
+        as_text(value).is_some_and(|text| {
+            RULES.row_of(key).is_some() && Rule::from_stored(RuleId(0), text).is_some()
+                || DAYS.row_of(key).is_some() && read_day(text).is_some()
+                || SOUNDS.row_of(key).is_some() && read_sound(text).is_some()
+                || *key == zone_key() && is_zone_name(text)
+                || read_silent(key, text).is_some()
+        })
     }
 
     /// The rule with this id.
@@ -72,6 +147,161 @@ impl Timetable {
 
     /// The stored sound with this name, in any case.
     pub fn sound(&self, name: &str) -> Option<&Sound> {
-        (self.sounds.iter()).find(|sound| lanradio_wire::directory::is_same_name(&sound.name, name))
+        (self.sounds.iter()).find(|sound| is_same_name(&sound.name, name))
     }
+
+    /// Whether a sound is stored or built in.
+    pub fn has_sound(&self, name: &str) -> bool {
+        self.sound(name).is_some() || BUILT_IN_SOUNDS.iter().any(|own| is_same_name(own, name))
+    }
+
+    /// The day types that are built in, and then those that a special day or a rule has.
+    pub fn day_types(&self) -> Vec<DayType> {
+        let assigned = self.calendar.special.iter().map(|day| &day.day_type);
+        let used = assigned.chain(self.rules.iter().filter_map(|rule| rule.when.day_type()));
+        let own =
+            BTreeSet::from_iter(used.filter(|used| !BUILT_IN_DAY_TYPES.contains(&used.as_str())));
+        let built_in = BUILT_IN_DAY_TYPES
+            .iter()
+            .filter_map(|name| name.parse().ok());
+        built_in.chain(own.into_iter().cloned()).collect()
+    }
+
+    /// Checks a rule that somebody has typed for a mistake in its days, which reads as a new day type.
+    ///
+    /// # Errors
+    /// If its type is not one of [`Timetable::day_types`].
+    pub fn check_day_type(&self, rule: &Rule) -> Result<(), Refusal> {
+        let known = self.day_types();
+        match rule.when.day_type().filter(|own| !known.contains(own)) {
+            None => Ok(()),
+            Some(own) => Err(Refusal::Invalid(format!(
+                "\"{own}\" is neither a weekday nor a day type ({}); to create the type, first run lanradio schedule day {own} DAYS",
+                Vec::from_iter(known.iter().take(12).map(DayType::as_str)).join(", ")
+            ))),
+        }
+    }
+
+    /// Checks that a sound is stored or built in.
+    ///
+    /// # Errors
+    /// If it is not.
+    pub fn check_sound(&self, name: &str) -> Result<(), Refusal> {
+        match self.has_sound(name) {
+            true => Ok(()),
+            false => Err(no_such_sound(name)),
+        }
+    }
+}
+
+serde_as_text!(SoundId);
+
+impl FromStr for SoundId {
+    type Err = Refusal;
+
+    fn from_str(text: &str) -> Result<SoundId, Refusal> {
+        let is_hex = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match u128::from_str_radix(text, 16) {
+            Ok(number) if is_hex => Ok(SoundId(number.to_be_bytes())),
+            _ => Err(Refusal::Invalid(format!(
+                "{} is not the id of a sound; use 32 hexadecimal digits",
+                quoted(text)
+            ))),
+        }
+    }
+}
+
+impl fmt::Display for SoundId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:032x}", u128::from_be_bytes(self.0))
+    }
+}
+
+impl Sound {
+    pub(crate) fn check(&self) -> Result<(), Refusal> {
+        check_sound_name(&self.name)?;
+        match u64::from(self.bytes) <= MAX_SOUNDS_BYTES {
+            true => Ok(()),
+            false => Err(Refusal::Invalid(
+                "this sound is too large; use a shorter one".into(),
+            )),
+        }
+    }
+}
+
+impl Alarm {
+    pub(crate) fn check(&self) -> Result<(), Refusal> {
+        check_sound_name(&self.sound).and(check_volume(self.volume))
+    }
+}
+
+pub(crate) fn no_such_sound(name: &str) -> Refusal {
+    Refusal::NotFound(format!(
+        "the site has no sound named {}; lanradio schedule sound lists them, and lanradio schedule sound add FILE stores one",
+        quoted(name)
+    ))
+}
+
+pub(crate) fn zone_key() -> Key {
+    Key::new(TIMETABLE, "site", "zone")
+}
+
+pub(crate) fn alarm_key() -> Key {
+    Key::new(ALARM, "site", "alarm")
+}
+
+/// Each day of the year has one field, so past dates never fill the table.
+pub(crate) fn silent_key(date: Date) -> Key {
+    Key::new(
+        TIMETABLE,
+        SILENT,
+        &format!("{:02}-{:02}", date.month(), date.day()),
+    )
+}
+
+/// The special days with their rows, in the order in which they were written.
+pub(crate) fn special_days(document: &Document) -> impl Iterator<Item = (u32, SpecialDay)> {
+    (DAYS.texts(document).into_iter()).filter_map(|(row, text)| Some((row, read_day(text)?)))
+}
+
+/// The same for the sounds.
+pub(crate) fn sounds(document: &Document) -> impl Iterator<Item = (u32, Sound)> {
+    (SOUNDS.texts(document).into_iter()).filter_map(|(row, text)| Some((row, read_sound(text)?)))
+}
+
+/// The last value for each key, in the order of the keys.
+fn latest<K: Ord, V>(values: impl Iterator<Item = (K, V)>) -> Vec<V> {
+    let mut latest = BTreeMap::new();
+    latest.extend(values);
+    latest.into_values().collect()
+}
+
+fn as_text(value: &Value) -> Option<&str> {
+    match value {
+        Value::Text(text) => Some(text),
+        _ => None,
+    }
+}
+
+fn is_zone_name(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"/_+-".contains(&byte);
+    (1..=64).contains(&name.len()) && name.bytes().all(is_allowed)
+}
+
+fn read_day(text: &str) -> Option<SpecialDay> {
+    (serde_json::from_str::<SpecialDay>(text).ok()).filter(|day| check_label(&day.label).is_ok())
+}
+
+fn read_sound(text: &str) -> Option<Sound> {
+    (serde_json::from_str::<Sound>(text).ok()).filter(|sound| sound.check().is_ok())
+}
+
+fn read_alarm(text: &str) -> Option<Alarm> {
+    (serde_json::from_str::<Alarm>(text).ok()).filter(|alarm| alarm.check().is_ok())
+}
+
+fn read_silent(key: &Key, text: &str) -> Option<Date> {
+    parse_date(text)
+        .ok()
+        .filter(|date| *key == silent_key(*date))
 }

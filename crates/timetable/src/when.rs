@@ -1,33 +1,28 @@
 //! The days and times of a rule, and their syntax: `mon-fri 08:00`.
 
+mod times;
+
 use std::fmt;
 use std::str::FromStr;
-use std::time::Duration;
 
-use jiff::civil::Time;
+use jiff::civil::Date;
 
-use crate::refusal::Refusal;
+use crate::as_text::serde_as_text;
+use crate::days::{DayType, Days, Weekdays, tidy};
+use crate::refusal::{Refusal, quoted};
+pub(crate) use times::{DAY_S, second_of_day};
+pub use times::{Times, format_time, parse_time};
 
 /// When a rule applies, in the site's time zone. It is parsed from and displayed as `[DAY TYPE] [WEEKDAYS | DATES] TIMES`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct When {
     times: Times,
+    /// `None` for any.
+    day_type: Option<DayType>,
+    days: Days,
 }
 
-/// A set of weekdays. It is parsed from and displayed as `mon-fri`, `sat,sun` or `daily`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Weekdays(u8);
-
-/// The times of day of a rule. An end that is not after the start is on the next day.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Times {
-    /// Once a day.
-    At(Time),
-    /// From the first time until the second.
-    Span(Time, Time),
-    /// At the first time, and at this interval up to and including the second.
-    Every(Time, Time, Duration),
-}
+serde_as_text!(When);
 
 impl When {
     /// Its times of day.
@@ -35,22 +30,84 @@ impl When {
         self.times
     }
 
+    /// Its weekdays or dates.
+    pub fn days(&self) -> Days {
+        self.days
+    }
+
+    /// The type of the days on which it runs; `None` if it runs whatever the type.
+    pub fn day_type(&self) -> Option<&DayType> {
+        self.day_type.as_ref()
+    }
+
+    /// Whether it runs on a date that has this type.
+    pub fn runs_on(&self, date: Date, day_type: &DayType) -> bool {
+        self.days.contains(date) && self.day_type.as_ref().is_none_or(|own| own == day_type)
+    }
+
     /// The text before the times, such as `short mon-fri`.
     pub fn days_text(&self) -> String {
-        todo!()
+        match (&self.day_type, self.days) {
+            (own, days) if *own == implied_type(days) => days.to_string(),
+            (None, days) => format!("any {days}"),
+            (Some(own), Days::Weekdays(Weekdays::DAILY)) => own.to_string(),
+            (Some(own), days) => format!("{own} {days}"),
+        }
     }
 }
 
 impl FromStr for When {
     type Err = Refusal;
 
-    fn from_str(_text: &str) -> Result<When, Refusal> {
-        todo!()
+    fn from_str(text: &str) -> Result<When, Refusal> {
+        let tidied = tidy(text);
+        let words: Vec<&str> = tidied.split(' ').collect();
+        let Some(first_time) = words.iter().position(|word| begins_times(word)) else {
+            return Err(Refusal::Invalid(format!(
+                "{} has no time of day; write it like \"mon-fri 08:00\" or \"daily 08:00-23:00\"",
+                quoted(text)
+            )));
+        };
+        let (words, times) = words.split_at(first_time);
+        let (named, words) = match words {
+            ["every", "day"] => (None, &[][..]),
+            ["every", rest @ ..] => (None, rest),
+            ["any", rest @ ..] => (Some(None), rest),
+            [first, rest @ ..] => match first.parse() {
+                Ok(day_type) => (Some(Some(day_type)), rest),
+                Err(_) => (None, words),
+            },
+            [] => (None, words),
+        };
+        let days = match words {
+            [] => Days::Weekdays(Weekdays::DAILY),
+            _ => words.join(" ").parse()?,
+        };
+        Ok(When {
+            times: times.join(" ").parse()?,
+            day_type: named.unwrap_or_else(|| implied_type(days)),
+            days,
+        })
     }
 }
 
 impl fmt::Display for When {
-    fn fmt(&self, _f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        todo!()
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.pad(&format!("{} {}", self.days_text(), self.times))
     }
+}
+
+/// The type of a rule that names none. Whoever writes a date means that date, even if it is a holiday.
+fn implied_type(days: Days) -> Option<DayType> {
+    matches!(days, Days::Weekdays(_)).then(DayType::normal)
+}
+
+/// Whether a word begins with a digit, and looks like no date in any common form.
+fn begins_times(word: &str) -> bool {
+    let digits = word.bytes().take_while(u8::is_ascii_digit).count();
+    let has_year = || {
+        word.split(['.', '/', '-'])
+            .any(|part| part.len() == 4 && part.parse::<u16>().is_ok())
+    };
+    digits > 0 && (word.len() == digits || !has_year())
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use lanradio_core::site::{self, Document, Saved};
+use lanradio_core::site::{self, Document, Saved, TIMETABLE_TABLES};
+use lanradio_timetable::Timetable;
 use lanradio_wire::site::{Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Value};
 
 const FORMAT: u32 = 3;
@@ -43,6 +44,10 @@ pub(crate) enum BackupError {
         "a name or value in the table {0} is too long; compare it with the output of lanradio site export"
     )]
     TooLong(String),
+    #[error(
+        "the row {row} of the table {table} is invalid; compare it with the output of lanradio site export"
+    )]
+    Invalid { table: String, row: String },
 }
 
 /// The backup of a document.
@@ -90,6 +95,10 @@ pub(crate) fn parse(text: &[u8]) -> Result<Vec<(Key, Value)>, BackupError> {
                     Scalar::Number(number) => Value::Number(number),
                     Scalar::Text(text) => Value::Text(text),
                 };
+                if TIMETABLE_TABLES.contains(&table.as_str()) && !Timetable::is_valid(&key, &value)
+                {
+                    return Err(BackupError::Invalid { table, row });
+                }
                 values.push((key, value));
             }
         }
@@ -126,6 +135,26 @@ mod tests {
             document.merge(&key, &field);
         }
         assert_eq!(write(&document), BACKUP);
+    }
+
+    #[test]
+    fn backup_has_the_timetable_but_not_the_alarm() {
+        let rule = r#"{"when":"mon-fri 08:00","do":{"announce":"bell"}}"#;
+        let values = [
+            ("rules", "00a1b2", "rule", rule),
+            ("timetable", "site", "zone", "Europe/Berlin"),
+            ("alarm", "site", "alarm", "{}"),
+        ]
+        .map(|(table, row, column, text)| (Key::new(table, row, column), Value::Text(text.into())));
+        let changes = values.clone().map(|(key, value)| (key, Some(value)));
+        let mut document = Document::default();
+        for (key, field) in document.stamp(changes.into(), NodeId(1)).unwrap() {
+            document.merge(&key, &field);
+        }
+        let backup = write(&document);
+        assert_eq!(parse(backup.as_bytes()).unwrap(), values[..2]);
+        let error = parse(backup.replace("08:00", "28:00").as_bytes()).unwrap_err();
+        assert!(error.to_string().contains("row 00a1b2 of the table rules"));
     }
 
     #[test]

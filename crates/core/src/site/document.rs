@@ -11,13 +11,15 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 
 /// The most fields, including tombstones. Beyond it, keys are dropped in a fixed order, which keeps the merge associative.
-pub const MAX_FIELDS: usize = 20_000;
+pub const MAX_FIELDS: usize = 28_000;
 /// Edits add no fields beyond this. The rest is room for edits that were made at the same time elsewhere.
-pub const FULL_AT: usize = 16_000;
+pub const FULL_AT: usize = 24_000;
 /// No honest counter gets this high. A forged one above it affects only its own field.
 const MAX_CLOCK: u64 = 1 << 48;
 /// The tables that describe the building. When the document overflows, they are dropped last.
 pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
+/// The tables of the timetable that belong in a backup. They are dropped last too. This crate does not read their values.
+pub const TIMETABLE_TABLES: [&str; 4] = ["days", "rules", "sounds", "timetable"];
 
 /// New values for some fields; `None` deletes one.
 pub type Changes = Vec<(Key, Option<Value>)>;
@@ -184,11 +186,11 @@ impl Document {
         fields
     }
 
-    /// The last key outside the [`ESSENTIAL`] tables, or else the last of all.
+    /// The last key outside the [`ESSENTIAL`] tables and the [`TIMETABLE_TABLES`], or else the last of all.
     fn least_needed(&self) -> Option<&Key> {
         let (last, _) = self.fields.last_key_value()?;
         let mut key = last;
-        while ESSENTIAL.contains(&key.table.as_str()) {
+        while is_kept(&key.table) {
             let mut before = self.fields.range(..Key::new(&key.table, "", ""));
             let Some((previous, _)) = before.next_back() else {
                 return Some(last);
@@ -212,6 +214,11 @@ impl Document {
             self.table_sums.insert(key.table.clone(), sum);
         }
     }
+}
+
+/// Whether a table is one of those that a backup copies field by field, and that an overflow drops last.
+pub(super) fn is_kept(table: &str) -> bool {
+    ESSENTIAL.contains(&table) || TIMETABLE_TABLES.contains(&table)
 }
 
 pub(super) fn hash(value: &impl Serialize) -> u64 {
@@ -290,7 +297,7 @@ mod tests {
     fn merge_keeps_its_laws_and_its_limit_when_it_overflows() {
         let [a, b, c] = [0, 1, 2].map(|third| {
             let rows = (0..FULL_AT * 3 / 2).filter(|row| row % 3 != third);
-            let tables = ["playlists", "speakers", "speeches", "stations", "timetable"];
+            let tables = ["playlists", "speakers", "speeches", "timetable", "weather"];
             let key = |row: usize| Key::new(tables[row % 5], &row.to_string(), "c");
             of(rows.map(|row| (key(row), field(third as u64, 0, Some(1)))))
         });
@@ -298,7 +305,7 @@ mod tests {
         assert_eq!(all.fields.len(), MAX_FIELDS);
         assert_same(&all, &join(&c, &join(&b, &a)));
         assert_same(&all, &join(&all, &a));
-        for table in ["speakers", "stations"] {
+        for table in ["speakers", "timetable"] {
             assert_eq!(all.rows(table).len(), FULL_AT * 3 / 2 / 5);
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::document::{Changes, Document, ESSENTIAL};
+use super::document::{self, Changes, Document, ESSENTIAL, TIMETABLE_TABLES};
 use super::refusal::Refusal;
 use super::saved::{self, Saved, SavedEdit};
 use super::schema::{
@@ -47,7 +47,7 @@ pub enum Edit {
     Saved(SavedEdit),
     /// Writes fields that another part of the program has checked, and that concern all rooms.
     Write(Changes),
-    /// Restores the rows of a backup. Other rows stay.
+    /// Restores the rows of a backup. Other rows stay. The caller has checked the values of the timetable.
     Import(Vec<(Key, Value)>),
 }
 
@@ -61,7 +61,7 @@ pub(super) struct Effect {
     pub(super) targets: BTreeSet<NodeId>,
 }
 
-/// The values that belong in a backup: the settings, the stations, the resident speakers, the playlists and the radios.
+/// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
 pub fn backup(document: &Document) -> Vec<(Key, Value)> {
     let residents: BTreeSet<_> = Row::residents(document)
         .map(|row| row.id().to_string())
@@ -71,7 +71,7 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
             residents.contains(&key.row)
                 && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
         }
-        table => ESSENTIAL.contains(&table),
+        table => document::is_kept(table),
     };
     (document.fields().filter(|(key, _)| is_kept(key)))
         .filter_map(|(key, field)| Some((key.clone(), field.value.clone()?)))
@@ -360,7 +360,9 @@ impl<'a> Editor<'a> {
         let (saved, values): (Vec<_>, Vec<_>) =
             values.into_iter().partition(|(key, _)| Saved::has_key(key));
         let is_invalid = |(key, value): &&(Key, Value)| {
-            !ESSENTIAL.contains(&key.table.as_str()) || !schema::is_valid(key, value)
+            let table = key.table.as_str();
+            !(TIMETABLE_TABLES.contains(&table)
+                || ESSENTIAL.contains(&table) && schema::is_valid(key, value))
         };
         if let Some((key, _)) = values.iter().find(is_invalid) {
             return Err(Refusal::invalid_backup(key));

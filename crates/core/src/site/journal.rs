@@ -11,7 +11,7 @@ use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
 /// The largest file that is read: twice a full document of the longest fields.
-pub const MAX_JOURNAL_BYTES: u64 = 32 << 20;
+pub const MAX_JOURNAL_BYTES: u64 = 48 << 20;
 /// Fields in each record of a rewritten file.
 const RECORD_FIELDS: usize = 16;
 const CHECKSUM_BYTES: usize = 8;
