@@ -1,6 +1,8 @@
 //! The web page, where people browse the library and control the stations and rooms.
 //!
-//! The page is a set of ES modules that use only the HTTP API. It loads all of them at once, so it keeps working when its node is gone.
+//! The page is a set of ES modules that use only the HTTP API. It loads them at once, so it keeps working when its node is gone; only
+//! those of the Timetable tab wait until they are needed.
+//!
 //! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
 //! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
 
@@ -56,11 +58,15 @@ const FILES: &[(&str, &str)] = files![
     "model/stations.js",
     "model/store.js",
     "model/text.js",
+    "model/timetable/dates.js",
+    "model/timetable/schedule.js",
+    "model/timetable/when.js",
     "model/uploads.js",
     "preact-hooks.min.js",
     "preact.min.js",
     "style.css",
     "vendor.js",
+    "views/alarm.js",
     "views/announce.js",
     "views/app.js",
     "views/browse.js",
@@ -77,6 +83,15 @@ const FILES: &[(&str, &str)] = files![
     "views/rooms.js",
     "views/saved.js",
     "views/sheet.js",
+    "views/timetable.js",
+    "views/timetable/agenda.js",
+    "views/timetable/days.js",
+    "views/timetable/fields.js",
+    "views/timetable/log.js",
+    "views/timetable/rule-form.js",
+    "views/timetable/rules.js",
+    "views/timetable/setup.js",
+    "views/timetable/tab.js",
     "views/volume.js",
 ];
 
@@ -105,7 +120,8 @@ pub(super) async fn page(State(client): State<Client>) -> Response {
 }
 
 fn html(has_passphrase: bool) -> String {
-    let modules = FILES.iter().filter(|(name, _)| name.ends_with(".js"));
+    let modules =
+        (FILES.iter()).filter(|(name, _)| name.ends_with(".js") && !is_loaded_later(name));
     let preloads: Vec<String> = modules
         .map(|(name, _)| format!(r#"<link rel="modulepreload" href="{}/{name}">"#, *FOLDER))
         .collect();
@@ -113,6 +129,11 @@ fn html(has_passphrase: bool) -> String {
         .replace("{{preloads}}", &preloads.join("\n"))
         .replace("{{folder}}", &FOLDER)
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
+}
+
+/// Whether the page imports this module only when it needs the Timetable tab.
+fn is_loaded_later(name: &str) -> bool {
+    name.contains("/timetable/")
 }
 
 /// `GET /page/{digest}/{name}`.
@@ -228,18 +249,22 @@ mod tests {
                 (200, inflated),
                 "{name}"
             );
-            sent_bytes += compressed.len();
+            if !is_loaded_later(name) {
+                sent_bytes += compressed.len();
+            }
         }
         assert!(sent_bytes < MAX_SENT_BYTES, "{sent_bytes} bytes");
     }
 
     #[test]
-    fn the_page_loads_nothing_from_elsewhere_and_nothing_later() {
+    fn the_page_loads_nothing_from_elsewhere_and_only_the_timetable_later() {
         let files = FILES.iter().map(|(name, source)| served(name, source));
         let all = html(false) + &files.collect::<String>();
-        for elsewhere in ["src=\"http", "href=\"http", "@import", "url(", "import("] {
+        for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!all.contains(elsewhere), "{elsewhere}");
         }
+        assert_eq!(all.matches("import(").count(), 1);
+        assert!(!html(false).contains("/timetable/"));
         assert!(!html(false).contains("{{"), "a placeholder is left");
     }
 
@@ -253,15 +278,16 @@ mod tests {
     #[test]
     fn every_imported_module_is_served() {
         for (name, source) in FILES {
-            let folder = name.rfind('/').map_or("", |slash| &name[..=slash]);
             for rest in served(name, source).split(" from '").skip(1) {
-                let (path, _) = rest.split_once('\'').unwrap();
-                let path = match path.strip_prefix("../") {
-                    Some(path) => path.to_owned(),
-                    None => path.replacen("./", folder, 1),
-                };
+                let (relative, _) = rest.split_once('\'').unwrap();
+                let mut parts: Vec<&str> = name.split('/').collect();
+                parts.truncate(parts.len() - 1 - relative.matches("../").count());
+                parts.push(relative.trim_start_matches(['.', '/']));
+                let path = parts.join("/");
                 let is_served = FILES.iter().any(|(known, _)| *known == path);
                 assert!(is_served, "{name} imports {path}");
+                let is_early = is_loaded_later(&path) && !is_loaded_later(name);
+                assert!(!is_early, "{name} brings {path} into the first load");
             }
         }
     }

@@ -39,6 +39,8 @@ export async function startListening() {
   own.context.onstatechange = report;
   report();
   const decoder = own.decoder = await loadDecoder().catch(() => undefined);
+  // Listening was stopped while the decoder was loading.
+  if (session !== own) return decoder?.free();
   if (!decoder) {
     stopListening();
     return notify(`This browser cannot play in sync. To listen in any media player, open ${nodeOrigin()}/stream.opus`);

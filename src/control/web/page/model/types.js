@@ -18,7 +18,8 @@
  * @typedef {{ name: string, songs: number, revision: number }} Playlist
  * @typedef {{ name: string, address?: string | null }} Radio
  * @typedef {{ name: string | null, rooms: Room[], stations: Station[], playlists: Playlist[], radios: Radio[], guests: boolean,
- *   library: { songs: number, scanning: boolean, revision: number } }} Site
+ *   library: { songs: number, scanning: boolean, revision: number },
+ *   timetable?: { revision: number, alarm: { sound: string, volume: number } | null } }} Site
  *
  * @typedef {{ id: string, title?: string, artist?: string, album?: string, album_id?: string | null, disc?: number | null,
  *   track?: number | null, duration_ms?: number | null, cover?: string | null, available: boolean }} Song

@@ -9,6 +9,7 @@ import { isGuest, mayAdd, state } from '../model/store.js';
 import { dotted } from '../model/text.js';
 import { addDropped } from '../model/uploads.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
+import { alarmBanner } from './alarm.js';
 import { announcementBanner } from './announce.js';
 import { Search } from './browse.js';
 import { icon } from './icons.js';
@@ -18,12 +19,14 @@ import { MiniPlayer } from './player.js';
 import { Playing } from './playing.js';
 import { Rooms } from './rooms.js';
 import { item, openSheet, Sheet, toast } from './sheet.js';
+import { loadTimetable, Timetable } from './timetable.js';
 
 /** @type {{ id: string, label: string, symbol: Icon, view: () => unknown, isHiddenFromGuests?: boolean }[]} */
 const TABS = [
   { id: 'playing', label: 'Playing', symbol: 'song', view: Playing },
   { id: 'library', label: 'Library', symbol: 'library', view: Library },
   { id: 'rooms', label: 'Rooms', symbol: 'room', view: Rooms, isHiddenFromGuests: true },
+  { id: 'timetable', label: 'Timetable', symbol: 'calendar', view: Timetable },
 ];
 
 const focusMain = () => document.querySelector('main')?.focus({ preventScroll: true });
@@ -61,7 +64,7 @@ function topBar() {
     focusMain();
   };
   return html`<header id="top">
-    ${(isSearching || name) && iconButton('back', 'Back', goBack, { id: 'back' })}
+    ${(isSearching || place === 'library' && name) && iconButton('back', 'Back', goBack, { id: 'back' })}
     <form role="search" onSubmit=${onSubmit}>
       ${icon('search')}
       <input id="search" type="search" placeholder="Search music" aria-label="Search the library" autocomplete="off" autocapitalize="off" spellcheck=${false}
@@ -97,6 +100,8 @@ export function App() {
   useEffect(() => { if (lastUpload?.stage.match(/waiting|sending/) && state.route[0] !== 'playing') go('playing'); }, [lastUpload]);
   // A keyboard keeps its place in the page when the focused link or row disappears.
   useEffect(() => { if (state.role && document.activeElement === document.body) focusMain(); }, [state.route, state.sheet]);
+  // A page that plays stays open when its node is gone, and can load no modules after that.
+  useEffect(() => { if (state.listening) loadTimetable(); }, [Boolean(state.listening)]);
   if (state.lock) return html`<${Lock} />`;
   const tabs = TABS.filter(tab => state.role && !(isGuest() && tab.isHiddenFromGuests));
   const current = state.route[0] === 'search' ? null : tabs.find(tab => tab.id === state.route[0]) ?? tabs[0];
@@ -106,8 +111,11 @@ export function App() {
       ${tabs.map(tab => html`<a href=${linkTo(tab.id)} aria-current=${tab === current ? 'page' : null}>${icon(tab.symbol)}${tab.label}</a>`)}
     </nav>
     <main tabindex="-1">
-      ${state.outage && html`<p id="outage" class="note banner" role="alert">${state.outage}</p>`}
-      ${announcementBanner()}
+      <div class="banners">
+        ${alarmBanner()}
+        ${state.outage && html`<p id="outage" class="note banner" role="alert">${state.outage}</p>`}
+        ${announcementBanner()}
+      </div>
       ${state.role ? html`<${current?.view ?? Search} />` : html`<p class="hint pending">Loading…</p>`}
     </main>
     <${MiniPlayer} />

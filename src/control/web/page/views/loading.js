@@ -22,7 +22,7 @@ const remembered = new Map();
  * @param {unknown[]} versions It is loaded again when one of these changes.
  * @param {() => Promise<any>} load
  */
-function useLoad(key, versions, load) {
+export function useLoad(key, versions, load) {
   const [result, setResult] = useState({ key: '', value: /** @type {any} */ (null), error: '' });
   const [attempt, setAttempt] = useState(0);
   const previous = useRef({ key: '', done: Promise.resolve() });
@@ -39,7 +39,7 @@ function useLoad(key, versions, load) {
     previous.current = { key, done };
     return () => { isWanted = false; };
   }, [key, attempt, ...versions]);
-  return { ...result, reload: () => setAttempt(attempt + 1) };
+  return { ...result, reload: () => setAttempt(attempt => attempt + 1) };
 }
 
 /**

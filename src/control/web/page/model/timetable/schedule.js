@@ -1,0 +1,194 @@
+// Reading and changing the timetable.
+//
+// The commands of forms throw, so that the form can show the error beside what was typed. The others show it as a message.
+
+/** @import { Rule, RuleFields, Schedule, ScheduleJson, SpecialDay } from './types.js' */
+
+import { randomId } from '../browser.js';
+import { command } from '../commands.js';
+import { call, Refusal, request } from '../node.js';
+import { notify } from '../store.js';
+import { count } from '../text.js';
+import { dayName, deviceZone } from './dates.js';
+import { daysInWords } from './when.js';
+
+/** Long enough for a minute of uncompressed sound over a poor connection. */
+const UPLOAD_MS = 300000;
+
+/** The warnings that adding rules has brought up. They are the same for every rule, so each is shown once. @type {Set<string>} */
+const shownWarnings = new Set();
+
+/**
+ * @param {string} query
+ * @returns {Promise<Schedule>}
+ */
+export async function readSchedule(query = '') {
+  /** @type {ScheduleJson} */
+  const json = await call(`schedule${query}`);
+  return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId: new Map(json.rules.map(rule => [rule.id, rule])) };
+}
+
+/** @param {Schedule} schedule */
+export const siteNow = schedule => Date.now() + schedule.aheadMs;
+
+/**
+ * Confirms a change, with the node's warnings.
+ * @param {string} message
+ * @param {{ warnings?: string[] }} response
+ * @param {() => unknown} [undo]
+ */
+function confirmChange(message, { warnings = [] }, undo) {
+  const sentences = [message, ...warnings.map(warning => warning.charAt(0).toUpperCase() + warning.slice(1).replace(/\.$/, ''))];
+  notify(warnings.length ? `${sentences.join('. ')}.` : message, undo && { label: 'Undo', run: undo });
+  return true;
+}
+
+/** @param {{ warnings?: string[] }} response */
+const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warning => !shownWarnings.has(warning) && shownWarnings.add(warning)) });
+
+/**
+ * Sends the command of a button. Resolves to whether it succeeded.
+ * @param {string} name
+ * @param {Record<string, unknown>} body
+ * @param {string} message
+ * @param {() => unknown} [undo]
+ */
+async function press(name, body, message, undo) {
+  const response = await command(`schedule/${name}`, body, { lane: 'timetable' });
+  return Boolean(response) && confirmChange(message, response, undo);
+}
+
+/**
+ * Sends the command of a form.
+ * @param {string} name
+ * @param {object} body
+ */
+const submit = (name, body) => call(`schedule/${name}`, { ...body, id: randomId() });
+
+/**
+ * @param {string} name
+ * @param {Record<string, string>} parameters
+ * @param {File} file
+ */
+async function upload(name, parameters, file) {
+  const query = Object.entries(parameters).map(([key, value]) => value ? `${key}=${encodeURIComponent(value)}` : key).join('&');
+  try {
+    return await (await request(`/api/v1/schedule/${name}?${query}`, { body: file, timeoutMs: UPLOAD_MS })).json();
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Error('The file could not be sent. Choose it again.');
+  }
+}
+
+/** @param {Rule} rule */
+export const nameOf = ({ label, announce, play, volume }) => label || (announce ?? play ?? `Volume ${volume} %`);
+
+/**
+ * @param {Rule} rule
+ * @returns {RuleFields}
+ */
+export const fieldsOf = ({ when, announce, play, volume, shuffle, rooms, station, label, enabled }) =>
+  ({ when, announce, play, volume, shuffle, rooms, station, label, enabled });
+
+/** @param {RuleFields} fields */
+export const addRule = async fields => confirmChange('Added the rule', withNewWarnings(await submit('add', { ...fields, zone: deviceZone() })));
+
+/**
+ * @param {Rule} rule
+ * @param {RuleFields} fields
+ */
+export const changeRule = async (rule, fields) => confirmChange('Saved the rule', withNewWarnings(await submit('change', { ...fields, rule: rule.id })));
+
+/** @param {Rule} rule */
+export const removeRule = rule =>
+  press('remove', { rules: [rule.id] }, `Removed “${nameOf(rule)}”`, () => press('add', fieldsOf(rule), `Put back “${nameOf(rule)}”`));
+
+/** @param {Rule} rule */
+export const toggleRule = rule =>
+  press(rule.enabled ? 'disable' : 'enable', { rules: [rule.id] }, `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`);
+
+/** @param {Rule} rule */
+export const tryRule = rule => press('try', { rule: rule.id }, `Trying “${nameOf(rule)}”`);
+
+/**
+ * @param {string} date
+ * @param {boolean} on
+ * @returns {Promise<boolean>}
+ */
+export const silence = (date, on) =>
+  press('silence', { date, on }, `${on ? 'No bells' : 'The bells ring'} on ${dayName(date)}`, on ? () => silence(date, false) : undefined);
+
+/**
+ * @param {string[]} days
+ * @param {string} type
+ * @param {string} label
+ * @param {SpecialDay} [replaced]
+ */
+export async function saveDays(days, type, label, replaced) {
+  const response = await submit('day', { days, type, label });
+  if (replaced && !days.includes(replaced.days)) await submit('remove-day', { days: [replaced.days] });
+  return confirmChange('Saved the special day', response);
+}
+
+/** @param {SpecialDay} special */
+export const removeDays = ({ days, type, label }) => press('remove-day', { days: [days] }, `Removed ${label || daysInWords(days)}`,
+  () => press('day', { days: [days], type, label: label ?? '' }, `Put back ${label || daysInWords(days)}`));
+
+/** @param {string} zone */
+export const setZone = async zone => confirmChange(`The time zone is ${zone}`, await submit('zone', { zone }));
+
+/** The time is read for each attempt, and never sent again later: it would be wrong by then. */
+export async function setTime() {
+  try {
+    const response = await request('/api/v1/schedule/time', { body: JSON.stringify({ unix_ms: Date.now() }) });
+    confirmChange('The site now has this device’s time', await response.json());
+  } catch (error) {
+    notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
+  }
+}
+
+/**
+ * Resolves to the name that the sound got.
+ * @param {File} file
+ * @param {string} [replaced] The name of a sound.
+ * @returns {Promise<string>}
+ */
+export const addSound = async (file, replaced) => (await upload('sounds', replaced ? { name: replaced, replace: '' } : { name: file.name }, file)).name;
+
+/** @param {string} name */
+export const removeSound = name => press('remove-sound', { name }, `Removed “${name}”`);
+
+/**
+ * @param {File} file
+ * @param {string} type
+ */
+export async function importHolidays(file, type) {
+  const response = await upload('holidays', { type }, file);
+  return confirmChange(`Added ${count(response.added, 'special day')}`, response);
+}
+
+/**
+ * @param {File} file
+ * @param {{ days: string, announce: string, replaces: boolean }} options `days` and `announce` are for rows that have none.
+ */
+export async function importRules(file, { days, announce, replaces }) {
+  const response = await upload('import', { days, announce, zone: deviceZone(), ...replaces && { replace: '' } }, file);
+  return confirmChange(`Added ${count(response.added, 'rule')}${response.removed ? ` and removed ${response.removed}` : ''}`, withNewWarnings(response));
+}
+
+/** A link would not do, because a signature is good for one request only. */
+export async function exportRules() {
+  try {
+    const href = URL.createObjectURL(await (await request('/api/v1/schedule/export')).blob());
+    Object.assign(document.createElement('a'), { href, download: 'timetable.csv' }).click();
+    setTimeout(URL.revokeObjectURL, UPLOAD_MS, href);
+    notify('Exported the rules as timetable.csv');
+  } catch (error) {
+    notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
+  }
+}
+
+/**
+ * @param {string} sound
+ * @param {number} volume
+ */
+export const startAlarm = async (sound, volume) => confirmChange('Started the alarm', await call('alarm', { sound, volume, id: randomId() }));

@@ -1,0 +1,96 @@
+// The `when` of a rule, as the fields of a form and in words.
+//
+// The node parses and checks it. This module reads only what the node writes, and gives up on anything that the form cannot express.
+
+import { fullDate } from './dates.js';
+
+/**
+ * `from` and `to` count if `hasDates`, and otherwise `type` and `weekdays`. `every` is in minutes. Unused times are empty.
+ * @typedef {{ hasDates: boolean, type: string, weekdays: string[], from: string, to: string, start: string, end: string, every: string }} When
+ */
+
+export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
+/** The day type of rules that run on every kind of day. */
+export const ANY = 'any';
+
+const TIME = String.raw`\d\d:\d\d(?::\d\d)?`;
+const WHEN = new RegExp(`^(?:(.+) )?(${TIME})(?:-(${TIME})(?: every (.+))?)?$`);
+
+/** @param {string} text */
+export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {string} type */
+export const typeName = type => type === 'holiday' ? 'Holiday' : `${capital(type)} day`;
+
+/**
+ * The days of `mon-wed,fri`, or null if it is something else.
+ * @param {string} text
+ */
+export function parseWeekdays(text) {
+  if (text === 'daily') return WEEKDAYS;
+  const ranges = text.split(',').map(part => part.split('-').map(name => WEEKDAYS.indexOf(name)));
+  if (ranges.some(range => range.length > 2 || range.includes(-1))) return null;
+  return WEEKDAYS.filter((_, day) => ranges.some(([first, last = first]) => (day - first + 7) % 7 <= (last - first + 7) % 7));
+}
+
+/**
+ * The first and the last date of `2027-03-01..2027-03-05`, or null if it is something else. A single date has no last one.
+ * @param {string} text
+ */
+export function parseDates(text) {
+  const [, from, to = ''] = text.match(/^(\d{4}-\d\d-\d\d)(?:\.\.(\d{4}-\d\d-\d\d))?$/) ?? [];
+  return from ? { from, to } : null;
+}
+
+/** @param {{ from: string, to: string }} dates */
+export const formatDates = ({ from, to }) => to && to !== from ? `${from}..${to}` : from;
+
+/** @param {string} text */
+function split(text) {
+  const [, prefix = '', start, end = '', interval = ''] = text.match(WHEN) ?? [];
+  const words = prefix.split(' ').filter(Boolean);
+  const last = words[words.length - 1] ?? '';
+  const days = parseWeekdays(last) || parseDates(last) ? words.pop() : undefined;
+  return { type: words.join(' '), days, start, end, interval };
+}
+
+/**
+ * @param {string} text
+ * @returns {When | null}
+ */
+export function parseWhen(text) {
+  const { type, days = 'daily', start, end, interval } = split(text);
+  const dates = parseDates(days);
+  const [isInMinutes, hours = 0, minutes = 0] = interval.match(/^(?:(\d+)h)?(?:(\d+)m)?$/) ?? [];
+  if (!start || type.includes(' ') || dates && type || isInMinutes === undefined) return null;
+  const every = String(Number(hours) * 60 + Number(minutes) || '');
+  return { hasDates: Boolean(dates), type, weekdays: parseWeekdays(days) ?? WEEKDAYS, from: '', to: '', ...dates, start, end, every };
+}
+
+/** @param {When} when */
+export function formatWhen(when) {
+  const { hasDates, type, weekdays, start, end, every } = when;
+  const days = hasDates ? [formatDates(when)] : [type, weekdays.length === WEEKDAYS.length ? 'daily' : weekdays.join()];
+  return [...days, end ? `${start}-${end}` : start, every && `every ${every}m`].filter(Boolean).join(' ');
+}
+
+/**
+ * "Mon–Fri", "Every day" or "1 Mar 2027 – 5 Mar 2027".
+ * @param {string} days
+ */
+export function daysInWords(days) {
+  if (parseDates(days)) return days.split('..').map(fullDate).join(' – ');
+  return days === 'daily' ? 'Every day' : days.replace(/[a-z]+/g, capital).replaceAll('-', '–').replaceAll(',', ', ');
+}
+
+/**
+ * The time at which a rule starts, its other times, and its days.
+ * @param {string} text
+ */
+export function whenInWords(text) {
+  const { type, days = 'daily', start, end, interval } = split(text);
+  if (!start) return { start: '', rest: '', days: text };
+  const kind = type === ANY ? 'special days too' : type && `${typeName(type)}s`;
+  const parts = type === ANY ? [daysInWords(days), kind] : [kind, (!kind || days !== 'daily') && daysInWords(days)];
+  return { start, rest: end && `${interval && `every ${interval} `}until ${end}`, days: parts.filter(Boolean).join(', ') };
+}

@@ -1,0 +1,18 @@
+// The banner that every tab shows while the alarm is on.
+
+import { command } from '../model/commands.js';
+import { isStaff, notify, state } from '../model/store.js';
+import { html } from '../vendor.js';
+import { button } from './parts.js';
+import { item, openSheet } from './sheet.js';
+
+async function clear() {
+  const response = await command('alarm/clear', {}, { lane: 'alarm' });
+  if (response) notify(['Ended the alarm', ...response.warnings ?? []].join('. '));
+}
+
+const askToClear = () => openSheet('End the alarm?', 'It stops in every room.', () => item('check', 'Yes, end the alarm', clear));
+
+export const alarmBanner = () => state.site.timetable?.alarm && html`<p id="alarm" class="note banner danger" role="alert">
+  <b>The alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
+</p>`;

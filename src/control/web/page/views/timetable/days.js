@@ -1,0 +1,99 @@
+// Special days: their list, their form, and the import of a calendar.
+
+/** @import { Schedule, SpecialDay } from '../../model/timetable/types.js' */
+
+import { isStaff } from '../../model/store.js';
+import { dotted } from '../../model/text.js';
+import { dayName, deviceDate, fullDate } from '../../model/timetable/dates.js';
+import { importHolidays, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
+import { daysInWords, formatDates, parseDates, parseWeekdays, typeName } from '../../model/timetable/when.js';
+import { html } from '../../vendor.js';
+import { button, empty } from '../parts.js';
+import { Form, item, openSheet } from '../sheet.js';
+import { chip, chipGroup, dateRange, fileField, input, select, useFields, weekdayChips } from './fields.js';
+import { entry, LongList } from './rules.js';
+
+/** The choice in the list of types that is not a name. */
+const NEW_TYPE = '\tnew';
+
+/** @param {Schedule} schedule */
+const typeOptions = schedule => schedule.day_types.map(type => [type, typeName(type)]);
+
+/**
+ * Says what a type does, since a type without rules is silent.
+ * @param {Schedule} schedule
+ * @param {string} type
+ */
+function effectOf(schedule, type) {
+  if (type === 'normal') return 'The normal rules apply, even within a holiday.';
+  const hasRules = schedule.rules.some(rule => rule.enabled && rule.when.startsWith(`${type} `));
+  return hasRules ? 'The rules for this kind of day apply instead of the normal ones.' : 'The normal rules do not apply, and this kind of day has none of its own.';
+}
+
+/** @param {{ schedule: Schedule, days: string, special?: SpecialDay }} props */
+function DayForm({ schedule, days, special }) {
+  const [draft, set] = useFields({
+    isWeekly: !parseDates(days), from: '', to: '', ...parseDates(days), weekdays: parseWeekdays(days) ?? [],
+    type: special?.type ?? 'holiday', newType: '', label: special?.label ?? '',
+  });
+  const { isWeekly, weekdays, type, newType, label } = draft;
+  const submit = () => {
+    if (isWeekly && !weekdays.length) throw new Error('Choose at least one weekday.');
+    return saveDays(isWeekly ? weekdays : [formatDates(draft)], type === NEW_TYPE ? newType.trim() : type, label.trim(), special);
+  };
+  return html`<${Form} class="long" verb="Save" submit=${submit}>
+    ${chipGroup('When', [chip('On dates', !isWeekly, () => set({ isWeekly: false })), chip('Every week', isWeekly, () => set({ isWeekly: true }))], 'even')}
+    ${isWeekly ? weekdayChips(weekdays, weekdays => set({ weekdays })) : dateRange(draft, set)}
+    ${select('Kind of day', type, type => set({ type }), 'type', [...typeOptions(schedule), [NEW_TYPE, 'Another kind…']])}
+    ${type === NEW_TYPE && input('One word for it, such as “sports”', newType, newType => set({ newType }), { name: 'new-type', required: true, autocapitalize: 'off' })}
+    <small>${effectOf(schedule, type)}</small>
+    ${input('Name (optional)', label, label => set({ label }), { name: 'label', placeholder: 'Spring break' })}
+  <//>`;
+}
+
+/**
+ * @param {Schedule} schedule
+ * @param {string} days
+ */
+export function openDay(schedule, days) {
+  const special = schedule.special_days.find(special => special.days === days);
+  openSheet(special ? 'Edit the special day' : 'New special day', '', () => html`<${DayForm} schedule=${schedule} days=${days} special=${special} />`);
+}
+
+/** @param {Schedule} schedule */
+const openNewDay = schedule => openSheet('New special day', '', () => html`<${DayForm} schedule=${schedule} days=${schedule.today ?? deviceDate()} />`);
+
+/** @param {{ schedule: Schedule }} props */
+function CalendarForm({ schedule }) {
+  const [{ file, type }, set] = useFields({ file: /** @type {File | null} */ (null), type: 'holiday' });
+  return html`<${Form} verb="Import" submit=${() => file && importHolidays(file, type)}>
+    ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file }))}
+    ${select('Its all-day events become', type, type => set({ type }), 'type', typeOptions(schedule))}
+  <//>`;
+}
+
+/** @param {Schedule} schedule */
+export const openCalendarImport = schedule => openSheet('Import holidays', '', () => html`<${CalendarForm} schedule=${schedule} />`);
+
+/** @param {{ schedule: Schedule }} props */
+export function SpecialDays({ schedule }) {
+  const today = schedule.today ?? '';
+  const isPast = (/** @type {SpecialDay} */ { days }) => Boolean(parseDates(days)) && days.slice(-10) < today;
+  const row = (/** @type {SpecialDay} */ special) => {
+    const { days, type, label } = special;
+    const [title, details] = [label || typeName(type), dotted(parseDates(days) ? daysInWords(days) : `Every ${daysInWords(days)}`, label && typeName(type))];
+    const open = () => openSheet(title, details, () => [item('edit', 'Edit', () => openDay(schedule, days)), item('remove', 'Remove', () => removeDays(special))]);
+    return entry({ key: days, title, details, open });
+  };
+  const silentRow = (/** @type {string} */ date) => entry({
+    key: date, title: 'No bells', details: fullDate(date), open: () => openSheet('No bells', dayName(date), () => item('bell', 'Ring the bells after all', () => silence(date, false))),
+  });
+  const [past, silent] = [schedule.special_days.filter(isPast).reverse(), schedule.silent_days.filter(date => date >= today)];
+  return html`${isStaff() && html`<div class="tools">
+      ${button('add', 'Add a special day', () => openNewDay(schedule))}${button('upload', 'Import', () => openCalendarImport(schedule), { 'aria-label': 'Import holidays' })}
+    </div>`}
+    <ul class="entries">${silent.map(silentRow)}</ul>
+    <${LongList} id="special-days" items=${schedule.special_days.filter(special => !isPast(special))} row=${row} />
+    ${past.length > 0 && html`<h2>Past</h2><${LongList} items=${past} row=${row} />`}
+    ${!schedule.special_days.length && !silent.length && empty('calendar', 'No special days', 'On a holiday, a short day or an exam day, the normal rules do not apply.')}`;
+}

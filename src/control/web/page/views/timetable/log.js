@@ -1,0 +1,75 @@
+// The log of the bells, which the node gathers from the rooms.
+
+/** @import { Bell, Outcome, Schedule } from '../../model/timetable/types.js' */
+
+import { linkTo } from '../../model/route.js';
+import { count, dotted } from '../../model/text.js';
+import { dateOf, dayName, timeOf } from '../../model/timetable/dates.js';
+import { capital } from '../../model/timetable/when.js';
+import { html, useState } from '../../vendor.js';
+import { useJson } from '../loading.js';
+import { button, empty } from '../parts.js';
+import { checkbox } from './fields.js';
+import { entry } from './rules.js';
+
+const [FEWEST, MOST] = [100, 1000];
+/** More rooms than this with the same outcome are counted instead of named, unless they missed the bell. */
+const MOST_NAMED = 4;
+const OUTCOMES = { missed: 'Missed in', unknown: 'No report from', muted: 'Muted in', rang: 'Rang in' };
+
+/** @param {Bell} bell */
+const isMissed = bell => bell.rooms.some(room => room.outcome === 'missed');
+
+/**
+ * A line for each outcome and reason, the worst first.
+ * @param {Outcome[]} rooms
+ */
+const outcomeLines = rooms => Object.entries(OUTCOMES).flatMap(([outcome, verb]) => {
+  const alike = rooms.filter(room => room.outcome === outcome);
+  return [...new Set(alike.map(room => room.reason))].map(reason => {
+    const names = alike.filter(room => room.reason === reason).map(room => room.name);
+    const where = outcome === 'rang' && names.length > MOST_NAMED ? count(names.length, 'room') : names.join(', ');
+    return html`<span class="outcome ${outcome}">${verb} ${where}${reason && `: ${reason}`}</span>`;
+  });
+});
+
+/**
+ * @param {Bell} bell
+ * @param {number} index
+ */
+const row = (bell, index) => entry({
+  key: `${bell.at} ${index}`, time: timeOf(bell.at), title: dotted(bell.label, bell.sound), details: outcomeLines(bell.rooms), class: isMissed(bell) ? 'alert' : '',
+});
+
+/**
+ * The schedule is loaded again after every bell, and the log with it.
+ * @param {{ schedule: Schedule }} props
+ */
+export function Log({ schedule }) {
+  const [limit, setLimit] = useState(FEWEST);
+  const [onlyMissed, setOnlyMissed] = useState(false);
+  const { value, error } = useJson(`schedule/log?limit=${limit}`, schedule);
+  if (!value) return error ? html`<p class="hint" role="alert">${error}</p>` : html`<p class="hint pending">Asking the rooms…</p>`;
+  const { bells, warnings } = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
+  const missed = bells.filter(isMissed);
+  const shown = onlyMissed && missed.length ? missed : bells;
+  return html`<div id="log">
+    ${warnings.map(warning => html`<p class="note">${capital(warning)}</p>`)}
+    ${missed.length > 0 && checkbox(`Show only the ${count(missed.length, 'missed bell')}`, onlyMissed, setOnlyMissed)}
+    ${[...new Set(shown.map(bell => dateOf(bell.at)))].map(date => html`<section key=${date}>
+      <h2>${dayName(date)}</h2><ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map(row)}</ul>
+    </section>`)}
+    ${!bells.length && empty('bell', 'No bells yet', 'The log shows in which rooms each bell rang, and where it was missed.')}
+    ${bells.length >= limit && limit < MOST && button(null, 'Show older bells', () => setLimit(MOST), { class: 'more' })}
+  </div>`;
+}
+
+/** @param {{ schedule: Schedule }} props */
+export function MissedToday({ schedule }) {
+  /** @type {Bell[]} */
+  const bells = useJson(`schedule/log?limit=${FEWEST}`, schedule).value?.bells ?? [];
+  const missed = bells.filter(bell => dateOf(bell.at) === schedule.today && isMissed(bell)).length;
+  return missed > 0 && html`<p id="missed" class="note alert">
+    ${count(missed, 'bell')} ${missed === 1 ? 'was' : 'were'} missed today. <a href=${linkTo('timetable', 'log')}>See the log</a>
+  </p>`;
+}

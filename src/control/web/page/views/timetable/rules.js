@@ -1,0 +1,89 @@
+// The list of rules, and the row and the menu that a rule has wherever it appears.
+
+/** @import { View } from '../../vendor.js' */
+/** @import { Rule, Schedule } from '../../model/timetable/types.js' */
+
+import { stationLabel } from '../../model/stations.js';
+import { isStaff } from '../../model/store.js';
+import { count, dotted } from '../../model/text.js';
+import { nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
+import { whenInWords } from '../../model/timetable/when.js';
+import { html, useState } from '../../vendor.js';
+import { empty, More, withValue, words } from '../parts.js';
+import { item, openSheet } from '../sheet.js';
+import { openNewRule, openRule, roomName } from './rule-form.js';
+
+const PAGE = 60;
+/** A timetable with more rules than this has a search field. */
+const MANY = 12;
+
+/**
+ * What a rule does and where, without what its name already says.
+ * @param {Rule} rule
+ */
+export function detailsOf({ label, announce, play, volume, shuffle, rooms, station }) {
+  const action = label ? announce ?? play ?? `Volume ${volume} %` : play !== null && 'Music';
+  return dotted(action, shuffle && 'shuffled', rooms.map(roomName).join(', ') || station !== null && `on ${stationLabel(station)}`);
+}
+
+/**
+ * @param {Schedule} schedule
+ * @param {Rule} rule
+ */
+export function openRuleMenu(schedule, rule) {
+  const { start, rest, days } = whenInWords(rule.when);
+  openSheet(nameOf(rule), dotted(`${start} ${rest}`.trim(), days, detailsOf(rule)), () => [
+    item('edit', 'Edit', () => openRule(schedule, rule)),
+    item('add', 'Copy to another time', () => openNewRule(schedule, rule)),
+    item('play', rule.announce === null ? 'Try it now' : 'Ring it now', () => tryRule(rule)),
+    item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule)),
+    item('remove', 'Remove', () => removeRule(rule)),
+  ]);
+}
+
+/**
+ * A row that starts with a time. Only staff can open it.
+ * @param {{ key: string, time?: string, title: View, details: View, open?: () => unknown, class?: string }} entry
+ */
+export function entry({ key, time, title, details, open, class: more = '' }) {
+  const content = [time !== undefined && html`<span class="time number">${time}</span>`, words(title, details)];
+  return html`<li key=${key} class="entry ${more}">
+    ${open && isStaff() ? html`<button type="button" aria-haspopup="dialog" onClick=${open}>${content}</button>` : html`<div>${content}</div>`}
+  </li>`;
+}
+
+/**
+ * A list that grows as the user scrolls.
+ * @template T
+ * @param {{ items: T[], row: (item: T) => View, id?: string }} props
+ */
+export function LongList({ items, row, id }) {
+  const [length, setLength] = useState(PAGE);
+  return html`<ul id=${id} class="entries">${items.slice(0, length).map(row)}</ul>
+    ${items.length > length && html`<${More} load=${() => setLength(length + PAGE)} length=${length} />`}`;
+}
+
+/** @param {Rule} rule */
+function describe(rule) {
+  const { start, rest, days } = whenInWords(rule.when);
+  return { time: start, title: nameOf(rule), details: dotted(!rule.enabled && 'Disabled', days, rest, detailsOf(rule)) };
+}
+
+/** @param {{ schedule: Schedule }} props */
+export function Rules({ schedule }) {
+  const [typed, setTyped] = useState('');
+  const wanted = typed.toLowerCase().split(/\s+/).filter(Boolean);
+  const matches = (/** @type {Rule} */ rule) => {
+    const text = Object.values(describe(rule)).join(' ').toLowerCase();
+    return wanted.every(word => text.includes(word));
+  };
+  const rules = wanted.length ? schedule.rules.filter(matches) : schedule.rules;
+  const row = (/** @type {Rule} */ rule) => entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(schedule, rule), class: rule.enabled ? '' : 'struck' });
+  if (!schedule.rules.length) return noRules();
+  return html`${(schedule.rules.length > MANY || typed) && html`<input id="find" type="search" placeholder="Find among ${count(schedule.rules.length, 'rule')}"
+      aria-label="Find a rule" value=${typed} onInput=${withValue(setTyped)} />`}
+    <${LongList} key=${typed} id="rules" items=${rules} row=${row} />
+    ${!rules.length && html`<p class="hint">No rules found.</p>`}`;
+}
+
+export const noRules = () => empty('bell', 'No rules yet', isStaff() && 'A rule rings a bell, plays music or sets the volume at certain times. Add one, or import a spreadsheet from the ⋯ menu.');

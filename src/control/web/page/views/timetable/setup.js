@@ -1,0 +1,80 @@
+// The tab's menu: spreadsheets, sounds and the time zone.
+
+/** @import { Schedule, Sound } from '../../model/timetable/types.js' */
+
+import { notify, state } from '../../model/store.js';
+import { count, duration } from '../../model/text.js';
+import { deviceZone } from '../../model/timetable/dates.js';
+import { addSound, exportRules, importRules, removeSound, setZone } from '../../model/timetable/schedule.js';
+import { WEEKDAYS } from '../../model/timetable/when.js';
+import { html, useState } from '../../vendor.js';
+import { useJson } from '../loading.js';
+import { fileButton, iconButton, words } from '../parts.js';
+import { Form, item, openSheet } from '../sheet.js';
+import { openCalendarImport } from './days.js';
+import { checkbox, fileField, select, SOUND_FILES, SoundField, useFields, weekdayChips } from './fields.js';
+
+/** @param {{ schedule: Schedule }} props */
+function ImportForm({ schedule }) {
+  const [{ file, weekdays, announce, replaces }, set] = useFields({ file: /** @type {File | null} */ (null), weekdays: WEEKDAYS.slice(0, 5), announce: 'bell', replaces: false });
+  const submit = () => {
+    if (!weekdays.length) throw new Error('Choose at least one weekday.');
+    return file && importRules(file, { days: weekdays.join(), announce, replaces });
+  };
+  const existing = count(schedule.rules.length, 'existing rule');
+  return html`<${Form} class="long" verb=${replaces ? `Replace ${existing}` : 'Import'} submit=${submit}>
+    ${fileField('Spreadsheet, saved as CSV', '.csv,.tsv,.txt,text/csv', file => set({ file }))}
+    <small>A column of times is enough. Rows that name no days or no sound get these:</small>
+    ${weekdayChips(weekdays, weekdays => set({ weekdays }))}
+    <${SoundField} sounds=${schedule.sounds} value=${announce} set=${(/** @type {string} */ announce) => set({ announce })} />
+    ${schedule.rules.length > 0 && checkbox(`Remove the ${existing}`, replaces, replaces => set({ replaces }))}
+  <//>`;
+}
+
+/** @param {{ schedule: Schedule }} props */
+function ZoneForm({ schedule }) {
+  const [zone, choose] = useState(schedule.zone ?? deviceZone());
+  const zones = [...new Set([deviceZone(), ...Intl.supportedValuesOf('timeZone'), 'UTC'])];
+  return html`<${Form} verb="Save" submit=${() => setZone(zone)}>
+    ${select('Time zone of the site', zone, choose, 'zone', zones.map(name => [name, name.replaceAll('_', ' ')]))}
+    <small>The rules keep their times of day. This device is set to ${deviceZone()}.</small>
+  <//>`;
+}
+
+/**
+ * @param {File} file
+ * @param {string} [replaced]
+ */
+function sendSound(file, replaced) {
+  notify(`Uploading ${file.name}…`);
+  addSound(file, replaced).then(name => notify(`${replaced ? 'Replaced' : 'Added'} “${name}”`), error => notify(error.message));
+}
+
+/** @param {{ schedule: Schedule }} props */
+function Sounds({ schedule }) {
+  /** @type {Sound[]} */
+  const sounds = (useJson('schedule', state.site.timetable?.revision).value ?? schedule).sounds;
+  const askToRemove = (/** @type {string} */ name) => openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name)));
+  return html`<div class="stack inset">
+    <ul id="sounds">${sounds.map(({ name, built_in, duration_ms }) => html`<li key=${name} class="line">
+      ${words(name, built_in ? 'Built in' : duration(Math.max(1000, duration_ms ?? 0)))}
+      ${!built_in && [
+        fileButton('Replace', ([file]) => sendSound(file, name), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
+        iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
+      ]}
+    </li>`)}</ul>
+    ${fileButton('Upload a sound of up to a minute', ([file]) => sendSound(file), { name: 'upload', accept: SOUND_FILES })}
+  </div>`;
+}
+
+/** @param {Schedule} schedule */
+export function openSetup(schedule) {
+  const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () => openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
+  openSheet('Timetable', '', () => [
+    item('upload', 'Import rules from a spreadsheet', opener('Import rules', ImportForm)),
+    schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
+    item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
+    item('song', 'Sounds', opener('Sounds', Sounds)),
+    item('clock', 'Time zone', opener('Time zone', ZoneForm)),
+  ]);
+}
