@@ -16,6 +16,8 @@ use lanradio_wire::site::Channel;
 
 /// What stands for the unnamed station, which a path cannot name otherwise.
 const UNNAMED: &str = "-";
+/// The largest backup, with full playlists and a full timetable.
+const MAX_BACKUP_BYTES: usize = 4 << 20;
 const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-station, name, max-volume, guests, wish-limit, import";
 
 /// The arguments of all commands.
@@ -60,7 +62,7 @@ pub(super) async fn import(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let bytes = match json_body(&client, &headers, body, client.shared.limits.body_bytes).await {
+    let bytes = match json_body(&client, &headers, body, MAX_BACKUP_BYTES).await {
         Ok(bytes) => bytes,
         Err((status, why)) => return refused(status, &why),
     };
