@@ -1,22 +1,23 @@
 //! The local clock; no other module reads the time.
 //!
 //! The clock must keep counting during suspend: with Linux's `CLOCK_MONOTONIC`, a laptop would wake up trusting a lease that expired hours
-//! ago. Wall time is used in calculations only to find the age of the kernel's receive timestamps, which are in wall time.
+//! ago. Wall time is used in calculations only for the timetable, and to find the age of the kernel's receive timestamps.
+
+mod trust;
 
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
 use super::system;
+use lanradio_wire::site::time::PLAUSIBLE_US;
 use lanradio_wire::time::Instant;
+pub use trust::Trust;
 
 /// How much earlier than possible a stamp may be. Beyond that, the wall clock was set while the datagram waited.
 const STAMP_TOLERANCE: Duration = Duration::from_secs(1);
 
 /// Two readings of a clock that are further apart than this were interrupted.
 const SAME_MOMENT: Duration = Duration::from_micros(50);
-
-/// No right clock is older than this program.
-const YEAR_2026_S: u64 = 1_767_225_600;
 
 /// The local clock. Copies read the same clock.
 #[derive(Clone, Copy, Debug)]
@@ -63,7 +64,7 @@ impl Clock {
 
     /// Whether the wall clock was ever set: a box without a battery begins in 1970.
     pub fn is_set(&self) -> bool {
-        self.wall_seconds() >= YEAR_2026_S
+        self.wall_seconds() >= PLAUSIBLE_US.start / 1_000_000
     }
 
     /// The same for programs: seconds since 1970.
@@ -71,18 +72,26 @@ impl Clock {
         since_1970().unwrap_or_default().as_secs()
     }
 
+    /// Now, and the wall time of that moment in microseconds since 1970.
+    pub fn now_with_wall_us(&self) -> (Instant, u64) {
+        let (now, wall) = self.paired(since_1970);
+        (now, wall.unwrap_or_default().as_micros() as u64)
+    }
+
     /// Puts a kernel receive stamp (wall time since 1970) on this clock. The datagram cannot have arrived before `earliest`.
     pub(crate) fn arrival(&self, stamp: Option<Duration>, earliest: Instant) -> Arrival {
-        let read = || {
-            let before = self.now();
-            let wall = stamp.and_then(|_| since_1970());
-            (before, wall, self.now())
-        };
+        let (now, wall) = self.paired(|| stamp.and_then(|_| since_1970()));
+        arrival(earliest..now, wall, stamp)
+    }
+
+    /// Reads this clock together with another.
+    fn paired<T>(&self, other: impl Fn() -> T) -> (Instant, T) {
+        let read = || (self.now(), other(), self.now());
         // A stall between the readings of the two clocks would shift the result by its length.
-        let (_, wall, now) = Some(read())
+        let (_, other, now) = Some(read())
             .filter(|(before, _, after)| after.since(*before) <= SAME_MOMENT)
             .unwrap_or_else(read);
-        arrival(earliest..now, wall, stamp)
+        (now, other)
     }
 }
 
@@ -96,6 +105,12 @@ impl Default for Clock {
 pub fn local_time(time: jiff::Timestamp) -> String {
     let local = jiff::tz::TimeZone::system().to_datetime(time);
     local.strftime("%Y-%m-%d %H:%M:%S").to_string()
+}
+
+/// The IANA name of this computer's time zone, such as `Europe/Berlin`; `None` if its zone has no such name.
+pub fn zone_name() -> Option<String> {
+    let zone = jiff::tz::TimeZone::try_system().ok()?;
+    zone.iana_name().map(str::to_owned)
 }
 
 /// The end of `possible`, which is now, less the stamp's age. If that is not a possible time, the wall clock was set meanwhile.

@@ -79,6 +79,11 @@ impl Site {
         self.send(Destination::All, Body::Goodbye);
     }
 
+    /// The instant from which this node's beacons count its age.
+    pub fn started(&self) -> Instant {
+        self.started
+    }
+
     /// Sends what is due.
     pub(super) fn gossip(&mut self) {
         self.revision += u64::from(self.neighbours.expire(self.now));

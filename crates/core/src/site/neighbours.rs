@@ -196,6 +196,11 @@ impl Neighbour {
         now < self.group_due_at
     }
 
+    /// How long its process has been running.
+    pub fn age(&self, now: Instant) -> Duration {
+        Duration::from_millis(self.age_ms).saturating_add(now.since(self.heard_at()))
+    }
+
     /// When its last beacon came.
     pub(super) fn heard_at(&self) -> Instant {
         self.expires_at - 3 * self.interval - SLACK

@@ -7,13 +7,14 @@ use lanradio_wire::time::Instant;
 
 /// Allows a fixed number of answers in any one second.
 #[derive(Debug)]
-pub(crate) struct Budget {
+pub struct Budget {
     per_second: usize,
     spent_at: VecDeque<Instant>,
 }
 
 impl Budget {
-    pub(crate) const fn of(per_second: usize) -> Budget {
+    /// A full budget.
+    pub const fn of(per_second: usize) -> Budget {
         Budget {
             per_second,
             spent_at: VecDeque::new(),
@@ -21,7 +22,7 @@ impl Budget {
     }
 
     /// Takes one answer from the budget. Returns false if none is left.
-    pub(crate) fn spend(&mut self, now: Instant) -> bool {
+    pub fn spend(&mut self, now: Instant) -> bool {
         let second_ago = now - Duration::from_secs(1);
         while self.spent_at.front().is_some_and(|&at| at <= second_ago) {
             self.spent_at.pop_front();

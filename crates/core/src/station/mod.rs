@@ -26,7 +26,7 @@
 
 pub mod arrival_clock;
 pub mod attendance;
-pub(crate) mod budget;
+pub mod budget;
 pub mod clock;
 pub mod delivery;
 pub mod directory;

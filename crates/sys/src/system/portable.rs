@@ -18,6 +18,25 @@ pub fn return_freed_memory() {}
 /// Does nothing: this system's allocator returns free pages by itself.
 pub fn trim_heap() {}
 
+/// The source of the wall clock. Computers with these systems have a battery, and do not say simply whether they are synchronised.
+pub(crate) mod time {
+    pub(crate) fn is_marked_synchronised(_wall_s: u64) -> bool {
+        false
+    }
+
+    pub(crate) fn has_battery(_wall_s: u64) -> bool {
+        true
+    }
+
+    pub(crate) fn has_daemon() -> bool {
+        false
+    }
+
+    pub(crate) fn ask_daemon() -> bool {
+        false
+    }
+}
+
 /// How often the interfaces are listed.
 const LOOK: Duration = Duration::from_secs(1);
 

@@ -21,7 +21,7 @@ use macos as kernel;
 
 use std::time::Duration;
 
-pub(crate) use kernel::{Bundle, memory_bytes};
+pub(crate) use kernel::{Bundle, memory_bytes, time};
 pub use kernel::{is_sound_muted, return_freed_memory, trim_heap, with_sound_messages};
 
 /// A sound device refuses a buffer outside of the range that it names.

@@ -20,7 +20,7 @@ use windows_sys::Win32::System::Power::{
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
 pub(crate) use super::portable::Bundle;
-pub(crate) use super::portable::memory_bytes;
+pub(crate) use super::portable::{memory_bytes, time};
 pub use super::portable::{is_sound_muted, return_freed_memory, trim_heap};
 
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.

@@ -128,6 +128,7 @@ impl Presence {
         is_name(&self.name)
             && self.station.as_deref().is_none_or(is_name)
             && self.speaker.is_none_or(is_in_range)
+            && self.clock.is_valid()
     }
 }
 

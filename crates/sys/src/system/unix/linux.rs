@@ -3,6 +3,7 @@
 mod bundle;
 mod igmp;
 mod netlink;
+pub(crate) mod time;
 
 use std::fs::{self, File};
 use std::io;
