@@ -1,32 +1,23 @@
-//! The site's time, which the nodes agree on from the clocks that can be trusted.
+//! The site's time, which the nodes agree on from the clocks that can be trusted. `docs/clock-protocol.md` has the rules.
+//!
+//! Every node holds the time on its own local clock. The node with the highest rank is the *keeper*: it steers the time by the median of
+//! the best system clocks. The others *follow* it by probes. No election is needed, because a new keeper already has the same time.
+//!
+//! * `machine`: [`SiteClock`], which chooses the role; `peers`: what beacons say, and the ranks
+//! * `follower`; `keeper`, with its `round` of readings
+//! * `time`, `problems`: the results
 
-use jiff::Timestamp;
+mod follower;
+mod keeper;
+mod machine;
+mod peers;
+mod problems;
+mod round;
+#[cfg(test)]
+mod tests;
+mod time;
 
-use lanradio_wire::site::time::Source;
-use lanradio_wire::time::{ClockMap, Instant};
-
-/// The site's time, as one node knows it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SiteTime {
-    /// Shows microseconds since 1970.
-    pub clock: ClockMap,
-    /// Where it comes from. Even an untrusted time is common to the nodes, so that the alarm sounds in step.
-    pub source: Source,
-}
-
-impl SiteTime {
-    /// Whether bells may ring by it.
-    pub fn is_trusted(&self) -> bool {
-        self.source != Source::Untrusted
-    }
-
-    /// The time at a local instant.
-    pub fn at(&self, now: Instant) -> Timestamp {
-        Timestamp::from_microsecond(self.clock.shown_us(now)).unwrap_or_default()
-    }
-
-    /// The local instant of a time.
-    pub fn local(&self, time: Timestamp) -> Instant {
-        self.clock.local(time.as_microsecond().max(0) as u64)
-    }
-}
+pub use machine::SiteClock;
+pub use peers::Peer;
+pub use problems::{NotSet, Problem, WRONG_FROM_S};
+pub use time::{Demand, SiteTime};

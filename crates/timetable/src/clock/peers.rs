@@ -1,0 +1,150 @@
+//! The other nodes' clocks as their beacons describe them, and the order in which nodes follow each other.
+
+use std::cmp::Reverse;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lanradio_core::site::Neighbour;
+use lanradio_wire::NodeId;
+use lanradio_wire::site::time::{ClockOffer, Source};
+use lanradio_wire::time::{ClockMap, Instant};
+
+/// A node that has not answered is passed over for this long. Its beacons may take longer to expire.
+const IGNORED_FOR: Duration = Duration::from_secs(120);
+
+/// Another running node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Peer {
+    /// Its process.
+    pub process: NodeId,
+    /// Its UDP address.
+    pub addr: SocketAddr,
+    /// It runs with `--resident`.
+    pub is_resident: bool,
+    /// What it last said about its clock.
+    pub offer: ClockOffer,
+    /// How long its process has been running.
+    pub age: Duration,
+}
+
+/// A node follows only one with a higher rank, so no time can go round in a circle. The fields are compared in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    /// A running time server beats staff, but a time that is only held from one does not.
+    has_server: bool,
+    generation: u64,
+    source: Source,
+    /// Other computers may be laptops, which sleep and leave.
+    is_resident: bool,
+    process: Reverse<NodeId>,
+}
+
+/// A system clock that can be trusted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Voter {
+    pub(super) process: NodeId,
+    /// `None` for this node.
+    pub(super) addr: Option<SocketAddr>,
+    pub(super) source: Source,
+    /// Changes when the clock steps.
+    pub(super) started_ms: u64,
+}
+
+/// The table of peers.
+#[derive(Debug, Default)]
+pub(super) struct Peers {
+    peers: Vec<Peer>,
+    /// The moment to which their ages refer.
+    listed_at: Instant,
+    /// The peers that have not answered, and when each gets another chance.
+    ignored: Vec<(NodeId, Instant)>,
+}
+
+impl Peer {
+    /// A neighbour in the site.
+    pub fn of(neighbour: &Neighbour, now: Instant) -> Peer {
+        Peer {
+            process: neighbour.process,
+            addr: neighbour.addr,
+            is_resident: neighbour.presence.is_resident,
+            offer: neighbour.presence.clock,
+            age: neighbour.age(now),
+        }
+    }
+
+    fn rank(&self) -> Option<Rank> {
+        Rank::of(self.offer, self.is_resident, self.process)
+    }
+}
+
+impl Rank {
+    /// `None` for a node without the time.
+    pub(super) fn of(offer: ClockOffer, is_resident: bool, process: NodeId) -> Option<Rank> {
+        offer.has_time.then_some(Rank {
+            has_server: offer.own == Source::Ntp && offer.source == Source::Ntp,
+            generation: offer.generation,
+            source: offer.source,
+            is_resident,
+            process: Reverse(process),
+        })
+    }
+}
+
+impl Peers {
+    pub(super) fn replace(&mut self, peers: impl Iterator<Item = Peer>, now: Instant) {
+        self.peers.clear();
+        self.peers.extend(peers);
+        self.listed_at = now;
+        let is_listed = |process| self.peers.iter().any(|peer| peer.process == process);
+        self.ignored.retain(|(process, _)| is_listed(*process));
+    }
+
+    /// A reply has brought an offer ahead of its beacon. Returns whether it is news.
+    pub(super) fn handle_offer(&mut self, process: NodeId, offer: ClockOffer) -> bool {
+        (self.peers.iter_mut())
+            .find(|peer| peer.process == process)
+            .is_some_and(|peer| std::mem::replace(&mut peer.offer, offer) != offer)
+    }
+
+    pub(super) fn ignore(&mut self, process: NodeId, now: Instant) {
+        self.ignored.push((process, now + IGNORED_FOR));
+    }
+
+    /// Returns whether any peer gets another chance.
+    pub(super) fn handle_timeout(&mut self, now: Instant) -> bool {
+        let before = self.ignored.len();
+        self.ignored.retain(|(_, until)| now < *until);
+        self.ignored.len() < before
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.ignored.first().map(|(_, until)| *until)
+    }
+
+    pub(super) fn offers(&self) -> impl Iterator<Item = ClockOffer> {
+        self.peers.iter().map(|peer| peer.offer)
+    }
+
+    /// The peer to follow for a node with this rank.
+    pub(super) fn best_above(&self, own: Option<Rank>) -> Option<&Peer> {
+        let is_ignored = |process| self.ignored.iter().any(|(other, _)| *other == process);
+        (self.peers.iter())
+            .filter(|peer| peer.rank() > own && !is_ignored(peer.process))
+            .max_by_key(|peer| peer.rank())
+    }
+
+    /// The trusted clocks, each as well as beacons tell it: to about a second.
+    pub(super) fn clocks(&self) -> impl Iterator<Item = (Voter, ClockMap)> {
+        let trusted = (self.peers.iter()).filter(|peer| peer.offer.own != Source::Untrusted);
+        trusted.map(|peer| {
+            let voter = Voter {
+                process: peer.process,
+                addr: Some(peer.addr),
+                source: peer.offer.own,
+                started_ms: peer.offer.started_ms,
+            };
+            let shown_us = voter.started_ms as f64 * 1e3 + peer.age.as_micros() as f64;
+            (voter, ClockMap::new(self.listed_at, shown_us, 0.0))
+        })
+    }
+}
