@@ -1,18 +1,31 @@
 //! Rules as a CSV file, in the forms in which schools keep their bell times.
+//!
+//! A bell at the wrong time is worse than a refused file. The reader is therefore lenient about form (separators, encodings, titles,
+//! headings, spellings of times), but refuses whatever has two meanings, and reports whatever it assumes or leaves out.
+//! `docs/timetable-files.md` describes the format.
+
+mod cells;
+mod columns;
+mod days;
+mod export;
+mod grid;
+mod headings;
+mod rules;
+#[cfg(test)]
+mod tests;
+mod times;
 
 use crate::refusal::Refusal;
 use crate::rule::Rule;
 
-/// What applies to the rows that leave it open.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Defaults {
-    /// The days, as in a rule: `mon-fri` or `short mon-fri`.
-    pub days: Option<String>,
-    /// The name of the sound.
-    pub sound: Option<String>,
-    /// The rooms.
-    pub rooms: Vec<String>,
-}
+pub use export::write;
+pub use rules::Defaults;
+
+/// The size of the largest file. An export of a full timetable fits.
+pub const MAX_BYTES: usize = 4 << 20;
+
+/// The first bytes of the files that people may take for CSV: xlsx, ods and Numbers; xls; PDF.
+const DOCUMENTS: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
 
 /// The rules in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,15 +36,30 @@ pub struct Sheet {
     pub warnings: Vec<String>,
 }
 
-/// Reads a file.
+/// Reads a file. `decode` detects its encoding, and returns its text with `\n` at the ends of lines.
 ///
 /// # Errors
 /// If a row is ambiguous or invalid; the message has its line number.
-pub fn read(_file: &[u8], _defaults: &Defaults) -> Result<Sheet, Refusal> {
-    todo!()
-}
-
-/// Writes a file that [`read`] turns into the same rules. No cell can become a formula.
-pub fn write(_rules: &[Rule]) -> Vec<u8> {
-    todo!()
+pub fn read(
+    file: &[u8],
+    decode: fn(&[u8]) -> String,
+    defaults: &Defaults,
+) -> Result<Sheet, Refusal> {
+    if file.len() > MAX_BYTES {
+        return Err(Refusal::Full(format!(
+            "the file is larger than {} MiB; save only the sheet with the times, as CSV",
+            MAX_BYTES >> 20
+        )));
+    }
+    if DOCUMENTS.iter().any(|start| file.starts_with(start)) {
+        return Err(Refusal::Invalid(
+            "this is not a CSV file; in your spreadsheet program, choose Save As and then CSV"
+                .into(),
+        ));
+    }
+    let rows = grid::rows(&decode(file))?;
+    let mut warnings = Vec::new();
+    let table = columns::Table::find(&rows, &mut warnings)?;
+    let rules = rules::read(&table, defaults, &mut warnings)?;
+    Ok(Sheet { rules, warnings })
 }

@@ -1,0 +1,83 @@
+//! The content lines of an iCalendar file (RFC 5545, section 3.1).
+
+use std::borrow::Cow;
+
+/// An unfolded line, without its parameters.
+#[derive(Debug)]
+pub(super) struct Line {
+    /// Where it starts in the file, counted from 1.
+    pub(super) number: usize,
+    /// In upper case.
+    pub(super) name: String,
+    /// Trimmed, and still escaped.
+    pub(super) value: String,
+}
+
+/// Unfolds a text. A line without a colon becomes a name with an empty value.
+pub(super) fn read(text: &str) -> Vec<Line> {
+    let mut unfolded: Vec<(usize, String)> = Vec::new();
+    for (index, line) in text.lines().enumerate() {
+        // Files that were joined have byte order marks in the middle.
+        let line = line.trim_start_matches('\u{feff}');
+        match (line.strip_prefix([' ', '\t']), unfolded.last_mut()) {
+            (Some(rest), Some((_, whole))) => whole.push_str(rest),
+            _ if line.is_empty() => {}
+            _ => unfolded.push((index + 1, line.to_owned())),
+        }
+    }
+    unfolded
+        .iter()
+        .map(|(number, text)| Line::parse(*number, text))
+        .collect()
+}
+
+/// Repairs UTF-8 that was folded in the middle of a character, by moving the fold behind it. Other bytes are returned as they are.
+pub(super) fn with_whole_characters(file: &[u8]) -> Cow<'_, [u8]> {
+    let mut repaired: Vec<u8> = Vec::with_capacity(file.len());
+    for byte in file {
+        let fold_bytes = match repaired[..] {
+            _ if !(0x80..0xc0).contains(byte) => 0,
+            [.., b'\r', b'\n', b' ' | b'\t'] => 3,
+            [.., b'\n', b' ' | b'\t'] => 2,
+            _ => 0,
+        };
+        repaired.insert(repaired.len() - fold_bytes, *byte);
+    }
+    match std::str::from_utf8(&repaired) {
+        Ok(_) => repaired.into(),
+        Err(_) => file.into(),
+    }
+}
+
+impl Line {
+    /// The value as text on one line.
+    pub(super) fn text(&self) -> String {
+        let (mut text, mut chars) = (String::new(), self.value.chars());
+        while let Some(c) = chars.next() {
+            text.push(match c {
+                '\\' => chars
+                    .next()
+                    .map_or(c, |c| if matches!(c, 'n' | 'N') { ' ' } else { c }),
+                c => c,
+            });
+        }
+        let words = text.split(|c: char| c.is_whitespace() || c.is_control());
+        Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
+    }
+
+    fn parse(number: usize, text: &str) -> Line {
+        // A parameter may have a colon in quotation marks, as in `TZID="(UTC+01:00) Berlin"`.
+        let mut is_quoted = false;
+        let is_end = |c| {
+            is_quoted ^= c == '"';
+            c == ':' && !is_quoted
+        };
+        let (head, value) = text.split_once(is_end).unwrap_or((text, ""));
+        let name = head.split(';').next().unwrap_or(head);
+        Line {
+            number,
+            name: name.trim().to_ascii_uppercase(),
+            value: value.trim().to_owned(),
+        }
+    }
+}

@@ -1,0 +1,222 @@
+//! Calendars as the usual programs write them.
+
+use super::*;
+
+fn read_bytes(file: &[u8]) -> Result<Holidays, Refusal> {
+    let utf_8 = |file: &[u8]| String::from_utf8_lossy(file).replace("\r\n", "\n");
+    read(file, utf_8, &DayType::holiday(), Some(date(2027, 1, 1)))
+}
+
+/// A calendar with these events, in which bars separate the lines. The first event begins on line 2.
+fn calendar(events: &[&str]) -> String {
+    let events: String = events
+        .iter()
+        .map(|event| ["BEGIN:VEVENT|", event, "|END:VEVENT|"].concat())
+        .collect();
+    format!("BEGIN:VCALENDAR|{events}END:VCALENDAR|").replace('|', "\r\n")
+}
+
+fn holidays(events: &[&str]) -> Holidays {
+    read_bytes(calendar(events).as_bytes()).unwrap()
+}
+
+fn days(holidays: &Holidays) -> String {
+    Vec::from_iter(holidays.days.iter().map(|day| day.days.to_string())).join(" ")
+}
+
+#[test]
+fn all_day_events_end_before_their_end_date() {
+    for event in [
+        "DTSTART;VALUE=DATE:20270301|DTEND;VALUE=DATE:20270306",
+        "dtstart:2027-03-01|dtend:2027-03-06",
+        "DTSTART;VALUE=DATE:20270301|DURATION:P5D",
+        "DTSTART;TZID=\"(UTC+01:00) Berlin\":20270301T000000|DTEND;TZID=x:20270306T000000",
+        "DTSTART:20270301T000000|DTEND:20270305T235959",
+        "DTSTART:20270301T000000Z|DURATION:PT120H",
+        "DTSTART:20270228T230000Z|DTEND:20270305T230000Z|X-MICROSOFT-CDO-ALLDAYEVENT:TRUE",
+        "DTSTART:20270301T080000Z|DTEND:20270306T080000Z|X-MICROSOFT-CDO-ALLDAYEVENT:TRUE",
+        "BEGIN:VALARM|DURATION:PT5M|END:VALARM|DTSTART:202703| 01|DURATION:P5D",
+    ] {
+        let holidays = holidays(&[event]);
+        assert_eq!(days(&holidays), "2027-03-01..2027-03-05", "{event}");
+        assert_eq!(holidays.warnings, [""; 0], "{event}");
+    }
+    for event in [
+        "DTSTART:20270301",
+        "DTSTART:20270301|DTEND:20270302",
+        "DTSTART:20270301|DTEND:20270301",
+    ] {
+        assert_eq!(days(&holidays(&[event])), "2027-03-01", "{event}");
+    }
+}
+
+#[test]
+fn labels_are_unfolded_unescaped_and_cut() {
+    let label = |summary: &str| {
+        holidays(&[&format!("DTSTART:20270301|SUMMARY;LANGUAGE=de:{summary}")])
+            .days
+            .remove(0)
+            .label
+    };
+    assert_eq!(
+        label("Ostern\\, Fe| rien\\;\\nfrei: \\\\\x1b"),
+        "Ostern, Ferien; frei: \\"
+    );
+    assert_eq!(label(&"€".repeat(50)), "€".repeat(33));
+    let file = b"BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART:20270301\r\nSUMMARY:\xe2\r\n \x82\xac1\r\nEND:VEVENT\r\nEND:VCALENDAR";
+    assert_eq!(
+        read_bytes(file).unwrap().days[0].label,
+        "€1",
+        "folded within a character"
+    );
+}
+
+#[test]
+fn events_that_are_left_out_are_named_in_warnings() {
+    let holidays = holidays(&[
+        "SUMMARY:Concert|DTSTART:20270301T190000|DTEND:20270301T210000",
+        "SUMMARY:Trip|DTSTART:20270302|STATUS:CANCELLED",
+        "SUMMARY:Autumn|DTSTART:20261020",
+        "SUMMARY:Christmas|DTSTART:20261223|DTEND:20270102",
+        "SUMMARY:Spring term|DTSTART:20270104|DTEND:20270327",
+        "SUMMARY:Odd|DTSTART:20270401|RRULE:FREQ=YEARLY;BYWEEKNO=13",
+    ]);
+    assert_eq!(
+        days(&holidays),
+        "2026-12-23..2027-01-01 2027-01-04..2027-03-26 2027-04-01"
+    );
+    let named = [
+        "Spring term",
+        "Odd",
+        "\"Concert\" (line 2)",
+        "Trip",
+        "Autumn",
+    ];
+    assert_eq!(holidays.warnings.len(), named.len());
+    for (warning, name) in holidays.warnings.iter().zip(named) {
+        assert!(warning.contains(name), "{warning}");
+    }
+}
+
+#[test]
+fn repetitions_are_expanded_for_three_years() {
+    for (start, rule, expected, continues) in [
+        (
+            "19700501",
+            "YEARLY",
+            "2027-05-01 2028-05-01 2029-05-01",
+            true,
+        ),
+        ("20240229", "YEARLY", "2028-02-29", true),
+        ("20250501", "YEARLY;COUNT=4", "2027-05-01 2028-05-01", false),
+        (
+            "20250501",
+            "YEARLY;INTERVAL=2;UNTIL=20290501T000000Z",
+            "2027-05-01 2029-05-01",
+            false,
+        ),
+        (
+            "20201126",
+            "YEARLY;BYMONTH=11;BYDAY=4TH",
+            "2027-11-25 2028-11-23 2029-11-22",
+            true,
+        ),
+        (
+            "20200525",
+            "YEARLY;BYDAY=MO;BYMONTH=5;BYSETPOS=-1",
+            "2027-05-31 2028-05-29 2029-05-28",
+            true,
+        ),
+        (
+            "20270129",
+            "MONTHLY;BYDAY=-1FR;COUNT=3",
+            "2027-01-29 2027-02-26 2027-03-26",
+            false,
+        ),
+        (
+            "20270131",
+            "MONTHLY;COUNT=2",
+            "2027-01-31 2027-03-31",
+            false,
+        ),
+        (
+            "20270303",
+            "WEEKLY;INTERVAL=2;BYDAY=MO,WE;COUNT=3",
+            "2027-03-03 2027-03-15 2027-03-17",
+            false,
+        ),
+        (
+            "20270301",
+            "DAILY;UNTIL=20270302",
+            "2027-03-01 2027-03-02",
+            false,
+        ),
+    ] {
+        let holidays = holidays(&[&format!("DTSTART:{start}|RRULE:FREQ={rule}")]);
+        assert_eq!(days(&holidays), expected, "{rule}");
+        let is_warned = holidays.warnings.concat().contains("up to 2030-01-01");
+        assert_eq!(is_warned, continues, "{rule}");
+    }
+}
+
+#[test]
+fn single_repetitions_can_be_added_excluded_moved_and_cancelled() {
+    let holidays = holidays(&[
+        "UID:a|RECURRENCE-ID;VALUE=DATE:20270315|DTSTART:20270316",
+        "UID:a|DTSTART:20270301|RRULE:FREQ=WEEKLY;COUNT=5|EXDATE:20270308,20270329|RDATE:20270601",
+        "UID:a|RECURRENCE-ID:20270322|STATUS:CANCELLED",
+    ]);
+    assert_eq!(days(&holidays), "2027-03-01 2027-03-16 2027-06-01");
+}
+
+#[test]
+fn several_calendars_in_a_file_are_merged() {
+    let cancelled = calendar(&["DTSTART:20270303"]).replacen('\n', "\nMETHOD:CANCEL\n", 1);
+    let both = calendar(&["DTSTART:20270302", "DTSTART:20270301"]);
+    let file = [calendar(&["DTSTART:20270301"]), cancelled, both].join("\u{feff}");
+    assert_eq!(
+        days(&read_bytes(file.as_bytes()).unwrap()),
+        "2027-03-01 2027-03-02"
+    );
+}
+
+#[test]
+fn faulty_files_are_refused_with_the_line() {
+    let never = "DTSTART:19700101|RRULE:FREQ=YEARLY;COUNT=2;BYMONTH=13";
+    for (file, expected) in [
+        (
+            calendar(&["DTSTART:20270230"]),
+            "line 3: \"DTSTART:20270230\" is not a date",
+        ),
+        (calendar(&["DTSTART:01/02/2027"]), "is not a date"),
+        (calendar(&["DTSTART:20270302|DTEND:20270301"]), "line 4: "),
+        (
+            calendar(&["DTSTART:20270301|DTEND:20720301"]),
+            "more than a year",
+        ),
+        (
+            calendar(&["DTSTART:20270301|DURATION:P99999999W"]),
+            "not a duration",
+        ),
+        (calendar(&["DTSTART:99991231"]), "line 2: "),
+        (calendar(&["SUMMARY:Easter"]), "has no DTSTART"),
+        (
+            calendar(&["DTSTART:20270301"]).replace("END:VCALENDAR", ""),
+            "line 1: \"BEGIN:VCALENDAR\" has no end",
+        ),
+        (
+            calendar(&["DTSTART:20270301"]).replace("END:VEVENT", ""),
+            "line 2: ",
+        ),
+        (calendar(&["DTSTART:20270101|RRULE:FREQ=DAILY"]), "too many"),
+        (calendar(&[never; 100]), "too many"),
+        (
+            "<html>Please sign in</html>".into(),
+            "not an iCalendar file",
+        ),
+        (" ".repeat(MAX_BYTES + 1), "4 MiB"),
+    ] {
+        let refusal = read_bytes(file.as_bytes()).unwrap_err().to_string();
+        assert!(refusal.contains(expected), "{refusal}");
+    }
+}

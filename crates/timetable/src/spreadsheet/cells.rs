@@ -1,0 +1,115 @@
+//! The values of single cells, and the reasons for refusing them.
+
+use jiff::civil::Time;
+
+use super::days::{self, DASHES, DayText, Unreadable};
+use crate::refusal::quoted;
+use crate::when::format_time;
+
+/// The cell that addresses all rooms. A room of this name is written in quotation marks.
+pub(super) const ALL_ROOMS: &str = "all";
+/// The cell that names the unnamed station.
+pub(super) const UNNAMED_STATION: &str = "-";
+const YES: [&str; 14] = [
+    "x", "yes", "y", "true", "1", "on", "✓", "✔", "×", "ja", "wahr", "oui", "sí", "si",
+];
+const NO: [&str; 8] = ["no", "n", "false", "0", "off", "nein", "falsch", "non"];
+
+/// Whether a cell is empty, or has a placeholder.
+pub(super) fn is_blank(cell: &str) -> bool {
+    cell.trim_matches(DASHES).is_empty() || cell.eq_ignore_ascii_case("n/a")
+}
+
+pub(super) fn means_all_rooms(cell: &str) -> bool {
+    [ALL_ROOMS, "all rooms", "everywhere"]
+        .iter()
+        .any(|all| cell.eq_ignore_ascii_case(all))
+}
+
+/// The names in a list with commas or semicolons. A name that contains these is in quotation marks, within which `""` is one mark.
+pub(super) fn rooms(cell: &str) -> Vec<String> {
+    let mut is_quoted = false;
+    let names = cell.split(|c| {
+        is_quoted ^= c == '"';
+        !is_quoted && matches!(c, ',' | ';')
+    });
+    let unquote = |name: &str| match name
+        .strip_prefix('"')
+        .and_then(|rest| rest.strip_suffix('"'))
+    {
+        Some(inner) => inner.replace("\"\"", "\""),
+        None => name.to_owned(),
+    };
+    names
+        .map(str::trim)
+        .filter(|name| !name.is_empty())
+        .map(unquote)
+        .collect()
+}
+
+pub(super) fn day_text(cell: &str) -> Result<DayText, String> {
+    days::read(cell).map_err(|unreadable| match unreadable {
+        Unreadable::Ambiguous(first, second) => {
+            format!("{} can mean {first} or {second}; write one of these", quoted(cell))
+        }
+        Unreadable::Unknown => format!(
+            "{} names no days; write them like mon-fri, sat,sun, daily or 2027-03-01. A day type of your own needs a column \"day type\"",
+            quoted(cell)
+        ),
+    })
+}
+
+/// Reads a mark, a yes or a no.
+pub(super) fn switch(cell: &str, heading: &str) -> Result<bool, String> {
+    let word = cell.to_lowercase();
+    match (
+        YES.contains(&&*word),
+        NO.contains(&&*word) || is_blank(cell),
+    ) {
+        (false, false) => Err(format!(
+            "{} under {} is neither yes nor no; write one of these",
+            quoted(cell),
+            quoted(heading)
+        )),
+        (is_yes, _) => Ok(is_yes),
+    }
+}
+
+/// Blames the date if the cell is an ambiguous date with a time.
+pub(super) fn not_an_entry(cell: &str) -> String {
+    let first = cell.split(' ').next().unwrap_or(cell);
+    match (days::read(first), day_text(first)) {
+        (Err(Unreadable::Ambiguous(..)), Err(reason)) => reason,
+        _ => not_a_time(cell),
+    }
+}
+
+pub(super) fn ambiguous(cell: &str, time: Time, other: Time) -> String {
+    let literal = match time.hour() {
+        0 => format_time(time),
+        _ => format!("{} AM", format_time(time).trim_start_matches('0')),
+    };
+    format!(
+        "{} can mean {} or {}; write {} or {literal}",
+        quoted(cell),
+        format_time(other),
+        format_time(time),
+        format_time(other)
+    )
+}
+
+/// Why a cell is refused as a time, and the remedy.
+pub(super) fn not_a_time(cell: &str) -> String {
+    let is_number = cell.replace(',', ".").parse::<f64>().is_ok();
+    match is_number {
+        true => format!(
+            "the number {} can mean several times; format the cell as a time, such as 08:05",
+            quoted(cell)
+        ),
+        false => format!(
+            "{} is not a time; write it like 08:05 or 8:05 AM",
+            quoted(cell)
+        ),
+    }
+}
+

@@ -1,0 +1,372 @@
+//! The table within a file: its header, the meaning of its columns, and which rows are only titles or notes.
+
+use std::collections::BTreeSet;
+
+use super::cells::not_an_entry;
+use super::days::{self, Unreadable};
+use super::grid::Row;
+use super::headings::{Column, declares_24_hours};
+use super::times::{Dial, Entry, mentions_time};
+use crate::refusal::{Refusal, quoted};
+use crate::table::BUILT_IN_SOUNDS;
+
+/// The header is among this many rows.
+const HEADER_ROWS: usize = 50;
+/// A warning lists this many lines.
+const LISTED_LINES: usize = 8;
+/// In a column of times, a text of up to this length with a digit in it is a mistyped time, and not a title.
+const TYPO_CHARS: usize = 8;
+const SOUND_FILES: [&str; 8] = [
+    ".mp3", ".wav", ".ogg", ".opus", ".flac", ".m4a", ".aac", ".aiff",
+];
+
+/// The rows that hold rules, and the meaning of their cells.
+#[derive(Debug)]
+pub(super) struct Table<'a> {
+    pub(super) header: Option<&'a Row>,
+    pub(super) columns: Vec<Column>,
+    pub(super) rows: Vec<&'a Row>,
+}
+
+impl<'a> Table<'a> {
+    pub(super) fn find(all: &'a [Row], warnings: &mut Vec<String>) -> Result<Table<'a>, Refusal> {
+        let at = header_index(all);
+        let header = at.map(|at| &all[at]);
+        let (titles, rest) = all.split_at(at.map_or(0, |at| at + 1));
+        // Printed lists repeat their header on every page.
+        let rest = rest
+            .iter()
+            .filter(|row| header.is_none_or(|header| header.cells != row.cells));
+        let (mut skipped, rest): (Vec<&Row>, Vec<&Row>) = rest.partition(|row| is_comment(row));
+        let end = rest
+            .iter()
+            .rposition(|row| has_time(row))
+            .map_or(0, |last| last + 1);
+        let start = match header {
+            Some(_) => 0,
+            None => rest.iter().position(|row| has_time(row)).unwrap_or(0),
+        };
+        let mut table = Table {
+            header,
+            columns: Vec::new(),
+            rows: rest[start..end].to_vec(),
+        };
+        // An export of an empty timetable is refused too, so that no mistake can replace all rules with none.
+        if table.rows.is_empty() {
+            return Err(no_times(&rest, header));
+        }
+        table.name_columns(warnings)?;
+        for row in titles {
+            table.check_title(row)?;
+        }
+        for row in rest[..start].iter().chain(&rest[end..]) {
+            table.check_note(row)?;
+            skipped.push(row);
+        }
+        warnings.extend(skipped_warning(&skipped));
+        Ok(table)
+    }
+
+    /// The cell of `row` in the first column of this kind; empty if there is none.
+    pub(super) fn cell(&self, row: &'a Row, column: &Column) -> &'a str {
+        let at = self.columns.iter().position(|kind| kind == column);
+        at.map_or("", |at| row.cell(at))
+    }
+
+    pub(super) fn heading(&self, at: usize) -> &str {
+        self.header.map_or("", |header| header.cell(at))
+    }
+
+    pub(super) fn dial(&self) -> Dial {
+        let columns = || (0..self.columns.len()).filter(|at| self.columns[*at].can_hold_times());
+        let mut entries = columns()
+            .flat_map(|at| self.values(at))
+            .filter_map(Entry::parse);
+        if columns().any(|at| declares_24_hours(self.heading(at))) {
+            Dial::Declared
+        } else if entries.any(|entry| {
+            entry
+                .end
+                .into_iter()
+                .chain([entry.start])
+                .any(|clock| clock.is_24_hour())
+        }) {
+            Dial::Has24Hours
+        } else {
+            Dial::Unknown
+        }
+    }
+
+    /// The cells of a column that are not empty.
+    fn values(&self, at: usize) -> impl Iterator<Item = &'a str> {
+        (self.rows.iter().map(move |row| row.cell(at))).filter(|cell| !cell.is_empty())
+    }
+
+    /// Whether at least half of a column's values pass a test. The others are refused later, each with its own line.
+    fn is_mostly(&self, at: usize, test: impl Fn(&str) -> bool) -> bool {
+        let passed = self.values(at).filter(|cell| test(cell)).count();
+        passed > 0 && 2 * passed >= self.values(at).count()
+    }
+
+    fn name_columns(&mut self, warnings: &mut Vec<String>) -> Result<(), Refusal> {
+        let width = self
+            .rows
+            .iter()
+            .map(|row| row.cells.len())
+            .max()
+            .unwrap_or(0);
+        let mut named = self
+            .header
+            .map_or(Vec::new(), |header| Column::all_named(&header.cells));
+        named.resize(width.max(named.len()), None);
+        // "Period" may head times, and "Date" may head dates with times.
+        let has_start = named.contains(&Some(Column::Start));
+        for (at, column) in named.iter_mut().enumerate() {
+            if !has_start
+                && matches!(column, Some(Column::Label | Column::Days | Column::DayType))
+                && self.is_mostly(at, is_time)
+            {
+                *column = Some(Column::Start);
+            }
+        }
+        for at in 0..named.len() {
+            let column = match named[at].clone() {
+                Some(column) => column,
+                None => self.infer(at, &named, warnings)?,
+            };
+            let can_repeat = matches!(column, Column::Label | Column::Notes | Column::Ignored);
+            if let Some(first) = self
+                .columns
+                .iter()
+                .position(|other| *other == column && !can_repeat)
+            {
+                return Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
+                    "{} and {} mean the same; keep one of them, and put tables below each other",
+                    self.name(first),
+                    self.name(at)
+                )));
+            }
+            self.columns.push(column.clone());
+            named[at] = Some(column);
+        }
+        let has_label = self.columns.contains(&Column::Label);
+        for at in 0..self.columns.len() {
+            match self.columns[at] {
+                Column::Notes if !has_label => self.columns[at] = Column::Label,
+                Column::Notes | Column::Ignored if self.values(at).next().is_some() => {
+                    warnings.push(format!("The import ignores {}.", self.name(at)));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// What a column without a known heading holds, judging by its values.
+    fn infer(
+        &self,
+        at: usize,
+        named: &[Option<Column>],
+        warnings: &mut Vec<String>,
+    ) -> Result<Column, Refusal> {
+        let Some(first) = self.rows.iter().find(|row| !row.cell(at).is_empty()) else {
+            return Ok(Column::Ignored);
+        };
+        let lacks = |column: Column| !named.contains(&Some(column));
+        let heading = self.heading(at).to_lowercase();
+        let is_unnamed = ["", "#", "bell", "bells"].contains(&&*heading);
+        let is_days = |cell: &str| days::read(cell) != Err(Unreadable::Unknown);
+        let distinct = BTreeSet::from_iter(self.values(at)).len();
+        let column = if self.is_mostly(at, is_time) {
+            let is_first = !named.iter().flatten().any(Column::can_hold_times);
+            if is_first && !is_unnamed {
+                warnings.push(format!("The import reads {} as the times.", self.name(at)));
+            }
+            let is_end = self.header.is_none() && lacks(Column::End);
+            (is_first.then_some(Column::Start)).or(is_end.then_some(Column::End))
+        } else if self.is_mostly(at, is_days) {
+            (is_unnamed && lacks(Column::Days)).then_some(Column::Days)
+        } else if self.is_mostly(at, is_sound) {
+            (is_unnamed && lacks(Column::Sound)).then_some(Column::Sound)
+        } else if self.values(at).any(is_half_of_day) {
+            None
+        } else if is_unnamed && !lacks(Column::Label) && self.is_row_number(at) {
+            Some(Column::Ignored)
+        } else if is_unnamed && lacks(Column::Label) && 2 * distinct > self.rows.len() {
+            // Rooms and day types repeat, while most labels differ.
+            warnings.push(format!(
+                "The import reads {} as labels. If it holds something else, give it a heading such as \"rooms\".",
+                self.name(at)
+            ));
+            Some(Column::Label)
+        } else {
+            None
+        };
+        column.ok_or_else(|| {
+            let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
+            row.refuse(format_args!(
+                "it is unclear what {} with {} means; give it one of the headings start, end, days, day type, sound, \
+                 rooms and label, or the heading notes to ignore it",
+                self.name(at),
+                quoted(first.cell(at))
+            ))
+        })
+    }
+
+    fn is_row_number(&self, at: usize) -> bool {
+        let numbers: Option<Vec<u32>> = self
+            .rows
+            .iter()
+            .map(|row| row.cell(at).parse().ok())
+            .collect();
+        numbers.is_some_and(|numbers| numbers.is_sorted_by(|a, b| a < b) && numbers[0] <= 1)
+    }
+
+    /// A column by its heading, or else by its letter.
+    fn name(&self, at: usize) -> String {
+        let letter = |at: usize| char::from(b'A' + (at % 26) as u8);
+        match (self.heading(at), at / 26) {
+            ("", 0) => format!("column {}", letter(at)),
+            ("", lap) => format!("column {}{}", letter(lap - 1), letter(at)),
+            (heading, _) => format!("the column {}", quoted(heading)),
+        }
+    }
+
+    fn time_cells(&self, row: &'a Row) -> impl Iterator<Item = &'a str> {
+        let cells = self.columns.iter().zip(&row.cells);
+        cells.filter_map(|(column, cell)| column.can_hold_times().then_some(&**cell))
+    }
+
+    /// Refuses a rule above the header.
+    fn check_title(&self, row: &'a Row) -> Result<(), Refusal> {
+        let is_bare_time =
+            |cell: &&str| Entry::parse(cell).is_some_and(|entry| entry.days.is_none());
+        match self.time_cells(row).find(is_bare_time) {
+            Some(cell) => Err(row.refuse(format_args!(
+                "the time {} is above the header; move the header to the top",
+                quoted(cell)
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses a row without a valid time that may nevertheless be meant as a rule.
+    fn check_note(&self, row: &'a Row) -> Result<(), Refusal> {
+        let first = row.filled().next().unwrap_or_default().to_lowercase();
+        if first.starts_with("note") || first.starts_with('*') {
+            return Ok(());
+        }
+        let is_typo = |cell: &&str| {
+            cell.contains(|c: char| c.is_ascii_digit()) && cell.chars().count() <= TYPO_CHARS
+        };
+        let typo = self.time_cells(row).find(is_typo);
+        match typo.or_else(|| row.filled().find(|cell| mentions_time(cell))) {
+            Some(cell) => Err(row.refuse(format_args!(
+                "{}, or start the line with \"# \" if it is a note",
+                not_an_entry(cell)
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The row with the most known headings. Failing that, a row of several cells directly above the first time.
+fn header_index(rows: &[Row]) -> Option<usize> {
+    let is_text = |row: &Row| !has_time(row) && !row.filled().any(mentions_time);
+    let score = |at: &usize| {
+        let row = &rows[*at];
+        let columns: Vec<Column> = row.filled().filter_map(Column::named).collect();
+        let is_title = row.filled().count() == 1 && !columns.iter().any(Column::can_hold_times);
+        if is_title || !is_text(row) {
+            0
+        } else {
+            columns.len()
+        }
+    };
+    let first_time = rows.iter().position(has_time);
+    let last_time = rows.iter().rposition(has_time).unwrap_or(rows.len());
+    // One known word below the first time, such as "Friday", starts a section and is no header.
+    let is_header =
+        |at: &usize| score(at) > usize::from(first_time.is_some_and(|first| first < *at));
+    let best = (0..last_time.min(HEADER_ROWS))
+        .rev()
+        .filter(is_header)
+        .max_by_key(score);
+    best.or_else(|| {
+        let above = first_time?.checked_sub(1)?;
+        let row = &rows[above];
+        let has_digits = row
+            .filled()
+            .any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
+        (row.filled().count() > 1 && !has_digits && !is_comment(row)).then_some(above)
+    })
+}
+
+/// The refusal of a file without any valid time. It names the first cell that was probably meant as one.
+fn no_times(rows: &[&Row], header: Option<&Row>) -> Refusal {
+    let columns = header.map_or(Vec::new(), |header| Column::all_named(&header.cells));
+    let start = columns
+        .iter()
+        .position(|column| *column == Some(Column::Start));
+    let is_attempt =
+        |cell: &&str| mentions_time(cell) || cell.starts_with(|c: char| c.is_ascii_digit());
+    let refusal = rows.iter().find_map(|row| {
+        let cell = match start {
+            Some(start) => Some(row.cell(start)).filter(|cell| !cell.is_empty())?,
+            None => row.filled().find(is_attempt)?,
+        };
+        Some(row.refuse(not_an_entry(cell)))
+    });
+    refusal.unwrap_or_else(|| {
+        Refusal::Invalid("the file has no times; write one on each line, like 08:05".into())
+    })
+}
+
+fn skipped_warning(rows: &[&Row]) -> Option<String> {
+    let lines = BTreeSet::from_iter(rows.iter().map(|row| row.line));
+    let listed: Vec<String> = lines
+        .iter()
+        .take(LISTED_LINES)
+        .map(usize::to_string)
+        .collect();
+    let more = if lines.len() > LISTED_LINES {
+        " and more"
+    } else {
+        ""
+    };
+    match rows {
+        [] => None,
+        [row] => Some(format!(
+            "Line {} is skipped as a title or note: {}.",
+            row.line,
+            quoted(row.filled().next()?)
+        )),
+        _ => Some(format!(
+            "Lines {}{more} are skipped as titles or notes.",
+            listed.join(", ")
+        )),
+    }
+}
+
+fn is_time(cell: &str) -> bool {
+    Entry::parse(cell).is_some()
+}
+
+fn has_time(row: &Row) -> bool {
+    row.filled().any(is_time)
+}
+
+/// `#1` is a label.
+fn is_comment(row: &Row) -> bool {
+    let rest = row.cell(0).strip_prefix('#');
+    rest.is_some_and(|rest| rest.starts_with(' ') || is_time(rest))
+}
+
+fn is_sound(cell: &str) -> bool {
+    let name = cell.to_lowercase();
+    BUILT_IN_SOUNDS.contains(&&*name) || SOUND_FILES.iter().any(|ending| name.ends_with(ending))
+}
+
+fn is_half_of_day(cell: &str) -> bool {
+    ["am", "pm"].contains(&&*cell.replace('.', "").to_lowercase())
+}

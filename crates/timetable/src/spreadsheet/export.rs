@@ -1,0 +1,96 @@
+//! Rules as a CSV file that spreadsheet programs open correctly, and that is read back as the same rules.
+
+use super::cells::{ALL_ROOMS, UNNAMED_STATION, is_blank, means_all_rooms};
+use super::days::ANY_TYPE;
+use super::grid::escape;
+use crate::days::DayType;
+use crate::rule::{Action, Rule};
+use crate::when::{Times, format_time};
+
+/// "24h" keeps the night's times unambiguous after a spreadsheet program has dropped their leading zeros.
+const HEADER: [&str; 13] = [
+    "day type",
+    "days",
+    "start (24h)",
+    "end",
+    "every",
+    "sound",
+    "play",
+    "shuffle",
+    "volume",
+    "rooms",
+    "station",
+    "label",
+    "enabled",
+];
+/// Excel takes a file without it for one in a legacy code page.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// Writes a file that [`read`](super::read) turns into the same rules. No cell can become a formula.
+pub fn write(rules: &[Rule]) -> Vec<u8> {
+    let rows = rules
+        .iter()
+        .map(|rule| cells(rule).map(|cell| quoted(&escape(&cell))).join(","));
+    let lines = [HEADER.join(",")].into_iter().chain(rows);
+    let text: String = lines.map(|line| line + "\r\n").collect();
+    [BYTE_ORDER_MARK, &text].concat().into_bytes()
+}
+
+fn cells(rule: &Rule) -> [String; 13] {
+    let day_type = rule.when.day_type().map_or(ANY_TYPE, DayType::as_str);
+    let days = rule.when.days().to_string();
+    let (start, end) = match rule.when.times() {
+        Times::At(time) => (time, None),
+        Times::Span(start, end) | Times::Every(start, end, _) => (start, Some(end)),
+    };
+    let when = rule.when.to_string();
+    let every = when.rsplit_once(" every ").map_or("", |(_, every)| every);
+    let yes_or_no = |is_yes| if is_yes { "yes" } else { "no" };
+    let (sound, play, shuffle, volume) = match &rule.action {
+        Action::Announce(sound) => (&**sound, "", "", String::new()),
+        Action::Play { music, shuffle } => ("", &**music, yes_or_no(*shuffle), String::new()),
+        Action::Volume(percent) => ("", "", "", percent.to_string()),
+    };
+    let rooms = match rule.rooms.is_empty() && rule.station.is_none() && play.is_empty() {
+        true => ALL_ROOMS.to_owned(),
+        false => Vec::from_iter(rule.rooms.iter().map(|name| room(name))).join(", "),
+    };
+    let station = match rule.station.as_deref() {
+        Some("") => UNNAMED_STATION,
+        station => station.unwrap_or_default(),
+    };
+    let (start, end) = (format_time(start), end.map(format_time).unwrap_or_default());
+    [
+        day_type,
+        &days,
+        &start,
+        &end,
+        every,
+        sound,
+        play,
+        shuffle,
+        &volume,
+        &rooms,
+        station,
+        &rule.label,
+        yes_or_no(rule.is_enabled),
+    ]
+    .map(str::to_owned)
+}
+
+/// A name within a list of rooms.
+fn room(name: &str) -> String {
+    let is_plain = name.trim_matches(|c: char| !c.is_alphanumeric()) == name;
+    match is_plain && !is_blank(name) && !means_all_rooms(name) {
+        true => quoted(name),
+        false => format!("\"{}\"", name.replace('"', "\"\"")),
+    }
+}
+
+/// Quotes a text as in RFC 4180, if it contains anything that a reader may take for a separator.
+fn quoted(text: &str) -> String {
+    match text.contains(|c: char| ",;|\"".contains(c) || c.is_control()) {
+        true => format!("\"{}\"", text.replace('"', "\"\"")),
+        false => text.to_owned(),
+    }
+}

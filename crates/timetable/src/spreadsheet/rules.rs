@@ -1,0 +1,425 @@
+//! The rules that the rows of a table stand for.
+
+use std::collections::BTreeSet;
+
+use super::cells::{
+    UNNAMED_STATION, ambiguous, day_text, is_blank, means_all_rooms, not_a_time, not_an_entry,
+    rooms, switch,
+};
+use super::columns::Table;
+use super::days::{self, ANY_TYPE, DayText};
+use super::grid::Row;
+use super::headings::Column;
+use super::times::{Clock, Dial, Entry};
+use crate::days::DayType;
+use crate::refusal::{Refusal, quoted};
+use crate::rule::{Action, Rule};
+use crate::table::{BUILT_IN_SOUNDS, MAX_RULES};
+use crate::when::format_time;
+
+/// The days of a row that names none. Files come from schools.
+const SCHOOL_DAYS: &str = "mon-fri";
+
+/// What applies to the rows that leave it open.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Defaults {
+    /// The days, as in a rule: `mon-fri` or `short mon-fri`.
+    pub days: Option<String>,
+    /// The name of the sound.
+    pub sound: Option<String>,
+    /// The rooms.
+    pub rooms: Vec<String>,
+}
+
+/// Reads all rows. Each rule comes with its line.
+pub(super) fn read(
+    table: &Table,
+    defaults: &Defaults,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<(usize, Rule)>, Refusal> {
+    let mut reader = Reader {
+        table,
+        defaults,
+        default_days: default_days(defaults)?,
+        dial: table.dial(),
+        previous: vec![None; table.columns.len()],
+        has_seen_type: false,
+        found: Vec::new(),
+        warnings: BTreeSet::new(),
+    };
+    for row in &table.rows {
+        reader.read_row(row).map_err(|reason| row.refuse(reason))?;
+        // Half of them may turn out to be ends that are also starts.
+        if reader.found.len() > 2 * MAX_RULES {
+            break;
+        }
+    }
+    let rules = without_double_ends(reader.found);
+    if let Some((line, _)) = rules.get(MAX_RULES) {
+        return Err(Refusal::Full(format!(
+            "line {line}: the file has more than {MAX_RULES} rules; combine days, as in mon-fri, or use day types instead of dates"
+        )));
+    }
+    warnings.extend(reader.warnings);
+    Ok(rules)
+}
+
+/// A rule, and where it comes from.
+struct Found {
+    line: usize,
+    rule: Rule,
+    /// Whether it rings the end of a period.
+    is_end: bool,
+}
+
+/// Reads rows in order. Its errors are reasons, to which the caller adds the line.
+struct Reader<'a> {
+    table: &'a Table<'a>,
+    defaults: &'a Defaults,
+    default_days: DayText,
+    dial: Dial,
+    /// The latest time in each column.
+    previous: Vec<Option<Clock>>,
+    has_seen_type: bool,
+    found: Vec<Found>,
+    warnings: BTreeSet<String>,
+}
+
+impl<'a> Reader<'a> {
+    fn read_row(&mut self, row: &'a Row) -> Result<(), String> {
+        let table = self.table;
+        let is_marked = table.columns.contains(&Column::Start);
+        let (mut entries, mut marks) = (Vec::new(), Vec::new());
+        for (at, column) in table.columns.iter().enumerate() {
+            match (column, row.cell(at)) {
+                (_, cell) if is_blank(cell) => {}
+                (Column::On(days), cell) if is_marked => {
+                    marks.extend(switch(cell, table.heading(at))?.then_some(days));
+                }
+                (Column::On(days), cell) => entries.push((self.entry(row, at, cell)?, Some(days))),
+                (Column::Start, cell) => entries.push((self.entry(row, at, cell)?, None)),
+                _ => {}
+            }
+        }
+        if entries.is_empty() {
+            return Err(format!(
+                "the row with {} has no start time; add one, or delete the row. If it is the title of a section, \
+                 use a column \"days\" or \"day type\" instead",
+                quoted(row.filled().next().unwrap_or_default())
+            ));
+        }
+        let has_marks = is_marked
+            && table
+                .columns
+                .iter()
+                .any(|column| matches!(column, Column::On(_)));
+        if has_marks && marks.is_empty() {
+            return Err("no day is marked; put an x under its days, or delete the row".into());
+        }
+        for (entry, heading) in entries {
+            let mut named: Vec<DayText> = heading.into_iter().cloned().collect();
+            named.extend(entry.days.as_deref().map(day_text).transpose()?);
+            named.extend(joined(&marks)?);
+            let days = self.days(row, named)?;
+            self.add(row, &days, &entry)?;
+        }
+        Ok(())
+    }
+
+    /// The times of a row, with the start in column `at`.
+    fn entry(&mut self, row: &'a Row, at: usize, cell: &str) -> Result<Entry, String> {
+        let mut entry = Entry::parse(cell).ok_or_else(|| not_an_entry(cell))?;
+        if let Some(other) = entry.start.alternative(self.previous[at], self.dial) {
+            return Err(ambiguous(cell, entry.start.time, other));
+        }
+        let mut end_cell = self.table.cell(row, &Column::End);
+        if is_blank(end_cell) {
+            end_cell = cell;
+        } else {
+            let end = Entry::parse(end_cell).ok_or_else(|| not_a_time(end_cell))?;
+            if end.days.is_some() || end.end.is_some() || end.every.is_some() || entry.end.is_some()
+            {
+                return Err(format!(
+                    "{} and {} are more than a start and an end; write one time in each cell",
+                    quoted(cell),
+                    quoted(end_cell)
+                ));
+            }
+            entry.end = Some(end.start);
+        }
+        if let Some(end) = entry.end
+            && let Some(other) = end.alternative_end(entry.start, self.dial)
+        {
+            return Err(ambiguous(end_cell, end.time, other));
+        }
+        let every = self.table.cell(row, &Column::Every);
+        entry.every = entry.every.or((!is_blank(every)).then(|| every.to_owned()));
+        self.previous[at] = Some(entry.start);
+        Ok(entry)
+    }
+
+    /// The days of a row in the syntax of rules. `named` are those that its times and marks name.
+    fn days(&mut self, row: &'a Row, mut named: Vec<DayText>) -> Result<String, String> {
+        let [days_cell, type_cell] =
+            [Column::Days, Column::DayType].map(|column| self.table.cell(row, &column));
+        if !is_blank(days_cell) {
+            named.push(day_text(days_cell)?);
+        }
+        if !is_blank(type_cell) {
+            let name = days::day_type(type_cell);
+            if name != ANY_TYPE {
+                name.parse::<DayType>()
+                    .map_err(|refusal| refusal.to_string())?;
+            }
+            named.push(DayText {
+                day_type: Some(name),
+                days: None,
+            });
+        }
+        let own = DayText {
+            day_type: only(named.iter().filter_map(|text| text.day_type.as_ref()))?,
+            days: only(named.iter().filter_map(|text| text.days.as_ref()))?,
+        };
+        // A merged cell is saved as its text in the first row, and as empty cells in the others.
+        let has_days_column = self.table.columns.contains(&Column::Days);
+        if has_days_column && named.is_empty() && self.defaults.days.is_none() {
+            return Err(
+                "the days are missing; fill them in on every row, without merged cells".into(),
+            );
+        }
+        if self.has_seen_type && own.day_type.is_none() && !own.has_dates() {
+            return Err("the day type is missing; fill it in on every row, with \"normal\" for ordinary days".into());
+        }
+        self.has_seen_type |= !is_blank(type_cell);
+        let default_type = self
+            .default_days
+            .day_type
+            .clone()
+            .filter(|_| !own.has_dates());
+        let day_type = own.day_type.or(default_type);
+        let mut days = own.days.or(self.default_days.days.clone());
+        match day_type.as_deref() {
+            None | Some("normal") if days.is_none() => {
+                days = Some(SCHOOL_DAYS.into());
+                self.warn("Rows without days apply from Monday to Friday. To change that, add a column \"days\".");
+            }
+            Some(name) if days::built_in_type(name).is_none() => {
+                self.warn(&format!(
+                    "Rules of the day type {} apply only on the days that are given this type.",
+                    quoted(name)
+                ));
+            }
+            _ => {}
+        }
+        Ok(Vec::from_iter(day_type.into_iter().chain(days)).join(" "))
+    }
+
+    /// Adds the rule of an entry, or two if it is a period with a bell at either end.
+    fn add(&mut self, row: &'a Row, days: &str, entry: &Entry) -> Result<(), String> {
+        let action = self.action(row)?;
+        let (start, label) = (format_time(entry.start.time), self.label(row));
+        let times = match (entry.end.map(|end| end.time), &entry.every) {
+            (None, None) => start,
+            (None, Some(_)) => return Err("a row with \"every\" needs an end time; add one".into()),
+            (Some(end), Some(every)) => format!("{start}-{} every {every}", format_time(end)),
+            (Some(end), None) if !matches!(action, Action::Announce(_)) => {
+                format!("{start}-{}", format_time(end))
+            }
+            (Some(end), None) if end < entry.start.time => {
+                return Err(format!(
+                    "the end {} is before the start {start}; correct one of them",
+                    format_time(end)
+                ));
+            }
+            (Some(end), None) => {
+                let first = self.rule(row, &format!("{days} {start}"), action.clone(), &label)?;
+                let when = format!("{days} {}", format_time(end));
+                let end_label = format!("{label} (end)");
+                let last = (self.rule(
+                    row,
+                    &when,
+                    action.clone(),
+                    end_label.trim_start_matches(" (end)"),
+                ))
+                .or_else(|_| self.rule(row, &when, action, &label))?;
+                self.push(row, first, false);
+                self.push(row, last, true);
+                return Ok(());
+            }
+        };
+        let rule = self.rule(row, &format!("{days} {times}"), action, &label)?;
+        self.push(row, rule, false);
+        Ok(())
+    }
+
+    fn push(&mut self, row: &Row, rule: Rule, is_end: bool) {
+        let line = row.line;
+        self.found.push(Found { line, rule, is_end });
+    }
+
+    fn rule(
+        &mut self,
+        row: &'a Row,
+        when: &str,
+        action: Action,
+        label: &str,
+    ) -> Result<Rule, String> {
+        let when = when
+            .parse()
+            .map_err(|refusal: Refusal| refusal.to_string())?;
+        let mut rule = Rule::new(when, action);
+        rule.label = label.to_owned();
+        rule.station = match self.table.cell(row, &Column::Station) {
+            "" => None,
+            UNNAMED_STATION => Some(String::new()),
+            station => Some(station.to_owned()),
+        };
+        let takes_rooms = rule.station.is_none() && !matches!(rule.action, Action::Play { .. });
+        rule.rooms = match self.table.cell(row, &Column::Rooms) {
+            cell if is_blank(cell) && takes_rooms => {
+                if self.defaults.rooms.is_empty() && self.table.columns.contains(&Column::Rooms) {
+                    self.warn("Rows with an empty cell for the rooms apply to all rooms.");
+                }
+                self.defaults.rooms.clone()
+            }
+            cell if is_blank(cell) || means_all_rooms(cell) => Vec::new(),
+            cell => rooms(cell),
+        };
+        let enabled = self.table.cell(row, &Column::Enabled);
+        rule.is_enabled = enabled.is_empty() || switch(enabled, "enabled")?;
+        rule.check().map_err(|refusal| refusal.to_string())?;
+        Ok(rule)
+    }
+
+    fn action(&self, row: &'a Row) -> Result<Action, String> {
+        let cell = |column| self.table.cell(row, &column);
+        let shuffle = switch(cell(Column::Shuffle), "shuffle")?;
+        match [Column::Sound, Column::Play, Column::Volume].map(cell) {
+            ["", "", ""] => {
+                let sound = self.defaults.sound.as_deref();
+                Ok(Action::Announce(
+                    sound.unwrap_or(BUILT_IN_SOUNDS[0]).to_owned(),
+                ))
+            }
+            [sound, "", ""] => Ok(Action::Announce(sound.to_owned())),
+            ["", music, ""] => Ok(Action::Play {
+                music: music.to_owned(),
+                shuffle,
+            }),
+            ["", "", volume] => {
+                let digits = volume.trim_end_matches('%').trim_end();
+                let percent = digits.strip_suffix(".0").unwrap_or(digits).parse();
+                (percent.map(Action::Volume)).map_err(|_| {
+                    format!(
+                        "{} is not a volume; write it in per cent, like 30",
+                        quoted(volume)
+                    )
+                })
+            }
+            _ => Err(
+                "a row can have only one of sound, play and volume; write a row for each".into(),
+            ),
+        }
+    }
+
+    /// The labels of a row together. A number gets its heading, as in "Period 1".
+    fn label(&self, row: &Row) -> String {
+        let columns = self.table.columns.iter().enumerate();
+        let columns =
+            columns.filter(|(at, column)| **column == Column::Label && !row.cell(*at).is_empty());
+        let parts = columns.map(|(at, _)| {
+            let (heading, cell) = (self.table.heading(at), row.cell(at));
+            match cell.parse::<u8>().is_ok()
+                && !heading.is_empty()
+                && !heading.eq_ignore_ascii_case("label")
+            {
+                true => format!("{heading} {cell}"),
+                false => cell.to_owned(),
+            }
+        });
+        Vec::from_iter(parts).join(", ")
+    }
+
+    fn warn(&mut self, warning: &str) {
+        self.warnings.insert(warning.to_owned());
+    }
+}
+
+/// The user's default, which unlike a cell may start with any day type.
+fn default_days(defaults: &Defaults) -> Result<DayText, Refusal> {
+    let Some(text) = defaults.days.as_deref().map(str::trim) else {
+        return Ok(DayText::default());
+    };
+    let with_own_type = |reason| {
+        let (first, rest) = text.split_once(' ').unwrap_or((text, ""));
+        let days = match days::read(rest) {
+            _ if first.parse::<DayType>().is_err() => return Err(reason),
+            _ if rest.is_empty() => None,
+            Ok(DayText {
+                day_type: None,
+                days,
+            }) => days,
+            _ => return Err(reason),
+        };
+        let day_type = Some(days::day_type(first));
+        Ok(DayText { day_type, days })
+    };
+    day_text(text)
+        .or_else(with_own_type)
+        .map_err(Refusal::Invalid)
+}
+
+/// The marked weekdays of a row as one list.
+fn joined(marks: &[&DayText]) -> Result<Option<DayText>, String> {
+    match marks {
+        [] => Ok(None),
+        [only] => Ok(Some((*only).clone())),
+        _ if marks
+            .iter()
+            .any(|mark| mark.day_type.is_some() || mark.has_dates()) =>
+        {
+            Err(
+                "only weekdays can be marked together; write a row for each day type or date"
+                    .into(),
+            )
+        }
+        _ => Ok(Some(DayText {
+            day_type: None,
+            days: Some(Vec::from_iter(marks.iter().filter_map(|mark| mark.days.clone())).join(",")),
+        })),
+    }
+}
+
+/// The one value that several columns agree on.
+fn only<'a>(mut values: impl Iterator<Item = &'a String>) -> Result<Option<String>, String> {
+    let first = values.next();
+    match (first, values.find(|other| Some(*other) != first)) {
+        (Some(first), Some(other)) => Err(format!(
+            "the row has both {} and {}; keep one of them",
+            quoted(first),
+            quoted(other)
+        )),
+        _ => Ok(first.cloned()),
+    }
+}
+
+/// Leaves out the end of a period if another row rings the same bell, as the start of the next period does.
+fn without_double_ends(found: Vec<Found>) -> Vec<(usize, Rule)> {
+    let key = |rule: &Rule| {
+        let Rule {
+            when,
+            action,
+            rooms,
+            station,
+            is_enabled,
+            ..
+        } = rule.clone();
+        (when, action, rooms, station, is_enabled)
+    };
+    let starts = found.iter().filter(|found| !found.is_end);
+    let mut rung: BTreeSet<_> = starts.map(|found| key(&found.rule)).collect();
+    let kept = found
+        .into_iter()
+        .filter(|found| !found.is_end || rung.insert(key(&found.rule)));
+    kept.map(|found| (found.line, found.rule)).collect()
+}

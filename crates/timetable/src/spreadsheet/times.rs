@@ -1,0 +1,175 @@
+//! Times of day as people type them, and the detection of afternoon times that lack their "PM".
+
+use jiff::SignedDuration;
+use jiff::civil::Time;
+
+use super::days;
+use crate::when::parse_time;
+
+/// No longer cell is a time.
+const MAX_BYTES: usize = 120;
+/// Up to this hour, a time without AM or PM more probably means the afternoon than the night.
+const LAST_NIGHT_HOUR: i8 = 5;
+/// A time that, as PM, would follow the previous row this closely may continue that row's day.
+const NEXT_ROW_WITHIN: SignedDuration = SignedDuration::from_hours(6);
+const HALF_DAY: SignedDuration = SignedDuration::from_hours(12);
+
+/// A cell with a time: `8:05`, `8:05-8:50`, or everything that a rule can say, as in `sat 10:00-18:00 every 20m`.
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    /// The text before the times, which [`days::read`] accepts.
+    pub(super) days: Option<String>,
+    pub(super) start: Clock,
+    pub(super) end: Option<Clock>,
+    pub(super) every: Option<String>,
+}
+
+/// A time of day, and how it was written.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Clock {
+    pub(super) time: Time,
+    has_am_pm: bool,
+    has_leading_zero: bool,
+}
+
+/// What a file reveals about its clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Dial {
+    /// Nothing.
+    Unknown,
+    /// Some of its times are after 12:59.
+    Has24Hours,
+    /// A heading says "24h".
+    Declared,
+}
+
+impl Entry {
+    pub(super) fn parse(cell: &str) -> Option<Entry> {
+        if cell.len() > MAX_BYTES {
+            return None;
+        }
+        // Spreadsheets keep a cell as text if it is written `'08:05` or `="08:05"`.
+        let text = cell.trim_matches(['\'', '=', '"']).to_lowercase();
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let (words, every) = match words.iter().position(|word| *word == "every") {
+            Some(at) => (&words[..at], Some(words[at + 1..].join(" "))),
+            None => (&words[..], None),
+        };
+        (0..words.len()).find_map(|at| {
+            let (start, end) = span(&words[at..].join(" "))?;
+            let days = (at > 0).then(|| words[..at].join(" "));
+            let is_valid = days.as_ref().is_none_or(|days| days::read(days).is_ok());
+            is_valid.then(|| Entry {
+                days,
+                start,
+                end,
+                every: every.clone(),
+            })
+        })
+    }
+}
+
+impl Clock {
+    /// Whether only a 24-hour clock shows it like this.
+    pub(super) fn is_24_hour(self) -> bool {
+        !self.has_am_pm && self.time.hour() > 12
+    }
+
+    /// The other time that its writer may have meant. `previous` is the time before it in the file.
+    pub(super) fn alternative(self, previous: Option<Clock>, dial: Dial) -> Option<Time> {
+        let (hour, later) = (self.time.hour(), self.time.wrapping_add(HALF_DAY));
+        let continues = previous.filter(|previous| {
+            (SignedDuration::ZERO..NEXT_ROW_WITHIN).contains(&later.duration_since(previous.time))
+                && self.time < previous.time
+        });
+        let is_doubtful = match (self.has_am_pm, hour) {
+            // Many people write 12:15 AM for a quarter past noon.
+            (true, 0) => continues.is_some(),
+            (true, _) | (false, 0 | 12..) => false,
+            _ if dial == Dial::Declared => false,
+            (false, ..=LAST_NIGHT_HOUR) => continues.is_some() || !self.is_on(dial),
+            (false, _) => continues.is_some_and(|previous| !previous.is_24_hour()),
+        };
+        is_doubtful.then_some(later)
+    }
+
+    /// Like [`Clock::alternative`], for the end of a span.
+    pub(super) fn alternative_end(self, start: Clock, dial: Dial) -> Option<Time> {
+        let later = self.time.wrapping_add(HALF_DAY);
+        let may_be_pm = !self.has_am_pm && (1..12).contains(&self.time.hour());
+        let is_doubtful = may_be_pm && self.time <= start.time && later > start.time;
+        (is_doubtful && !self.is_on(dial)).then_some(later)
+    }
+
+    /// Whether it is evidently a time of the file's 24-hour clock.
+    fn is_on(self, dial: Dial) -> bool {
+        dial == Dial::Declared || dial == Dial::Has24Hours && self.has_leading_zero
+    }
+
+    /// Reads a time in lower case without spaces. `half` is the AM or PM that applies if it has none.
+    fn parse(text: &str, half: Option<&str>) -> Option<Clock> {
+        let text = match text {
+            "noon" | "12noon" | "12:00noon" => "12pm",
+            "midnight" | "24:00" | "24:00:00" | "24.00" => "00:00",
+            text => text,
+        };
+        let last_digit = text.rfind(|c: char| c.is_ascii_digit())?;
+        let (digits, suffix) = text.split_at(last_digit + 1);
+        let am_pm = match half.filter(|_| suffix.is_empty()).unwrap_or(suffix) {
+            "am" | "a.m." | "a.m" | "a" => "am",
+            "pm" | "p.m." | "p.m" | "p" => "pm",
+            "" | "h" | "hrs" | "uhr" => "",
+            _ => return None,
+        };
+        let mut digits = digits.replace(['h', '：'], ":");
+        if digits.contains(':') {
+            // Some programs write whole seconds as `08:05:00.000`.
+            digits.truncate(digits.trim_end_matches(".000").len());
+        } else if digits.starts_with("0.")
+            || digits.matches('.').count() > 1 && !digits.ends_with(".00")
+        {
+            // A spreadsheet's fraction of a day, or a date.
+            return None;
+        } else if ["h", "uhr"].contains(&suffix) && !digits.contains('.') {
+            digits += ":00";
+        }
+        Some(Clock {
+            time: parse_time(&format!("{digits}{am_pm}")).ok()?,
+            has_am_pm: !am_pm.is_empty(),
+            has_leading_zero: digits.starts_with('0'),
+        })
+    }
+}
+
+/// Whether a text contains something like a time, even a mistyped one.
+pub(super) fn mentions_time(text: &str) -> bool {
+    let has_colon = text.as_bytes().windows(3).any(|three| {
+        let sides = [three[0], three[2]];
+        three[1] == b':'
+            && sides.iter().all(u8::is_ascii_alphanumeric)
+            && sides.iter().any(u8::is_ascii_digit)
+    });
+    let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '.');
+    has_colon || words.any(|word| Clock::parse(&word.to_lowercase(), None).is_some())
+}
+
+/// Reads one time, or two with a dash between them.
+fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
+    // "1 2:30" must not become 12:30.
+    let is_digit = |c: char| c.is_ascii_digit();
+    let mut gaps = text.match_indices(' ').map(|(at, _)| text.split_at(at));
+    if gaps.any(|(left, right)| left.ends_with(is_digit) && right[1..].starts_with(is_digit)) {
+        return None;
+    }
+    let text = text.replace(" to ", "-").replace(' ', "");
+    let Some((start, end)) = text.split_once(days::DASHES) else {
+        return Some((Clock::parse(&text, None)?, None));
+    };
+    let end = Clock::parse(end, None)?;
+    // In `11:30-12:15 PM`, the start is the one that comes shortly before the end.
+    let halves = ["pm", "am"].into_iter().filter(|_| end.has_am_pm);
+    let mut starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
+    let start =
+        (starts.find(|start| start.time < end.time)).or_else(|| Clock::parse(start, None))?;
+    Some((start, Some(end)))
+}
