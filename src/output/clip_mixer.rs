@@ -62,6 +62,12 @@ impl ClipMixer {
         self.clip(id).reader.extend(packets);
     }
 
+    /// Creates a clip whose packets begin again after every `period_frames`, until it is stopped.
+    pub(crate) fn repeat(&mut self, id: TrackId, packets: Vec<Vec<u8>>, period_frames: u64) {
+        self.extend(id, packets);
+        self.clip(id).reader.period = std::num::NonZeroU64::new(period_frames);
+    }
+
     /// Plays a clip at the positions that `clock` shows. The music stays down until the length is known. Both may be updated at any time.
     pub(crate) fn schedule(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
         let clip = self.clip(id);

@@ -9,6 +9,7 @@
 //! a pipe gets no filler silence while sound is queued for it: after an outage all missed blocks arrive at once, already overdue, and would
 //! delay the reader permanently.
 
+mod alarm;
 mod clips;
 
 use std::path::PathBuf;
@@ -344,6 +345,7 @@ impl Output {
             drift_ppm: due.station_ppm,
         });
         self.gain.apply(samples);
+        (self.clips).put_alarm(samples, self.gain.channel, due.at);
         let (queue, patience) = match &mut self.sink {
             Sink::Null => return,
             Sink::Device(speaker) => return speaker.write(samples, due),

@@ -87,7 +87,7 @@ impl Voice {
 }
 
 /// Encodes an uploaded recording. Errors call it `name`.
-pub(super) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) -> Packets {
+pub(crate) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) -> Packets {
     encode_file(file, Trust::Uploaded, name, chimes, encoding)
 }
 

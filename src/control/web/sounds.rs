@@ -1,9 +1,75 @@
-//! The routes of the timetable's sounds.
+//! The routes of the timetable's sounds: uploads by people, and copies for other nodes.
+
+use std::time::Duration;
 
 use axum::Router;
+use axum::body::{Body, BodyDataStream};
+use axum::extract::{Path, Query, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use axum::routing::{get, post};
+use serde::Deserialize;
 
-use super::Client;
+use super::upload::{Refusal, is_on, name_of, refuse};
+use super::{Answer, Client, RequestKind, refused, respond};
+use crate::control::timetable::request::TimetableRequest;
+
+/// The largest upload: a minute of uncompressed studio sound fits.
+const MAX_UPLOAD_BYTES: u64 = 128 << 20;
+/// A small computer encodes a minute of sound in this time, and the node waits for another node's copy.
+const STORED_WITHIN: Duration = Duration::from_secs(60);
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Wanted {
+    name: String,
+    replace: Option<String>,
+}
 
 pub(super) fn routes() -> Router<Client> {
     Router::new()
+        .route("/api/v1/schedule/sounds", post(upload).put(upload))
+        .route("/api/v1/schedule/sounds/{id}", get(copy))
+}
+
+async fn upload(
+    State(client): State<Client>,
+    Query(wanted): Query<Wanted>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    let mut pieces = body.into_data_stream();
+    match store(&client, &wanted, &headers, &mut pieces).await {
+        Ok(answer) => respond(answer).await,
+        Err(refusal) => refuse(refusal, &headers, pieces).await,
+    }
+}
+
+async fn store(
+    client: &Client,
+    wanted: &Wanted,
+    headers: &HeaderMap,
+    pieces: &mut BodyDataStream,
+) -> Result<Answer, Refusal> {
+    let name = name_of(&wanted.name);
+    if name.is_empty() {
+        return Err((400, "give the sound a name, as in ?name=bell.mp3".into()));
+    }
+    let may_add = RequestKind::Timetable(TimetableRequest::MayAddSound);
+    let (file, _among_uploads) = (client.spool(may_add, MAX_UPLOAD_BYTES, headers, pieces)).await?;
+    let kind = RequestKind::Timetable(TimetableRequest::AddSound {
+        file: Box::new(file),
+        name,
+        replaces: is_on(wanted.replace.as_deref()),
+    });
+    let node = client.shared.node.for_client(client.has_key);
+    Ok(node.ask(kind, client.from, STORED_WITHIN).await)
+}
+
+async fn copy(State(client): State<Client>, Path(id): Path<String>) -> Response {
+    let Ok(id) = id.parse() else {
+        return refused(404, "a sound's id has 32 hexadecimal digits");
+    };
+    let kind = RequestKind::Timetable(TimetableRequest::Sound(id));
+    client.content(kind).await
 }

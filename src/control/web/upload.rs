@@ -13,6 +13,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::Response;
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::Receiver;
 
 use super::guard::is_form;
@@ -37,7 +38,7 @@ const READS_ON_BYTES: usize = 64 << 20;
 const NO_FORM: &str = "x-lanradio";
 
 /// Why a song is not taken: the HTTP status, and what to do.
-type Refusal = (u16, String);
+pub(super) type Refusal = (u16, String);
 
 /// What stands behind the path.
 #[derive(Debug, Default, Deserialize)]
@@ -104,7 +105,8 @@ pub(super) async fn announce(
     }
 }
 
-async fn refuse(
+/// Answers with a refusal, after reading what the client still sends.
+pub(super) async fn refuse(
     (status, why): Refusal,
     headers: &HeaderMap,
     mut pieces: BodyDataStream,
@@ -127,7 +129,7 @@ async fn read_on(pieces: &mut BodyDataStream) {
 }
 
 /// Whether a switch is present, and not set to a word for off.
-fn is_on(value: Option<&str>) -> bool {
+pub(super) fn is_on(value: Option<&str>) -> bool {
     value.is_some_and(|value| !["0", "false", "no", "off"].contains(&&*value.to_lowercase()))
 }
 
@@ -161,7 +163,7 @@ fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
 }
 
 /// What is left of a name that may be a path, or the work of a joker.
-fn name_of(name: &str) -> String {
+pub(super) fn name_of(name: &str) -> String {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     clip(sanitize(last).trim(), MAX_NAME_BYTES).to_owned()
 }
@@ -175,17 +177,35 @@ impl Client {
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
     ) -> Result<Receiver<Progress>, Refusal> {
+        let may_upload = match place {
+            Place::Over { .. } => RequestKind::MayAnnounce,
+            _ => RequestKind::MayUpload,
+        };
+        let (file, among_uploads) = self.spool(may_upload, u64::MAX, headers, pieces).await?;
+        let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
+        let kind = match address {
+            Some(address) => RequestKind::Clip(upload.into(), address),
+            None => RequestKind::Upload(upload.into()),
+        };
+        match self.ask(kind).await {
+            Answer::Refused(error) => Err((error.http_status(), error.to_string())),
+            _ => Ok(told),
+        }
+    }
+
+    /// Receives a file of up to `max_bytes`, if the node grants `may_upload`. It counts as an upload until the permit is dropped.
+    pub(super) async fn spool(
+        &self,
+        may_upload: RequestKind,
+        max_bytes: u64,
+        headers: &HeaderMap,
+        pieces: &mut BodyDataStream,
+    ) -> Result<(Spool, OwnedSemaphorePermit), Refusal> {
         if is_form(headers) && !headers.contains_key(NO_FORM) {
             let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
             return Err((415, why.into()));
         }
-        let may_upload = self
-            .ask(if matches!(place, Place::Over { .. }) {
-                RequestKind::MayAnnounce
-            } else {
-                RequestKind::MayUpload
-            })
-            .await;
+        let may_upload = self.ask(may_upload).await;
         let uploads = Arc::clone(&self.shared.uploads);
         let Ok(among_uploads) = uploads.try_acquire_owned() else {
             let why = "too many uploads are in progress; try again when one has finished";
@@ -196,19 +216,14 @@ impl Client {
         }
         let length = headers.get(header::CONTENT_LENGTH);
         let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
-        let file = receive(pieces, length, self.shared.limits);
-        let file = tokio::time::timeout(ARRIVES_WITHIN, file).await;
+        let limits = Limits {
+            file_bytes: self.shared.limits.file_bytes.min(max_bytes),
+            ..self.shared.limits
+        };
+        let file = tokio::time::timeout(ARRIVES_WITHIN, receive(pieces, length, limits)).await;
         let file =
             file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
-        let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
-        let kind = match address {
-            Some(address) => RequestKind::Clip(upload.into(), address),
-            None => RequestKind::Upload(upload.into()),
-        };
-        match self.ask(kind).await {
-            Answer::Refused(error) => Err((error.http_status(), error.to_string())),
-            _ => Ok(told),
-        }
+        Ok((file, among_uploads))
     }
 }
 

@@ -1,5 +1,7 @@
 //! A decoder for the packets of one clip, which can be read from any sample on.
 
+use std::num::NonZeroU64;
+
 use lanradio_media::opus::{Decoder, FRAME_VALUES};
 use lanradio_wire::fade::{fade_in_5ms, fade_out};
 
@@ -12,6 +14,8 @@ const PREROLL: i64 = 4;
 #[derive(Default)]
 pub(super) struct Reader {
     packets: Vec<Vec<u8>>,
+    /// The packets repeat after so many frames.
+    pub(super) period: Option<NonZeroU64>,
     /// Created with the first read. Without one, the clip is silent.
     decoder: Option<Decoder>,
     /// Whole frames, of which the first has the number `first_frame`.
@@ -68,10 +72,12 @@ impl Reader {
         let Some(decoder) = &mut self.decoder else {
             return frame;
         };
-        let packet = usize::try_from(k).ok().and_then(|k| self.packets.get(k));
+        let index = u64::try_from(k).ok();
+        let index = index.map(|k| self.period.map_or(k, |period| k % period));
+        let packet = index.and_then(|k| self.packets.get(usize::try_from(k).ok()?));
         let has_sound = packet.is_some_and(|packet| decoder.decode(packet, &mut frame).is_ok());
         match (std::mem::replace(&mut self.has_sound, has_sound), has_sound) {
-            (false, true) if k > 0 => fade_in_5ms(&mut frame),
+            (false, true) if index != Some(0) => fade_in_5ms(&mut frame),
             (_, true) => {}
             (true, false) if decoder.conceal(&mut frame).is_ok() => fade_out(&mut frame),
             (_, false) => frame.fill(0.0),

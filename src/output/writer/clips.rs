@@ -3,12 +3,16 @@
 //! The silent blocks are called filler. They continue exactly where the music stopped. Music that resumes during a clip has its own
 //! block boundaries, so a sound device is cut and realigned once, while a file or a pipe lets the clip catch up gradually.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::alarm::Alarm;
 use super::{Output, Sink};
 use crate::output::clip_mixer::ClipMixer;
 use crate::output::device::feed::Due;
 use lanradio_media::opus::FRAME_VALUES;
+use lanradio_timetable::alarm::Repeats;
+use lanradio_wire::site::Channel;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, fade};
 
@@ -20,6 +24,9 @@ const MAX_CATCH_UP: Duration = Duration::from_secs(5);
 /// An output's clips, and how far it has been written.
 pub(super) struct Clips {
     mixer: ClipMixer,
+    alarm: Option<Box<Alarm>>,
+    /// The alarm has dropped the music, which has to fade in again.
+    has_cut_music: bool,
     flow: Flow,
     /// When the last block ends.
     written_until: Instant,
@@ -39,6 +46,8 @@ impl Clips {
     pub(super) fn new() -> Clips {
         Clips {
             mixer: ClipMixer::new(),
+            alarm: None,
+            has_cut_music: false,
             flow: Flow::Nowhere,
             written_until: Instant::default(),
             filled_until: Instant::default(),
@@ -46,12 +55,12 @@ impl Clips {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.mixer.is_empty()
+        self.mixer.is_empty() && self.alarm.is_none()
     }
 
     /// Whether a clip needs the block after the last one, so that the device must not be cut off.
     pub(super) fn is_sounding(&self) -> bool {
-        self.mixer.next_sound(self.written_until) == Some(self.written_until)
+        self.next_sound(self.written_until) == Some(self.written_until)
     }
 
     /// Notes that the music has stopped. Returns false if a clip keeps the output going.
@@ -63,12 +72,56 @@ impl Clips {
         };
         !is_sounding
     }
+
+    /// Puts the alarm, if it is on, in place of a block that is heard at `at`.
+    pub(super) fn put_alarm(
+        &mut self,
+        block: &mut [f32; FRAME_VALUES],
+        channel: Channel,
+        at: Instant,
+    ) {
+        if let Some(alarm) = &mut self.alarm {
+            alarm.replace(block, channel, at);
+            self.has_cut_music = true;
+            self.alarm.take_if(|alarm| alarm.is_ending);
+        }
+    }
+
+    /// The first instant from `from` on at which a block is needed, even if there is no music.
+    fn next_sound(&self, from: Instant) -> Option<Instant> {
+        match &self.alarm {
+            Some(alarm) => Some(from.max(alarm.from)),
+            None => self.mixer.next_sound(from),
+        }
+    }
 }
 
 impl Output {
     /// The clips to play over the music.
     pub(crate) fn mixer(&mut self) -> &mut ClipMixer {
         &mut self.clips.mixer
+    }
+
+    /// Repeats a sound at `percent`, in place of the music and the clips, whatever the room's volume. All of it may be updated at any time.
+    pub(crate) fn sound_alarm(
+        &mut self,
+        packets: &Arc<Vec<Vec<u8>>>,
+        (repeats, percent): (Repeats, u16),
+        now: Instant,
+    ) {
+        let from = match self.clips.flow {
+            Flow::Nowhere => now + self.output_latency(),
+            Flow::Music | Flow::Filler => self.clips.written_until.max(now - FRAME),
+        };
+        let alarm = (self.clips.alarm).get_or_insert_with(|| Box::new(Alarm::new(from, percent)));
+        alarm.update(packets, repeats, percent);
+    }
+
+    /// Fades the alarm out with the next block.
+    pub(crate) fn end_alarm(&mut self) {
+        if let Some(alarm) = &mut self.clips.alarm {
+            alarm.is_ending = true;
+        }
     }
 
     /// Writes the filler that is due. Call it after the music of each turn.
@@ -85,7 +138,7 @@ impl Output {
 
     /// When [`Output::fill`] is due; `None` without a clip.
     pub(crate) fn fill_timeout(&self) -> Option<Instant> {
-        let at = self.clips.mixer.next_sound(self.clips.written_until)? - self.output_latency();
+        let at = self.clips.next_sound(self.clips.written_until)? - self.output_latency();
         Some(match self.clips.flow {
             Flow::Music => at + MUSIC_TIMEOUT,
             Flow::Nowhere | Flow::Filler => at,
@@ -95,7 +148,7 @@ impl Output {
     /// Mixes the clips into a block of music. Returns false if filler has taken the block's place.
     pub(super) fn mix_clips(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) -> bool {
         if self.clips.flow != Flow::Music {
-            if due.at + FRAME / 2 < self.clips.filled_until {
+            if self.clips.alarm.is_some() || due.at + FRAME / 2 < self.clips.filled_until {
                 return false;
             }
             let has_room = |clips: &Clips| {
@@ -103,13 +156,20 @@ impl Output {
                     .is_some_and(|at| at + FRAME / 2 < due.at)
             };
             while has_room(&self.clips) && self.write_filler(due.now.min(due.at)) {}
-            if self.clips.filled_until == self.clips.written_until && !self.clips.is_empty() {
+            let follows_filler =
+                self.clips.filled_until == self.clips.written_until && !self.clips.is_empty();
+            if std::mem::take(&mut self.clips.has_cut_music) || follows_filler {
                 fade::fade_in_5ms(samples);
                 self.realign();
             }
         }
         self.clips.mixer.mix(samples, due.at);
-        (self.clips.flow, self.clips.written_until) = (Flow::Music, due.at + FRAME);
+        // The alarm fades the music out in this block.
+        let flow = match self.clips.alarm {
+            Some(_) => Flow::Filler,
+            None => Flow::Music,
+        };
+        (self.clips.flow, self.clips.written_until) = (flow, due.at + FRAME);
         true
     }
 
@@ -118,16 +178,16 @@ impl Output {
         if let Sink::Device(speaker) = &mut self.sink {
             speaker.realign();
             self.clips.mixer.realign();
+            if let Some(alarm) = &mut self.clips.alarm {
+                alarm.mixer.realign();
+            }
         }
     }
 
     /// Writes the next block of filler. Returns false if no clip needs one.
     fn write_filler(&mut self, now: Instant) -> bool {
         let clips = &mut self.clips;
-        let Some(at) = clips
-            .mixer
-            .next_sound(clips.written_until.max(now - MAX_CATCH_UP))
-        else {
+        let Some(at) = clips.next_sound(clips.written_until.max(now - MAX_CATCH_UP)) else {
             clips.written_until = clips.written_until.max(now - MAX_CATCH_UP);
             return false;
         };
@@ -236,5 +296,88 @@ mod tests {
         file.fill(ms(2_400));
         run(&mut file, 1_500..6_000, true);
         assert_eq!(assert_whole_clip(&blocks), 300);
+    }
+
+    /// Repeats a second of the tone every 1.54 s from `start` on, at half its volume.
+    fn sound_alarm(file: &mut Output, start: Instant, now: Instant) {
+        let repeats = Repeats {
+            clock: ClockMap::new(start, 0.0, 0.0),
+            period_frames: 77,
+        };
+        file.sound_alarm(&Arc::new(tone(1)), (repeats, 50), now);
+    }
+
+    fn channels(blocks: &Receiver<Block>) -> [Vec<i16>; 2] {
+        let samples: Vec<i16> = blocks.try_iter().flat_map(|block| *block).collect();
+        [0, 1].map(|side| samples.iter().skip(side).step_by(2).copied().collect())
+    }
+
+    fn peak(samples: &[i16], ms: std::ops::Range<usize>) -> u16 {
+        let part = samples[48 * ms.start..48 * ms.end].iter();
+        part.map(|value| value.unsigned_abs()).max().unwrap()
+    }
+
+    #[test]
+    fn alarm_repeats_in_a_muted_room_and_leaves_no_deadline() {
+        let (mut file, blocks) = output(Sink::File);
+        file.gain = crate::output::gain::Gain::new(0);
+        sound_alarm(&mut file, ms(1_000), ms(0));
+        run(&mut file, 0..5_000, false);
+        file.end_alarm();
+        run(&mut file, 5_000..6_000, false);
+        assert!(file.fill_timeout().is_none() && file.clips.is_empty());
+        let [_, right] = channels(&blocks);
+        assert_eq!(right.len(), 48 * 5_020);
+        for start in [1_000, 2_540] {
+            assert_eq!(peak(&right, start - 400..start), 0);
+            assert!((4_700..5_300).contains(&peak(&right, start + 10..start + 20)));
+        }
+        assert!(right.windows(2).all(|two| two[0].abs_diff(two[1]) < 450));
+    }
+
+    #[test]
+    fn alarm_replaces_music_and_clips_whatever_they_and_the_volume_do() {
+        let (mut file, blocks) = file();
+        run(&mut file, 0..200, true);
+        sound_alarm(&mut file, ms(500), ms(200));
+        run(&mut file, 200..700, true);
+        file.set_volume(lanradio_wire::room::Volume {
+            percent: 200,
+            is_muted: false,
+        });
+        // The music stalls, ends, and continues on other boundaries.
+        (700..1_000).for_each(|at| file.fill(ms(at)));
+        run(&mut file, 1_000..1_207, false);
+        run(&mut file, 1_207..6_007, true);
+        file.end_alarm();
+        run(&mut file, 6_007..7_000, true);
+        let [left, right] = channels(&blocks);
+        assert!(left.len().abs_diff(48 * 7_000) <= 48 * 20);
+        assert!(peak(&left, 220..6_000) < 100);
+        assert_eq!(peak(&left, 6_100..6_900), 6_554);
+        for start in [500, 2_040, 3_580] {
+            let levels = (start + 10..start + 990).step_by(10);
+            let mut levels = levels.map(|at| peak(&right, at..at + 10));
+            assert!(levels.all(|level| (4_600..5_300).contains(&level)));
+            assert_eq!(peak(&right, start + 1_100..start + 1_500), 0);
+        }
+        for side in [left, right] {
+            assert!(side.windows(2).all(|two| two[0].abs_diff(two[1]) < 450));
+        }
+    }
+
+    #[test]
+    fn alarm_can_be_joined_late_and_change_its_sound() {
+        let (mut file, blocks) = output(Sink::File);
+        let start = ms(0) - 60 * 77 * FRAME - Duration::from_millis(500);
+        sound_alarm(&mut file, start, ms(0));
+        for at in (100..2_000).step_by(100) {
+            run(&mut file, at - 100..at, false);
+            sound_alarm(&mut file, ms(at + 50), ms(at));
+        }
+        run(&mut file, 1_900..3_000, false);
+        let [_, right] = channels(&blocks);
+        assert!(peak(&right, 0..10) > 4_600 && peak(&right, 2_800..2_900) > 4_600);
+        assert!(peak(&right, 0..3_000) < 5_500);
     }
 }

@@ -1,0 +1,166 @@
+//! Uploads of sounds: each is encoded, listed in the timetable, and answered once it would survive this node.
+
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, TryRecvError};
+use serde_json::json;
+
+use super::super::super::Driver;
+use crate::control::answers::content;
+use crate::control::error::RequestError;
+use crate::control::news::ms_of;
+use crate::control::request::{Answer, Request};
+use crate::sources::upload::spool::Spool;
+use crate::timetable::sounds::encode;
+use lanradio_timetable::sounds::{Recording, entry_for};
+use lanradio_timetable::{Edit, Sound};
+use lanradio_wire::time::Instant;
+
+/// Uploads that are encoded or wait at one time. Each holds up to 23 MB of samples.
+const MAX_UPLOADS: usize = 4;
+/// The longest wait for the other nodes, before the sound is listed and again after that.
+const OTHERS_WITHIN: Duration = Duration::from_secs(2);
+
+/// An upload whose client waits.
+pub(in super::super) struct Upload {
+    name: String,
+    replaces: bool,
+    request: Request,
+    stage: Stage,
+}
+
+enum Stage {
+    Encoding(Receiver<Result<Recording, String>>),
+    /// Its name depends on the sounds that this node may still be fetching, until then at most.
+    Encoded(Recording, Instant),
+    /// It waits for another node's copy, until then at most.
+    Listed(Sound, Instant),
+}
+
+impl Upload {
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        match self.stage {
+            Stage::Encoding(_) => None,
+            Stage::Encoded(_, until) | Stage::Listed(_, until) => Some(until),
+        }
+    }
+}
+
+impl Driver<'_> {
+    /// Answers `MayAddSound`.
+    pub(in super::super) fn may_add_sound(&mut self, request: Request) {
+        request.answer(match self.check_upload() {
+            Ok(()) => content(json!({})),
+            Err(error) => Answer::Refused(error),
+        });
+    }
+
+    /// Answers `AddSound`, now or later.
+    pub(in super::super) fn add_sound(
+        &mut self,
+        file: Spool,
+        name: String,
+        replaces: bool,
+        request: Request,
+    ) {
+        let (levels, waker) = (self.config.remotes.levels, self.session.waiter.waker());
+        let encoding = self.check_upload().and_then(|()| {
+            encode(file, name.clone(), levels, waker)
+                .map_err(|error| RequestError::System(error.to_string()))
+        });
+        match encoding {
+            Ok(encoding) => self.timetable.sounds.uploads.push(Upload {
+                name,
+                replaces,
+                request,
+                stage: Stage::Encoding(encoding),
+            }),
+            Err(error) => request.answer(Answer::Refused(error)),
+        }
+    }
+
+    pub(super) fn run_uploads(&mut self) {
+        for mut upload in std::mem::take(&mut self.timetable.sounds.uploads) {
+            match self.advance_upload(&mut upload) {
+                Ok(None) => self.timetable.sounds.uploads.push(upload),
+                Ok(Some(answer)) => upload.request.answer(answer),
+                Err(error) => upload.request.answer(Answer::Refused(error)),
+            }
+        }
+    }
+
+    fn check_upload(&self) -> Result<(), RequestError> {
+        if self.config.site.is_host() {
+            let why = "this port belongs to a station that keeps no sounds; use the computer's web page, usually on port 7777";
+            return Err(RequestError::Invalid(why.into()));
+        }
+        match self.timetable.sounds.uploads.len() < MAX_UPLOADS {
+            true => Ok(()),
+            false => Err(RequestError::TooManyRequests),
+        }
+    }
+
+    /// Returns the answer once it is due.
+    fn advance_upload(&mut self, upload: &mut Upload) -> Result<Option<Answer>, RequestError> {
+        let now = self.now();
+        if let Stage::Encoding(encoding) = &upload.stage {
+            let recording = match encoding.try_recv() {
+                Ok(result) => result.map_err(RequestError::Invalid)?,
+                Err(TryRecvError::Empty) => return Ok(None),
+                Err(TryRecvError::Disconnected) => {
+                    return Err(RequestError::Internal("the encoder has stopped"));
+                }
+            };
+            upload.stage = Stage::Encoded(recording, now + OTHERS_WITHIN);
+        }
+        if let Stage::Encoded(recording, until) = &mut upload.stage {
+            if now < *until && !self.knows_sound(&upload.name) {
+                return Ok(None);
+            }
+            let sound = self.list_sound(recording, (&upload.name, upload.replaces))?;
+            upload.stage = Stage::Listed(sound, now + OTHERS_WITHIN);
+        }
+        Ok(match &upload.stage {
+            Stage::Listed(sound, until) if now >= *until || self.are_sounds_safe() => {
+                let duration_ms = ms_of(sound.frames.into());
+                Some(content(
+                    json!({ "name": sound.name, "duration_ms": duration_ms }),
+                ))
+            }
+            _ => None,
+        })
+    }
+
+    /// Whether this node can tell what the site has under a name.
+    fn knows_sound(&self, name: &str) -> bool {
+        let copies = &self.timetable.sounds.copies;
+        let is_known = |old: &Sound| copies.by_id(old.id).is_some() || copies.is_lost(old.id);
+        self.site.is_settled(self.now()) && self.timetable.table.sound(name).is_none_or(is_known)
+    }
+
+    fn list_sound(
+        &mut self,
+        recording: &Recording,
+        naming: (&str, bool),
+    ) -> Result<Sound, RequestError> {
+        let (table, copies) = (&self.timetable.table, &self.timetable.sounds.copies);
+        let sound = entry_for(recording, naming, table, copies)
+            .map_err(|refusal| RequestError::Invalid(refusal.to_string()))?;
+        if table.sound(&sound.name) != Some(&sound) {
+            self.edit_timetable(Edit::PutSound(sound.clone()))?;
+            self.follow_sounds();
+        }
+        let now = self.now();
+        (self.timetable.sounds.copies).handle_recording(recording, now);
+        self.run_copies();
+        Ok(sound)
+    }
+
+    /// Whether this node has finished with its disk, and another node holds the same sounds, if there is another.
+    fn are_sounds_safe(&self) -> bool {
+        let copies = &self.timetable.sounds.copies;
+        let others = || self.site.neighbours().filter(|node| !node.presence.is_host);
+        let is_copied = others().any(|node| node.presence.sounds == copies.digest());
+        (is_copied || others().next().is_none()) && !copies.is_disk_busy()
+    }
+}

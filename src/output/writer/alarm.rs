@@ -1,0 +1,86 @@
+//! The alarm in an output: a sound that repeats in place of everything else, at a volume of its own.
+//!
+//! It is played in filler alone, and the music's blocks are dropped meanwhile. A station that stalls or changes thus cannot disturb it.
+
+use std::sync::Arc;
+
+use crate::output::clip_mixer::ClipMixer;
+use crate::output::gain::Gain;
+use lanradio_media::opus::FRAME_VALUES;
+use lanradio_timetable::alarm::Repeats;
+use lanradio_wire::TrackId;
+use lanradio_wire::fade::linear_ramp;
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::Channel;
+use lanradio_wire::time::Instant;
+
+/// An alarm that sounds, or still has to fade out.
+pub(super) struct Alarm {
+    /// It needs blocks from then on.
+    pub(super) from: Instant,
+    /// The next block is its last.
+    pub(super) is_ending: bool,
+    /// Plays the sound. A former one fades out beside it.
+    pub(super) mixer: ClipMixer,
+    packets: Arc<Vec<Vec<u8>>>,
+    /// Counts the sounds, which gives each its id in the mixer.
+    number: u128,
+    gain: Gain,
+    percent: u16,
+    /// The level of what the room would play otherwise, at the end of the last block.
+    room_level: f32,
+}
+
+impl Alarm {
+    pub(super) fn new(from: Instant, percent: u16) -> Alarm {
+        Alarm {
+            from,
+            is_ending: false,
+            mixer: ClipMixer::new(),
+            packets: Arc::default(),
+            number: 0,
+            gain: Gain::new(percent),
+            percent,
+            room_level: 1.0,
+        }
+    }
+
+    pub(super) fn update(&mut self, packets: &Arc<Vec<Vec<u8>>>, repeats: Repeats, percent: u16) {
+        self.is_ending = false;
+        if !Arc::ptr_eq(&self.packets, packets) {
+            self.mixer.stop(self.id());
+            (self.packets, self.number) = (Arc::clone(packets), self.number + 1);
+            (self.mixer).repeat(self.id(), packets.to_vec(), repeats.period_frames);
+        }
+        self.mixer.schedule(self.id(), repeats.clock, None);
+        if std::mem::replace(&mut self.percent, percent) != percent {
+            let is_muted = false;
+            self.gain.set(Volume { percent, is_muted });
+        }
+    }
+
+    /// Replaces a block that has the room's volume, and whose first sample is heard at `at`.
+    pub(super) fn replace(
+        &mut self,
+        block: &mut [f32; FRAME_VALUES],
+        channel: Channel,
+        at: Instant,
+    ) {
+        linear_ramp(block, [std::mem::take(&mut self.room_level), 0.0]);
+        let mut sound = [0.0; FRAME_VALUES];
+        self.mixer.mix(&mut sound, at);
+        self.mixer.expire(at);
+        self.gain.channel = channel;
+        self.gain.apply(&mut sound);
+        if self.is_ending {
+            linear_ramp(&mut sound, [1.0, 0.0]);
+        }
+        for (sum, value) in block.iter_mut().zip(sound) {
+            *sum += value;
+        }
+    }
+
+    fn id(&self) -> TrackId {
+        TrackId(self.number.to_be_bytes())
+    }
+}
