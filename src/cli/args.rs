@@ -6,19 +6,21 @@ mod care;
 mod common;
 mod examples;
 mod library;
+mod queue;
 mod remotes;
 mod saved;
 mod site;
 mod sounds;
+mod timetable;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, Parser, Subcommand};
 
 use super::values;
-use crate::control::queue::{SeekTo, Wish};
+use crate::control::queue::Wish;
 use crate::output::writer::OutputConfig;
 pub use care::{DismissArgs, DoctorArgs, KeyArgs, KeyWhat};
 pub use common::{Color, CommonArgs};
@@ -26,10 +28,12 @@ use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::host;
 use lanradio_wire::site::Channel;
 pub use library::{LibraryArgs, LibraryWhat, OfferArgs, SearchArgs};
+pub use queue::{MoveArgs, PlayArgs, RemoveArgs, RepeatArgs, RepeatWhat, SeekArgs, VolumeArgs};
 pub use remotes::RemoteArgs;
 pub use saved::{PlaylistArgs, PlaylistWhat, RadioArgs, RadioWhat, SavedArgs};
 pub use site::{ResidentArgs, RoomsArgs, RoomsWhat, SiteArgs, SiteWhat, TuneArgs};
 pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
+pub use timetable::{AlarmArgs, ScheduleArgs, ScheduleWhat};
 
 /// A radio station on the local network that nobody can knock off the air.
 #[derive(Debug, Parser)]
@@ -114,6 +118,17 @@ pub enum Command {
     /// Back up, restore or reset the building's rooms and settings.
     #[command(before_help = examples::SITE_EXAMPLES)]
     Site(SiteArgs),
+    /// Show or change the timetable: bells, opening hours and holidays.
+    ///
+    /// A rule's days are mon-fri, sat,sun, daily, 2027-12-24 or 2027-12-01..2027-12-24. Its times are 08:00, 08:00-23:00, or 10:00-18:00
+    /// every 20m. A rule runs on normal days, unless it has a date or begins with a day type, as in 'short 08:00' or 'any daily 08:00'.
+    #[command(before_help = timetable::SCHEDULE_EXAMPLES)]
+    Schedule(ScheduleArgs),
+    /// Repeat an alarm sound in every room, until it is cleared.
+    ///
+    /// The alarm silences everything else, and also sounds in rooms that are muted or off. It is not a certified safety system.
+    #[command(before_help = timetable::ALARM_EXAMPLES)]
+    Alarm(AlarmArgs),
     /// Show the address of the web page that controls the music, as a QR code.
     Qr(PlainArgs),
     /// Empty the queue; the current song plays to its end.
@@ -342,86 +357,6 @@ pub struct ListArgs {
     pub common: CommonArgs,
 }
 
-/// `lanradio play`.
-#[derive(Debug, Args)]
-pub struct PlayArgs {
-    /// The song's number in `lanradio queue`; omit it to resume after a pause.
-    #[arg(value_name = "N")]
-    pub song: Option<usize>,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// `lanradio seek`.
-#[derive(Debug, Args)]
-pub struct SeekArgs {
-    /// Minutes and seconds from the start of the song (1:30), or seconds forwards (+30) or back (-10).
-    #[arg(value_name = "[+|-]TIME", value_parser = values::seek, allow_hyphen_values = true)]
-    pub to: SeekTo,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// `lanradio remove`.
-#[derive(Debug, Args)]
-pub struct RemoveArgs {
-    /// The songs' numbers in `lanradio queue`.
-    #[arg(value_name = "N", required = true)]
-    pub songs: Vec<usize>,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// `lanradio move`.
-#[derive(Debug, Args)]
-pub struct MoveArgs {
-    /// The song's number in `lanradio queue`.
-    #[arg(value_name = "N")]
-    pub song: usize,
-    /// The song's new number.
-    #[arg(value_name = "TO")]
-    pub to: usize,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// `lanradio volume`.
-#[derive(Debug, Args)]
-pub struct VolumeArgs {
-    /// A room (the name of its computer) and a volume: a percentage, +N, -N, mute or unmute. Omit the room to change all rooms.
-    #[arg(value_name = "ROOM|VOLUME", num_args = 0..=2, allow_negative_numbers = true)]
-    pub words: Vec<String>,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// `lanradio repeat`.
-#[derive(Debug, Args)]
-pub struct RepeatArgs {
-    /// What to repeat.
-    #[arg(value_name = "WHAT")]
-    pub what: RepeatWhat,
-    /// What all commands share.
-    #[command(flatten)]
-    pub common: CommonArgs,
-}
-
-/// What to repeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RepeatWhat {
-    /// Nothing.
-    Off,
-    /// The queue.
-    All,
-    /// The current song.
-    One,
-}
-
 /// `lanradio devices`.
 #[derive(Debug, Args)]
 pub struct DevicesArgs {
@@ -449,6 +384,8 @@ impl Command {
             Command::Rooms(args) => &args.common,
             Command::Tune(args) => &args.common,
             Command::Site(args) => &args.common,
+            Command::Schedule(args) => &args.common,
+            Command::Alarm(args) => &args.common,
             Command::Search(args) => &args.common,
             Command::Playlist(args) => &args.common,
             Command::Radio(args) => &args.common,

@@ -11,11 +11,12 @@ use super::conflicts::buffer_limits;
 use super::music::{self, fallback, find_music, shuffled_if};
 use super::settings::Source;
 use super::values::{self, Buffer};
-use super::{qr, saved, site};
+use super::{qr, saved, site, timetable};
 use crate::console::Console;
 use crate::control::leader::{Form, Status};
 use crate::control::remotes::{Control, Remotes, ServerAt};
 use crate::control::site::commands as site_commands;
+use crate::control::timetable::commands::run as run_task;
 use crate::control::{announce, enqueue, leader, library, page_address, queue, rooms};
 use crate::discovery::{describe, peers, stations};
 use crate::doctor::{self, devices};
@@ -58,6 +59,7 @@ pub(super) fn run(
     };
     let site_options = |remotes: &RemoteArgs, residence: &ResidentArgs| SiteOptions {
         is_resident: residence.resident,
+        clock: residence.clock.source(),
         disk_cache_bytes: residence.disk_cache,
         max_volume: (source("max_volume") > Source::Default).then_some(remotes.max_volume),
         ..SiteOptions::default()
@@ -213,6 +215,14 @@ pub(super) fn run(
             site_commands::tune(&mut connect(console)?, &args.room, &args.to, console)
         }
         Command::Site(args) => print(&site::run(args, connect, console)?),
+        Command::Schedule(args) => {
+            let task = timetable::schedule_task(args, source).map_err(AppError::Refused)?;
+            print(&run_task(task, &mut connect(console)?, console)?)
+        }
+        Command::Alarm(args) => {
+            let task = timetable::alarm_task(args, source).map_err(AppError::Refused)?;
+            print(&run_task(task, &mut connect(console)?, console)?)
+        }
         Command::Search(args) => {
             let page = (args.offset, args.limit);
             print(&library::search(
@@ -254,13 +264,17 @@ pub(super) fn run(
             };
             let mut session = connect(console)?;
             let status = Status::for_form(&mut session, form, console);
-            if matches!(status, Err(AppError::NoStation { .. })) && !args.json {
-                print(&site_commands::idle_rooms(&mut session))?;
+            if matches!(status, Err(AppError::NoStation { .. })) {
+                print(&site_commands::idle_status(&mut session, args.json))?;
             }
             let Some(status) = status? else {
                 return Ok(());
             };
-            print(&status.text(form))?;
+            print(&site_commands::with_timetable(
+                &mut session,
+                status.text(form),
+                args.json,
+            ))?;
             status.expect(args.expect.unwrap_or_default())
         }
         Command::Doctor(args) => {

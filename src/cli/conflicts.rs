@@ -10,12 +10,13 @@ use clap::{ArgMatches, CommandFactory};
 
 use super::args::{AddArgs, Cli, Command, CommonArgs, ListenArgs, SendArgs};
 use super::settings::{Settings, Source};
+use super::timetable::{alarm_task, schedule_task};
 use super::values::Buffer;
 use crate::discovery::peers::MAX_PEERS;
 use crate::outlets::relay::Mount;
 use crate::output::writer::OutputConfig;
 use lanradio_core::playout::player::LEAST_WAIT;
-use lanradio_sys::terminal;
+use lanradio_sys::terminal::{self, sanitize};
 
 /// The limits of `--buffer auto`, unless the listener chooses others.
 const MIN_BUFFER: Duration = Duration::from_millis(60);
@@ -82,6 +83,8 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
         Command::Sdp(_)
         | Command::Rooms(_)
         | Command::Site(_)
+        | Command::Schedule(_)
+        | Command::Alarm(_)
         | Command::Search(_)
         | Command::Playlist(_)
         | Command::Radio(_)
@@ -118,9 +121,13 @@ pub(super) fn check_sources(
     settings: &Settings,
     command: &Command,
 ) -> Result<(), Error> {
-    let source = |flag| settings.source(matches, flag);
+    let source = |flag: &str| settings.source(matches, flag);
     let is_pipe = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
+    let name = matches.subcommand_name().unwrap_or_default();
+    let usage = |text: String| error_of(name, ErrorKind::ValueValidation, &sanitize(&text));
     let text = match command {
+        Command::Schedule(args) => return schedule_task(args, &source).map(drop).map_err(usage),
+        Command::Alarm(args) => return alarm_task(args, &source).map(drop).map_err(usage),
         Command::Send(SendArgs {
             files,
             order,

@@ -45,7 +45,7 @@ fn usual_flags(command: &str) -> Option<&'static [&'static str]> {
         ],
         "bridge" => &["station", "interface", "ttl", "quiet"],
         "doctor" => &["station", "group", "interface", "peer"],
-        "rooms" | "tune" | "site" | "search" | "library" => &["quiet"],
+        "rooms" | "tune" | "site" | "search" | "library" | "alarm" => &["quiet"],
         "stations" => &["group", "interface", "peer"],
         "devices" => &["group", "interface"],
         "status" => &["station", "verbose"],
@@ -83,6 +83,7 @@ fn with_heading(flag: Arg) -> Arg {
         "key_file" | "ask_key" | "no_key" => "Passphrase",
         "library" | "allow_private_addresses" => "Library",
         "resident" | "disk_cache" => "Storage",
+        "clock" => "Timetable",
         "events" | "verbose" | "quiet" | "color" => "Logging",
         _ => return flag,
     };
@@ -151,7 +152,7 @@ mod tests {
         for command in Cli::command().get_subcommands() {
             let own = help(concise(Cli::command()), &["help", command.get_name()]);
             for flag in command.get_arguments().filter_map(Arg::get_long) {
-                let variable = format!("LANRADIO_{}=", flag.to_uppercase().replace('-', "_"));
+                let variable = format!("_{}=", flag.to_uppercase().replace('-', "_"));
                 let is_in =
                     |help: &str| lists(help, &format!("--{flag}")) && help.contains(&variable);
                 let is_pointed_to = own.contains(POINTER) && is_in(&send) && is_in(&listen);

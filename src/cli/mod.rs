@@ -14,6 +14,7 @@ mod screen;
 mod settings;
 mod settings_files;
 mod site;
+mod timetable;
 mod typed;
 pub mod values;
 

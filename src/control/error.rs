@@ -4,6 +4,7 @@
 
 use lanradio_core::site;
 use lanradio_core::station::queue::ProposalError;
+use lanradio_timetable as timetable;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::{PlanDigest, TrackId};
 
@@ -51,6 +52,10 @@ pub enum RequestError {
     Command(#[from] Refusal),
     #[error(transparent)]
     Site(#[from] site::Refusal),
+    #[error(transparent)]
+    Timetable(#[from] timetable::Refusal),
+    #[error("this node only carries a station; ask a computer that runs lanradio listen or send")]
+    NoTimetable,
     #[error("this room is off; tune it to a station first, or use another computer")]
     RoomIsOff,
     #[error("this computer holds no library; ask one that runs lanradio listen or send")]
@@ -115,6 +120,7 @@ impl RequestError {
         match self {
             Self::Proposal(ProposalError::Malformed(_))
             | Self::Site(site::Refusal::Invalid(_))
+            | Self::Timetable(timetable::Refusal::Invalid(_))
             | Self::Invalid(_)
             | Self::Forwarded { status: 400, .. } => ErrorClass::Invalid,
             Self::Forbidden(_)
@@ -129,6 +135,7 @@ impl RequestError {
                 | site::Refusal::NoSuchRadio(_),
             )
             | Self::Forwarded { status: 404, .. }
+            | Self::Timetable(timetable::Refusal::NotFound(_))
             | Self::NothingOnAir
             | Self::NotMissing
             | Self::NotInLibrary(_)
@@ -143,6 +150,7 @@ impl RequestError {
             | Self::TooManyCommands
             | Self::Timeout
             | Self::NoLibrary
+            | Self::NoTimetable
             | Self::Site(site::Refusal::Busy)
             | Self::Forwarded { status: 500.., .. }
             | Self::System(_) => ErrorClass::Unavailable,
@@ -160,6 +168,7 @@ impl RequestError {
             | Self::CannotCancel
             | Self::Proposal(_)
             | Self::Site(_)
+            | Self::Timetable(_)
             | Self::RoomIsOff
             | Self::Forwarded { .. }
             | Self::Command(_) => ErrorClass::Conflict,

@@ -15,6 +15,7 @@ use super::json_list::JsonList;
 use super::news::NewsBoard;
 use super::songs::Selection;
 use super::timetable::request::TimetableRequest;
+use super::timetable::situation::{Confirmed, Situation};
 use crate::key::passphrase::Passphrase;
 use crate::library::request::{Enqueue, Enqueued, Role};
 use crate::library::service::SiteLibrary;
@@ -405,6 +406,10 @@ pub enum Answer {
     Saved(Arc<Saved>),
     /// The timetable, and the site's time if that can be trusted.
     Timetable(Arc<Timetable>, Option<jiff::Timestamp>),
+    /// The timetable, with all that decides whether it works.
+    Situation(Box<Situation>),
+    /// An edit of the timetable has been made.
+    Confirmed(Box<Confirmed>),
     /// The client's role, and how many wishes of one guest can wait.
     Role(Role, u16),
     /// A picture.

@@ -8,4 +8,4 @@ pub(crate) mod commands;
 pub(crate) mod local;
 pub mod report;
 pub(crate) mod saved;
-mod table;
+pub(super) mod table;

@@ -318,6 +318,12 @@ fn failed(error: &RequestError) -> Response {
     refused(error.http_status(), &error.to_string())
 }
 
+impl IntoResponse for RequestError {
+    fn into_response(self) -> Response {
+        failed(&self)
+    }
+}
+
 fn error_json(why: &str) -> String {
     serde_json::json!({ "error": why }).to_string()
 }
@@ -376,6 +382,8 @@ async fn respond(answer: Answer) -> Response {
         ),
         Answer::Saved(_)
         | Answer::Timetable(..)
+        | Answer::Situation(_)
+        | Answer::Confirmed(_)
         | Answer::File { .. }
         | Answer::OnAir(_)
         | Answer::Volumes(_)

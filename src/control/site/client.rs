@@ -78,15 +78,29 @@ pub(crate) fn ask(
     path: &str,
     body: Option<Value>,
 ) -> Result<Option<Vec<u8>>, AppError> {
+    let body = body.map(|body| body.to_string().into_bytes());
+    ask_within(session, path, body, ANSWER_WITHIN)
+}
+
+/// The same with any body, and with the time that each node has for its answer.
+///
+/// # Errors
+/// As above.
+pub(crate) fn ask_within(
+    session: &mut Session,
+    path: &str,
+    body: Option<Vec<u8>>,
+    timeout: Duration,
+) -> Result<Option<Vec<u8>>, AppError> {
     let mut failure = None;
     for addr in find_nodes(session) {
         let job = Job {
             key: 0,
             addr,
             path: path.into(),
-            body: body.as_ref().map(|body| body.to_string().into_bytes()),
+            body: body.clone(),
             limit_bytes: MAX_LIST_BYTES,
-            patience: ANSWER_WITHIN,
+            patience: timeout,
         };
         match session.fetch(&job) {
             Ok(bytes) => return Ok(Some(bytes)),
@@ -104,4 +118,15 @@ pub(crate) fn ask(
         }
     }
     failure.map_or(Ok(None), |text| Err(AppError::Refused(sanitize(&text))))
+}
+
+/// The error of a command that has found no node.
+pub(crate) fn no_node(session: &Session) -> AppError {
+    match session.site.strangers.keys().next() {
+        Some(stranger) => AppError::Refused(stranger.sentence()),
+        None => AppError::Refused(format!(
+            "no lanradio answers on {}; run lanradio listen in a room, or update the computers that run it (see --interface)",
+            session.interface()
+        )),
+    }
 }

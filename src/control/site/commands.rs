@@ -3,16 +3,19 @@
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
+use std::time::Duration;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::client::ask;
+use super::client::{ask, ask_within, no_node};
 use super::report::{Report, Room, Speaker};
 use super::table::{UNNAMED, table};
 use super::{backup, local};
 use crate::console::Console;
 use crate::control::leader::{Unanswered, ask_leader, parse};
+use crate::control::timetable::report::Summary;
+use crate::control::timetable::tables;
 use crate::error::AppError;
 use crate::monitor::status::StationStatus;
 use crate::node::session::Session;
@@ -22,6 +25,8 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
 const SITE: &str = "/api/v1/site";
+/// How long a node may hold up `status`.
+const STATUS_WITHIN: Duration = Duration::from_millis(500);
 /// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
@@ -68,13 +73,36 @@ pub(crate) fn rooms(
     ))
 }
 
-/// The table of rooms that `status` prints while nothing is on air; empty if there are none.
-pub(crate) fn idle_rooms(session: &mut Session) -> String {
-    let report = fetch(session)
+/// What `status` prints while nothing is on air: the rooms, and the state of the timetable. It may be empty.
+pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
+    let report = fetch(session).ok().flatten().unwrap_or_default();
+    match as_json {
+        true if report.timetable.is_in_use() => {
+            format!("{}\n", json!({ "timetable": report.timetable }))
+        }
+        true => String::new(),
+        false if report.rooms.is_empty() => tables::status(&report.timetable),
+        false => tables::status(&report.timetable) + &table(&report),
+    }
+}
+
+/// Adds the state of the timetable to a station's status, if the site uses one.
+pub(crate) fn with_timetable(session: &mut Session, status: String, as_json: bool) -> String {
+    let answer = ask_within(session, SITE, None, STATUS_WITHIN)
         .ok()
-        .flatten()
-        .filter(|report| !report.rooms.is_empty());
-    report.as_ref().map(table).unwrap_or_default()
+        .flatten();
+    let report: Option<Report> = answer.and_then(|body| parse(&body).ok());
+    let Some(summary) = report
+        .map(|report| report.timetable)
+        .filter(Summary::is_in_use)
+    else {
+        return status;
+    };
+    match status.trim_end().strip_suffix('}').filter(|_| as_json) {
+        // The leader's JSON is passed on as it is, and may be long.
+        Some(fields) => format!("{fields},\"timetable\":{}}}\n", json!(summary)),
+        None => tables::status(&summary) + &status,
+    }
 }
 
 /// Moves a room to the station that `word` names, or turns it off.
@@ -283,15 +311,5 @@ fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Ve
 fn warn_of_strangers(session: &Session, console: &mut dyn Console) {
     for stranger in session.site.strangers.keys() {
         console.warn(&stranger.sentence());
-    }
-}
-
-pub(super) fn no_node(session: &Session) -> AppError {
-    match session.site.strangers.keys().next() {
-        Some(stranger) => AppError::Refused(stranger.sentence()),
-        None => AppError::Refused(format!(
-            "no lanradio answers on {}; run lanradio listen in a room, or update the computers that run it (see --interface)",
-            session.interface()
-        )),
     }
 }

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
+use crate::control::timetable::report::Summary;
 use lanradio_core::site::{self, Kind, Member, Site, View};
 use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
@@ -37,6 +38,8 @@ pub struct Report {
     pub guests: bool,
     /// How many wishes of one guest can wait in a queue.
     pub wish_limit: u16,
+    /// The state of the timetable and the alarm.
+    pub timetable: Summary,
 }
 
 /// The state of the library.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
-use super::client::ask;
-use super::commands::{no_node, warn_unless_stored};
+use super::client::{ask, no_node};
+use super::commands::warn_unless_stored;
 use super::table::{UNNAMED, aligned};
 use crate::console::{Console, title_of};
 use crate::control::leader::parse;

@@ -79,7 +79,8 @@ fn stations(report: &Report) -> String {
     format!("\n{}", aligned(&rows))
 }
 
-pub(super) fn aligned<const N: usize>(rows: &[[String; N]]) -> String {
+/// The rows, with their columns aligned.
+pub(crate) fn aligned<const N: usize>(rows: &[[String; N]]) -> String {
     let widths: [usize; N] =
         std::array::from_fn(|at| rows.iter().map(|row| row[at].width()).max().unwrap_or(0));
     let line = |row: &[String; N]| {

@@ -1,24 +1,21 @@
 //! What a client can ask of the timetable.
 
 use jiff::Timestamp;
-use jiff::civil::Date;
 
 use crate::sources::upload::spool::Spool;
 use lanradio_timetable::{Edit, RuleId, SoundId};
 
+/// The largest sound file that the command line sends: a minute of uncompressed sound at a high resolution.
+pub(crate) const MAX_SOUND_FILE_BYTES: usize = 64 << 20;
+
 /// What a client wants of the timetable.
 #[derive(Debug)]
 pub enum TimetableRequest {
-    /// The rules, the special days, the clock, and the events of some days.
-    Show {
-        /// The first of those days; `None` for today.
-        from: Option<Date>,
-        /// How many.
-        days: u8,
-    },
+    /// The timetable, with all that decides whether it works. The answer is `Answer::Situation`.
+    Show,
     /// The timetable itself. The answer is `Answer::Timetable`.
     Table,
-    /// A change.
+    /// A change. The answer is `Answer::Confirmed`.
     Edit {
         /// Identifies the command across retries.
         number: u64,

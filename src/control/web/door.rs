@@ -5,6 +5,7 @@
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
 use axum::http::{HeaderValue, Method, Request, header};
@@ -14,6 +15,7 @@ use super::places::is_for_nodes;
 use super::{Limits, body, content, refused};
 use crate::control::json_list::MAX_LIST_BYTES;
 use crate::control::request::NodeHandle;
+use crate::control::timetable::request::MAX_SOUND_FILE_BYTES;
 pub(super) use crate::node::http_client::NONCE;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random::{self, RandomError};
@@ -22,6 +24,15 @@ use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 
 /// What is the same at every station.
 const PUBLIC: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
+
+/// The paths to which the command line sends files, which it signs as a whole.
+const TAKE_FILES: [&str; 3] = [
+    "/api/v1/schedule/sounds",
+    "/api/v1/schedule/import",
+    "/api/v1/schedule/holidays",
+];
+/// How long such a file may take to arrive.
+const FILE_WITHIN: Duration = Duration::from_secs(60);
 
 /// On what terms a request is served.
 #[derive(Clone, Copy)]
@@ -154,7 +165,11 @@ async fn with_signed_body(
         return Some(request);
     };
     let (head, body) = request.into_parts();
-    let bytes = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes))
+    let (timeout, limit_bytes) = match TAKE_FILES.contains(&head.uri.path()) {
+        true => (FILE_WITHIN, MAX_SOUND_FILE_BYTES),
+        false => (limits.idle, limits.body_bytes),
+    };
+    let bytes = tokio::time::timeout(timeout, body::read(body, limit_bytes))
         .await
         .ok()?
         .ok()?;

@@ -1,9 +1,88 @@
 //! The routes of the timetable and the alarm.
 
-use axum::Router;
+mod commands;
+mod files;
+mod work;
 
-use super::Client;
+use axum::Router;
+use axum::extract::{Query, State};
+use axum::response::Response;
+use axum::routing::{get, post};
+use jiff::civil::Date;
+use serde::Deserialize;
+
+use super::{Client, RequestKind};
+use crate::control::error::RequestError;
+use crate::control::request::Answer;
+use crate::control::timetable::arguments::invalid;
+use crate::control::timetable::report::{MAX_DAYS, Report};
+use crate::control::timetable::request::TimetableRequest;
+use work::{ask, json_off_thread};
+
+/// How many bells the log lists by default, and at most.
+const LOG_BELLS: usize = 100;
+const MAX_LOG_BELLS: usize = 1_000;
 
 pub(super) fn routes() -> Router<Client> {
     Router::new()
+        .route("/api/v1/schedule", get(show))
+        .route("/api/v1/schedule/log", get(log))
+        .route("/api/v1/schedule/log/own", get(own_log))
+        .route("/api/v1/schedule/export", get(files::export))
+        .route(
+            "/api/v1/schedule/import",
+            post(files::import).put(files::import),
+        )
+        .route(
+            "/api/v1/schedule/holidays",
+            post(files::holidays).put(files::holidays),
+        )
+        .route("/api/v1/schedule/{command}", post(commands::command))
+        .route("/api/v1/alarm", post(commands::alarm))
+        .route("/api/v1/alarm/clear", post(commands::clear_alarm))
+}
+
+#[derive(Deserialize)]
+struct Period {
+    from: Option<Date>,
+    days: Option<u8>,
+}
+
+#[derive(Deserialize)]
+struct Limit {
+    limit: Option<usize>,
+}
+
+async fn show(
+    State(client): State<Client>,
+    Query(period): Query<Period>,
+) -> Result<Response, RequestError> {
+    let days = period.days.unwrap_or(1);
+    if days > MAX_DAYS {
+        return Err(invalid(format!("ask for at most {MAX_DAYS} days")));
+    }
+    let Answer::Situation(situation) = ask(&client, TimetableRequest::Show).await? else {
+        return Err(RequestError::Internal("expected the timetable"));
+    };
+    json_off_thread(move || Report::new(&situation, period.from, days)).await
+}
+
+async fn log(State(client): State<Client>, Query(limit): Query<Limit>) -> Response {
+    let request = TimetableRequest::Log {
+        limit: limit.bells(),
+    };
+    client.content(RequestKind::Timetable(request)).await
+}
+
+async fn own_log(State(client): State<Client>, Query(limit): Query<Limit>) -> Response {
+    let request = TimetableRequest::OwnLog {
+        limit: limit.bells(),
+    };
+    client.content(RequestKind::Timetable(request)).await
+}
+
+impl Limit {
+    fn bells(&self) -> usize {
+        self.limit.unwrap_or(LOG_BELLS).min(MAX_LOG_BELLS)
+    }
 }

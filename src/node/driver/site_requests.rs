@@ -13,7 +13,9 @@ use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
 use crate::control::site::backup;
 use crate::control::site::report::{self, Report};
 use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::situation::{Confirmed, Edited};
 use crate::library::offer::LibraryOptions;
+use crate::notice::Notice;
 use lanradio_core::site::{Confirmation, Edit};
 
 /// The numbers of edits that are remembered, so that a repeated request is carried out once.
@@ -23,12 +25,23 @@ const REMEMBERED: usize = 64;
 #[derive(Default)]
 pub(super) struct SiteRequests {
     /// By ticket. The site limits how many there are.
-    waiting: BTreeMap<u64, Request>,
+    waiting: BTreeMap<u64, (Remembered, Request)>,
     next_ticket: u64,
-    /// The numbers of the latest edits, with their results once those are known.
-    recent: VecDeque<(u64, u64, Option<Confirmation>)>,
-    /// The sum of the site's and the library's revisions when its report was last published; `None` if that has to be renewed.
+    /// The latest edits.
+    recent: VecDeque<Remembered>,
+    /// The sum of the revisions of the site, the library and the timetable when the site's report was last published; `None` if that has to be renewed.
     pub(super) published: Option<u64>,
+}
+
+/// An edit that a client has asked for.
+#[derive(Clone)]
+struct Remembered {
+    number: u64,
+    ticket: u64,
+    /// What it has done to the timetable, if it concerns that.
+    edited: Option<Arc<Edited>>,
+    /// `None` while it waits.
+    confirmation: Option<Confirmation>,
 }
 
 impl Driver<'_> {
@@ -83,17 +96,14 @@ impl Driver<'_> {
 
     /// Answers the edit that has waited under `ticket`.
     pub(super) fn confirm(&mut self, ticket: u64, confirmation: Confirmation) {
-        for (.., result) in self
-            .requests
-            .recent
-            .iter_mut()
-            .filter(|(_, known, _)| *known == ticket)
-        {
-            *result = Some(confirmation);
+        let mut recent = self.requests.recent.iter_mut();
+        if let Some(known) = recent.find(|known| known.ticket == ticket) {
+            known.confirmation = Some(confirmation);
         }
-        if let Some(request) = self.requests.waiting.remove(&ticket) {
+        if let Some((mut edit, request)) = self.requests.waiting.remove(&ticket) {
+            edit.confirmation = Some(confirmation);
             self.publish_now();
-            request.answer(confirmed(confirmation));
+            request.answer(self.answer_to(&edit));
         }
     }
 
@@ -103,6 +113,7 @@ impl Driver<'_> {
             self.site
                 .revision()
                 .wrapping_add(self.servers.handle.library.revision())
+                .wrapping_add(self.timetable_revision())
         });
         if std::mem::replace(&mut self.requests.published, revision) != revision
             && revision.is_some()
@@ -138,48 +149,86 @@ impl Driver<'_> {
     }
 
     fn handle_site_request(&mut self, kind: SiteRequest, request: Request) {
-        self.requests.next_ticket += 1;
-        let ticket = self.requests.next_ticket;
         let answer = match kind {
             SiteRequest::Show => {
                 self.update_activity();
-                Ok(Some(content(json!(self.site_report()))))
+                content(json!(self.site_report()))
             }
-            SiteRequest::Export => Ok(Some(Answer::Content {
+            SiteRequest::Export => Answer::Content {
                 kind: JSON,
                 bytes: backup::write(self.site.document()).into_bytes(),
-            })),
-            SiteRequest::Edit { number, edit } => self.edit(ticket, number, edit),
+            },
+            SiteRequest::Edit { number, edit } => return self.edit_site(number, edit, request),
             SiteRequest::Forward { .. } => {
-                Err(RequestError::Internal("the request was not forwarded"))
+                Answer::Refused(RequestError::Internal("the request was not forwarded"))
             }
         };
-        match answer {
-            Ok(None) => drop(self.requests.waiting.insert(ticket, request)),
-            Ok(Some(answer)) => request.answer(answer),
-            Err(error) => request.answer(Answer::Refused(error)),
+        request.answer(answer);
+    }
+
+    fn edit_site(&mut self, number: u64, edit: Edit, request: Request) {
+        let rules = match &edit {
+            Edit::Rename(room, name) => self.rules_follow(room, name.as_deref()),
+            _ => None,
+        };
+        if self.edit_once(number, request, |_| Ok((edit, None)))
+            && let Some(Err(error)) = rules.map(|edit| self.edit_timetable(edit))
+        {
+            self.report(&Notice::Warning(format!(
+                "the timetable still has the room's old name: {error}"
+            )));
         }
     }
 
-    /// Returns the answer at once if the edit was made before.
-    fn edit(
+    /// Makes the edit that `prepare` returns, unless one with this number was made before, and answers once the site has confirmed it.
+    /// Returns whether it has made the edit now.
+    pub(super) fn edit_once(
         &mut self,
-        ticket: u64,
         number: u64,
-        edit: Edit,
-    ) -> Result<Option<Answer>, RequestError> {
-        let (now, recent) = (self.now(), &mut self.requests.recent);
-        if let Some((.., result)) = recent.iter().find(|(known, ..)| *known == number) {
-            return result
-                .map(|result| Some(confirmed(result)))
-                .ok_or(RequestError::TooManyCommands);
+        request: Request,
+        prepare: impl FnOnce(&mut Self) -> Result<(Edit, Option<Edited>), RequestError>,
+    ) -> bool {
+        if let Some(known) = (self.requests.recent.iter()).find(|known| known.number == number) {
+            request.answer(self.answer_to(known));
+            return false;
         }
-        self.site.handle_edit(ticket, edit, now)?;
-        if recent.len() >= REMEMBERED {
-            recent.pop_front();
+        self.requests.next_ticket += 1;
+        let (ticket, now) = (self.requests.next_ticket, self.now());
+        let made = prepare(self).and_then(|(edit, edited)| {
+            self.site.handle_edit(ticket, edit, now)?;
+            Ok(edited.map(Arc::new))
+        });
+        let edited = match made {
+            Ok(edited) => edited,
+            Err(error) => {
+                request.answer(Answer::Refused(error));
+                return false;
+            }
+        };
+        if self.requests.recent.len() >= REMEMBERED {
+            self.requests.recent.pop_front();
         }
-        recent.push_back((number, ticket, None));
-        Ok(None)
+        let edit = Remembered {
+            number,
+            ticket,
+            edited,
+            confirmation: None,
+        };
+        self.requests.recent.push_back(edit.clone());
+        self.requests.waiting.insert(ticket, (edit, request));
+        true
+    }
+
+    fn answer_to(&self, edit: &Remembered) -> Answer {
+        match (edit.confirmation, &edit.edited) {
+            (None, _) => Answer::Refused(RequestError::TooManyCommands),
+            (Some(confirmation), None) => confirmed(confirmation),
+            (Some(confirmation), Some(edited)) => Answer::Confirmed(Box::new(Confirmed {
+                edited: Arc::clone(edited),
+                confirmation,
+                situation: self.situation(),
+            })),
+        }
     }
 
     fn site_report(&self) -> Report {
@@ -191,13 +240,15 @@ impl Driver<'_> {
             scanning: handle.is_scanning(),
             revision: handle.revision(),
         };
-        Report::new(
+        let mut report = Report::new(
             &self.site.view(),
             &session.directory,
             here,
             session.target.passphrase.is_some(),
         )
-        .with_music(&self.site, library)
+        .with_music(&self.site, library);
+        report.timetable = self.timetable_summary();
+        report
     }
 }
 

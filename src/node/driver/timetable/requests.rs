@@ -1,23 +1,151 @@
 //! The requests that concern the timetable.
+//!
+//! An edit becomes an edit of the site, so it is confirmed, and recognised when it is repeated, as those are.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde_json::json;
 
 use super::super::Driver;
-use crate::control::error::RequestError;
-use crate::control::request::Request;
+use crate::control::answers::content;
+use crate::control::error::{ErrorClass, RequestError};
+use crate::control::request::{Answer, Request};
+use crate::control::timetable::report::Summary;
 use crate::control::timetable::request::TimetableRequest;
-use lanradio_timetable::{Edit, Effect};
+use crate::control::timetable::situation::{Edited, Situation};
+use lanradio_core::site;
+use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, RuleId};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::time::Source;
+use lanradio_wire::time::Instant;
 
+/// How long a request waits for a node that has just started to learn the site's time and rules.
+const START_WITHIN: Duration = Duration::from_secs(2);
+/// The most requests that wait for that.
+const MAX_EARLY: usize = 32;
+/// The most kinds of music that one request looks up, because each may search the library.
+const MAX_MUSIC_CHECKS: usize = 8;
+/// The ticket of an edit that no client waits for.
+const NO_TICKET: u64 = 0;
+
+/// The requests that came before this node could answer them well, each with its deadline.
 #[derive(Default)]
-pub(super) struct Requests;
+pub(super) struct Requests {
+    early: Vec<(Instant, TimetableRequest, Request)>,
+}
 
 impl Driver<'_> {
-    pub(super) fn run_timetable_requests(&mut self) {}
+    pub(super) fn run_timetable_requests(&mut self) {
+        if self.timetable.requests.early.is_empty() {
+            return;
+        }
+        let (now, is_ready) = (self.now(), self.knows_timetable());
+        let early = &mut self.timetable.requests.early;
+        let due = early.extract_if(.., |(until, ..)| is_ready || *until <= now);
+        for (_, kind, request) in Vec::from_iter(due) {
+            self.serve_timetable_request(kind, request);
+        }
+    }
 
     pub(in super::super) fn handle_timetable_request(
         &mut self,
         kind: TimetableRequest,
         request: Request,
     ) {
+        if self.config.site.is_host() {
+            return request.answer(Answer::Refused(RequestError::NoTimetable));
+        }
+        let can_wait = match &kind {
+            TimetableRequest::Edit { edit, .. } => match &**edit {
+                Edit::Alarm(Some(alarm)) => !self.timetable.table.has_sound(&alarm.sound),
+                _ => true,
+            },
+            TimetableRequest::Show | TimetableRequest::Table => true,
+            _ => false,
+        };
+        if can_wait && !self.knows_timetable() && self.timetable.requests.early.len() < MAX_EARLY {
+            let until = self.now() + START_WITHIN;
+            return self.timetable.requests.early.push((until, kind, request));
+        }
+        self.serve_timetable_request(kind, request);
+    }
+
+    /// The timetable's part of the site's report.
+    pub(in super::super) fn timetable_summary(&self) -> Summary {
+        let timetable = &self.timetable;
+        Summary::new(&timetable.table, timetable.digest, self.time_source())
+    }
+
+    /// A number that changes whenever [`Driver::timetable_summary`] does.
+    pub(in super::super) fn timetable_revision(&self) -> u64 {
+        (self.timetable.digest).wrapping_add(self.time_source() as u64)
+    }
+
+    /// A snapshot of the timetable, without the warnings about clocks, sounds and music.
+    pub(in super::super) fn situation(&self) -> Situation {
+        let time = self.site_time();
+        Situation {
+            table: Arc::clone(&self.timetable.table),
+            now: time.map_or_else(Timestamp::now, |time| time.at(self.now())),
+            source: self.time_source(),
+            view: self.site.view(),
+            has_passphrase: self.session.target.passphrase.is_some(),
+            ..Situation::default()
+        }
+    }
+
+    /// The edit that keeps a room's rules with it when it is renamed; `None` if no rule names it, or some speaker keeps the old name.
+    pub(in super::super) fn rules_follow(&self, room: &str, name: Option<&str>) -> Option<Edit> {
+        let view = self.site.view();
+        let renamed = view.find(room).ok()?;
+        let (old, id) = renamed.first().map(|one| (&one.name, one.speaker.id))?;
+        let members = view.rooms.iter().flat_map(|room| &room.members);
+        let namesakes = members.filter(|member| is_same_name(&member.name, old));
+        let mut addressed = (self.timetable.table.rules.iter()).flat_map(|rule| &rule.rooms);
+        // Only its own computer knows the host name that a room returns to.
+        let new = name.map_or_else(|| id.to_string(), |name| name.trim().into());
+        (namesakes.count() == renamed.len() && addressed.any(|room| is_same_name(room, old)))
+            .then(|| Edit::RenameRoom(old.clone(), new))
+    }
+
+    /// Makes an edit for which no client waits, and renews the snapshot.
+    pub(in super::super) fn edit_timetable(&mut self, edit: Edit) -> Result<Effect, RequestError> {
+        let effect = self.effect_of(edit)?;
+        let edit = site::Edit::Write(effect.changes.clone());
+        self.site.handle_edit(NO_TICKET, edit, self.now())?;
+        self.read_timetable();
+        Ok(effect)
+    }
+
+    fn serve_timetable_request(&mut self, kind: TimetableRequest, request: Request) {
+        self.read_timetable();
         match kind {
+            TimetableRequest::Show => {
+                let rules = self.timetable.table.rules.iter();
+                let music = self.missing_music(rules.filter(|rule| rule.is_enabled));
+                let music = music.iter().map(ToString::to_string);
+                request.answer(Answer::Situation(Box::new(Situation {
+                    clock_warnings: self.clock_warnings(),
+                    warnings: self.sound_warnings().into_iter().chain(music).collect(),
+                    ..self.situation()
+                })));
+            }
+            TimetableRequest::Table => {
+                let table = Arc::clone(&self.timetable.table);
+                request.answer(Answer::Timetable(table, self.trusted_now()));
+            }
+            TimetableRequest::Edit { number, edit } => {
+                self.edit_once(number, request, |driver| driver.site_edit_for(*edit));
+                self.read_timetable();
+            }
+            TimetableRequest::Try { number, rule } => self.try_rule(rule, number, request),
+            TimetableRequest::SetTime(time) => request.answer(match self.set_site_time(time) {
+                Ok(()) => content(json!({ "done": true, "warnings": self.clock_warnings() })),
+                Err(error) => Answer::Refused(error),
+            }),
             TimetableRequest::Log { limit } => self.gather_log(limit, request),
             TimetableRequest::OwnLog { limit } => self.serve_log(limit, request),
             TimetableRequest::MayAddSound => self.may_add_sound(request),
@@ -27,25 +155,92 @@ impl Driver<'_> {
                 replaces,
             } => self.add_sound(*file, name, replaces, request),
             TimetableRequest::Sound(id) => self.serve_sound(id, request),
-            _ => {}
         }
     }
 
-    /// Makes an edit for which no client waits, and renews the snapshot.
-    pub(super) fn edit_timetable(&mut self, edit: Edit) -> Result<Effect, RequestError> {
-        let (now, seed) = (self.now(), self.participant.member.command_number());
-        let time = self
-            .site_time()
-            .filter(|time| time.is_trusted())
-            .map(|time| time.at(now));
-        let effect = edit.effect(&self.timetable.table, self.site.document(), time, seed);
-        let effect = effect.map_err(|error| RequestError::Invalid(error.to_string()))?;
-        self.site.handle_edit(
-            0,
-            lanradio_core::site::Edit::Write(effect.changes.clone()),
-            now,
-        )?;
+    /// What a client's edit writes to the site, and what it does.
+    fn site_edit_for(
+        &mut self,
+        mut edit: Edit,
+    ) -> Result<(site::Edit, Option<Edited>), RequestError> {
+        let rules = match &mut edit {
+            Edit::AddRules { rules, .. } => &rules[..],
+            Edit::ChangeRule(rule) => std::slice::from_ref(rule),
+            Edit::Alarm(Some(alarm)) => {
+                self.timetable.table.check_sound(&alarm.sound)?;
+                alarm.start_us = self.alarm_start_us();
+                &[]
+            }
+            _ => &[],
+        };
+        let mut sounds = rules.iter().filter_map(Rule::sound);
+        sounds.try_for_each(|name| self.timetable.table.check_sound(name))?;
+        let missing = self.missing_music(rules.iter());
+        // Music that is not found is a typo, unless the library is still being read, or a whole timetable is restored before its music.
+        let is_strict = rules.len() <= 2 && !self.servers.handle.library.is_scanning();
+        let is_typo = |error: &&RequestError| {
+            is_strict && matches!(error.class(), ErrorClass::NotFound | ErrorClass::Invalid)
+        };
+        if let Some(error) = missing.iter().find(is_typo) {
+            return Err(error.clone());
+        }
+        let changed = match &edit {
+            Edit::ChangeRule(rule) => Some(vec![rule.id]),
+            _ => None,
+        };
+        let effect = self.effect_of(edit)?;
+        let edited = Edited {
+            rules: changed.unwrap_or(effect.rules),
+            added: effect.added,
+            removed: effect.removed,
+            warnings: missing.iter().map(ToString::to_string).collect(),
+        };
+        Ok((site::Edit::Write(effect.changes), Some(edited)))
+    }
+
+    fn effect_of(&mut self, edit: Edit) -> Result<Effect, RequestError> {
         self.read_timetable();
-        Ok(effect)
+        let (time, seed) = (self.trusted_now(), self.participant.member.command_number());
+        Ok(edit.effect(&self.timetable.table, self.site.document(), time, seed)?)
+    }
+
+    fn try_rule(&mut self, id: RuleId, number: u64, request: Request) {
+        let table = Arc::clone(&self.timetable.table);
+        match table.rule(id) {
+            Some(rule) if matches!(rule.action, Action::Announce(_)) => {
+                self.try_bell(rule, request)
+            }
+            Some(rule) => self.try_state(rule, number, request),
+            None => {
+                let why = format!("there is no rule {id}; lanradio schedule lists the rules");
+                request.answer(Answer::Refused(Refusal::NotFound(why).into()));
+            }
+        }
+    }
+
+    fn missing_music<'a>(&self, rules: impl Iterator<Item = &'a Rule>) -> Vec<RequestError> {
+        let music = rules.filter_map(|rule| match &rule.action {
+            Action::Play { music, .. } => Some(music),
+            Action::Announce(_) | Action::Volume(_) => None,
+        });
+        let music = BTreeSet::from_iter(music)
+            .into_iter()
+            .take(MAX_MUSIC_CHECKS);
+        let mut errors = Vec::from_iter(music.filter_map(|music| self.check_music(music).err()));
+        errors.dedup();
+        errors
+    }
+
+    fn knows_timetable(&self) -> bool {
+        self.site.is_settled(self.now()) && self.site_time().is_some()
+    }
+
+    fn time_source(&self) -> Source {
+        self.site_time().map(|time| time.source).unwrap_or_default()
+    }
+
+    fn trusted_now(&self) -> Option<Timestamp> {
+        let time = self.site_time().filter(|time| time.is_trusted());
+        time.map(|time| time.at(self.now()))
     }
 }

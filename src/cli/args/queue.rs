@@ -1,0 +1,88 @@
+//! The commands that control the queue and the volume.
+
+use clap::{Args, ValueEnum};
+
+use super::common::CommonArgs;
+use crate::cli::values;
+use crate::control::queue::SeekTo;
+
+/// `lanradio play`.
+#[derive(Debug, Args)]
+pub struct PlayArgs {
+    /// The song's number in `lanradio queue`; omit it to resume after a pause.
+    #[arg(value_name = "N")]
+    pub song: Option<usize>,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio seek`.
+#[derive(Debug, Args)]
+pub struct SeekArgs {
+    /// Minutes and seconds from the start of the song (1:30), or seconds forwards (+30) or back (-10).
+    #[arg(value_name = "[+|-]TIME", value_parser = values::seek, allow_hyphen_values = true)]
+    pub to: SeekTo,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio remove`.
+#[derive(Debug, Args)]
+pub struct RemoveArgs {
+    /// The songs' numbers in `lanradio queue`.
+    #[arg(value_name = "N", required = true)]
+    pub songs: Vec<usize>,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio move`.
+#[derive(Debug, Args)]
+pub struct MoveArgs {
+    /// The song's number in `lanradio queue`.
+    #[arg(value_name = "N")]
+    pub song: usize,
+    /// The song's new number.
+    #[arg(value_name = "TO")]
+    pub to: usize,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio volume`.
+#[derive(Debug, Args)]
+pub struct VolumeArgs {
+    /// A room (the name of its computer) and a volume: a percentage, +N, -N, mute or unmute. Omit the room to change all rooms.
+    #[arg(value_name = "ROOM|VOLUME", num_args = 0..=2, allow_negative_numbers = true)]
+    pub words: Vec<String>,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// `lanradio repeat`.
+#[derive(Debug, Args)]
+pub struct RepeatArgs {
+    /// What to repeat.
+    #[arg(value_name = "WHAT")]
+    pub what: RepeatWhat,
+    /// What all commands share.
+    #[command(flatten)]
+    pub common: CommonArgs,
+}
+
+/// What to repeat.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum RepeatWhat {
+    /// Nothing.
+    Off,
+    /// The queue.
+    All,
+    /// The current song.
+    One,
+}
+

@@ -1,0 +1,202 @@
+//! The meaning of the commands `schedule` and `alarm`, whose last words differ for each action.
+
+use std::path::{Path, PathBuf};
+
+use clap::ValueEnum;
+use jiff::civil::DateTime;
+
+use super::args::{AlarmArgs, ScheduleArgs, ScheduleWhat};
+use super::settings::Source;
+use crate::control::timetable::arguments::Arguments;
+use crate::control::timetable::commands::{Day, Part, Task};
+use lanradio_timetable::Days;
+use lanradio_timetable::spreadsheet::Defaults;
+
+/// Says where the flag with an id has its value from.
+type Sources<'a> = &'a dyn Fn(&str) -> Source;
+
+/// What `schedule` asks for. The error is a mistake in the command line.
+pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<Task, String> {
+    use ScheduleWhat as What;
+    let what = args.what.unwrap_or(What::List);
+    check_flags(what, source)?;
+    let words = args.values.iter().map(|word| word.to_string_lossy());
+    let words: Vec<String> = words.map(Into::into).collect();
+    let file = |at: usize| PathBuf::from(&args.values[at]);
+    let show = |part| Task::Show(part, args.json);
+    let typed: Vec<&str> = words.iter().map(String::as_str).collect();
+    Ok(match (what, &typed[..]) {
+        (What::List, []) => show(Part::All),
+        (What::Log, []) => Task::Log(args.json),
+        (What::Add, [_, ..]) => add(args, words.join(" "), source)?,
+        (What::Remove, [_, ..]) => Task::Rules("remove", words),
+        (What::Enable, [_, ..]) => Task::Rules("enable", words),
+        (What::Disable, [_, ..]) => Task::Rules("disable", words),
+        (What::Try, [id]) => Task::Try((*id).into()),
+        (What::Zone, []) => show(Part::Zone),
+        (What::Zone, [zone]) => Task::Zone((*zone).into()),
+        (What::Time, []) => show(Part::Time),
+        (What::Time, ["now"]) => Task::SetTime(None),
+        (What::Time, _) => Task::SetTime(Some(time(&words.join(" ")).ok_or_else(|| usage(what))?)),
+        (What::Day, [] | ["list"]) => show(Part::Days),
+        (What::Day, ["remove" | "delete" | "rm", _, ..]) => Task::UnassignDays(days(&words[1..])?),
+        (What::Day, [day_type, _, ..]) => Task::AssignDays {
+            day_type: (*day_type).into(),
+            days: days(&words[1..])?,
+            label: args.label.clone(),
+        },
+        (What::Holidays, [_]) => Task::Holidays(file(0), args.day_type.clone()),
+        (What::NoBells, [] | ["today"]) => Task::Silence(Day::Today, !args.undo),
+        (What::NoBells, ["tomorrow"]) => Task::Silence(Day::Tomorrow, !args.undo),
+        (What::NoBells, [date]) => {
+            Task::Silence(Day::On(date.parse().map_err(|_| usage(what))?), !args.undo)
+        }
+        (What::Import, [_]) => Task::Import {
+            file: file(0),
+            defaults: Defaults {
+                days: args.days.clone(),
+                sound: args.announce.clone(),
+                rooms: args.rooms.clone(),
+            },
+            replaces: args.replace,
+        },
+        (What::Export, [] | [_]) => Task::Export(args.values.first().map(Into::into)),
+        (What::Sound, [] | ["list"]) => show(Part::Sounds),
+        (What::Sound, ["add", _]) => Task::StoreSound(file(1), None),
+        (What::Sound, ["replace", name, _]) => Task::StoreSound(file(2), Some((*name).into())),
+        (What::Sound, ["remove" | "delete" | "rm", name]) => Task::RemoveSound((*name).into()),
+        _ => return Err(usage(what)),
+    })
+}
+
+/// What `alarm` asks for. The error is a mistake in the command line.
+pub(super) fn alarm_task(args: &AlarmArgs, source: Sources<'_>) -> Result<Task, String> {
+    let is_typed = |flag| source(flag) == Source::Typed;
+    match args.sound.as_deref() {
+        Some(_) if is_typed("alarm_clear") => Err("give either a sound or --clear".into()),
+        Some("clear" | "off" | "stop" | "end") => {
+            Err("to end the alarm, run lanradio alarm --clear".into())
+        }
+        Some(_) if is_typed("station") => {
+            Err("the alarm sounds in every room, so it takes no --station".into())
+        }
+        Some(sound) => Ok(Task::Alarm(sound.into(), args.volume)),
+        None if args.clear => Ok(Task::ClearAlarm),
+        None if is_typed("alarm_volume") => {
+            Err("give a sound, as in lanradio alarm siren --volume 80".into())
+        }
+        None => Ok(Task::Show(Part::Alarm, false)),
+    }
+}
+
+fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, String> {
+    // Of a bell and a state, the one from the stronger source holds.
+    let bell = source("schedule_announce");
+    let state = source("schedule_play").max(source("schedule_volume"));
+    let arguments = Arguments {
+        when: Some(when),
+        announce: args.announce.clone().filter(|_| bell >= state),
+        play: args.play.clone().filter(|_| state >= bell),
+        volume: args.volume.filter(|_| state >= bell),
+        shuffle: args.shuffle,
+        rooms: args.rooms.clone(),
+        // A station in a file or variable is the one that this computer plays.
+        station: (args.common.station.clone()).filter(|_| source("station") == Source::Typed),
+        label: args.label.clone(),
+        ..Arguments::default()
+    };
+    match (&arguments.announce, &arguments.play, arguments.volume) {
+        (None, None, None) => return Err(usage(ScheduleWhat::Add)),
+        (_, None, _) if source("schedule_shuffle") == Source::Typed => {
+            return Err("--shuffle needs --play".into());
+        }
+        _ => {}
+    }
+    // The rule is checked before its sound is uploaded. Of a file, only the name becomes part of it.
+    let name = |file: &String| Some(Path::new(file).file_name()?.to_string_lossy().into());
+    let checked = Arguments {
+        announce: (arguments.announce.as_ref()).map(|file| name(file).unwrap_or_default()),
+        ..arguments.clone()
+    };
+    checked.to_rules().map_err(|error| error.to_string())?;
+    Ok(Task::Add(Box::new(arguments)))
+}
+
+/// Refuses a typed flag that the action would ignore.
+fn check_flags(what: ScheduleWhat, source: Sources<'_>) -> Result<(), String> {
+    use ScheduleWhat::{Add, Day, Holidays, Import, NoBells};
+    let flags: [(&str, &[ScheduleWhat]); 10] = [
+        ("announce", &[Add, Import]),
+        ("play", &[Add]),
+        ("shuffle", &[Add]),
+        ("volume", &[Add]),
+        ("room", &[Add, Import]),
+        ("label", &[Add, Day]),
+        ("days", &[Import]),
+        ("replace", &[Import]),
+        ("type", &[Holidays]),
+        ("undo", &[NoBells]),
+    ];
+    let is_ignored = |(flag, actions): &&(&str, &[ScheduleWhat])| {
+        !actions.contains(&what) && source(&format!("schedule_{flag}")) == Source::Typed
+    };
+    match flags.iter().find(is_ignored) {
+        Some((flag, actions)) => {
+            let names = actions.iter().filter_map(ValueEnum::to_possible_value);
+            let names = Vec::from_iter(names.map(|name| name.get_name().to_owned()));
+            Err(format!(
+                "--{flag} works only with schedule {}",
+                names.join(" or ")
+            ))
+        }
+        None if what == Import && source("station") == Source::Typed => Err(
+            "import takes no --station; use --room, or give the spreadsheet a station column"
+                .into(),
+        ),
+        None => Ok(()),
+    }
+}
+
+fn days(words: &[String]) -> Result<Vec<String>, String> {
+    for word in words {
+        word.parse::<Days>().map_err(|error| error.to_string())?;
+    }
+    Ok(words.to_vec())
+}
+
+/// A local date and time. A date alone is refused, and so is an offset, which would be ignored.
+fn time(text: &str) -> Option<DateTime> {
+    let formats = ["%F %H:%M:%S", "%F %H:%M", "%FT%H:%M:%S", "%FT%H:%M"];
+    (formats.iter()).find_map(|format| DateTime::strptime(format, text).ok())
+}
+
+fn usage(what: ScheduleWhat) -> String {
+    use ScheduleWhat as What;
+    let (needs, example) = match what {
+        What::List => ("no more words", ""),
+        What::Log => ("no more words", "log"),
+        What::Add => (
+            "the days and times, and --announce, --play or --volume",
+            "add 'mon-fri 08:00' --announce bell",
+        ),
+        What::Remove => ("the ids that lanradio schedule lists", "remove ID"),
+        What::Enable => ("the ids that lanradio schedule lists", "enable ID"),
+        What::Disable => ("the ids that lanradio schedule lists", "disable ID"),
+        What::Try => ("one id that lanradio schedule lists", "try ID"),
+        What::Day => (
+            "a day type or remove, and the days",
+            "day short wed 2027-06-30",
+        ),
+        What::Holidays => ("one ICS file", "holidays holidays.ics"),
+        What::NoBells => ("today, tomorrow or one date", "no-bells 2027-03-01"),
+        What::Import => ("one CSV file", "import bells.csv"),
+        What::Export => ("at most one file", "export bells.csv"),
+        What::Sound => (
+            "add FILE, replace NAME FILE or remove NAME",
+            "sound add bell.mp3",
+        ),
+        What::Zone => ("one time zone", "zone America/New_York"),
+        What::Time => ("now, or a date and a time", "time '2027-03-01 08:00'"),
+    };
+    format!("give {needs}, as in: lanradio schedule {example}")
+}

@@ -1,0 +1,122 @@
+//! The arguments of the timetable's commands, as the API takes them and the command line sends them.
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use crate::control::error::RequestError;
+use lanradio_timetable::{Action, Rule, When};
+
+/// The arguments of all commands.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Arguments {
+    pub(crate) id: Option<String>,
+    pub(crate) rule: Option<String>,
+    pub(crate) rules: Vec<String>,
+    pub(crate) when: Option<String>,
+    pub(crate) announce: Option<String>,
+    pub(crate) play: Option<String>,
+    pub(crate) volume: Option<u16>,
+    pub(crate) shuffle: bool,
+    pub(crate) rooms: Vec<String>,
+    pub(crate) station: Option<String>,
+    pub(crate) label: Option<String>,
+    pub(crate) enabled: Option<bool>,
+    pub(crate) zone: Option<String>,
+    pub(crate) days: Option<Words>,
+    pub(crate) r#type: Option<String>,
+    pub(crate) on: Option<bool>,
+    pub(crate) date: Option<Date>,
+    pub(crate) name: Option<String>,
+    pub(crate) unix_ms: Option<i64>,
+    pub(crate) sound: Option<String>,
+}
+
+/// One text, or several.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "days must be a text, or a list of texts")]
+pub(crate) enum Words {
+    One(String),
+    Many(Vec<String>),
+}
+
+impl Arguments {
+    /// The rule that these describe; two if they have both music and a volume.
+    ///
+    /// # Errors
+    /// If they describe no valid rule.
+    pub(crate) fn to_rules(&self) -> Result<Vec<Rule>, RequestError> {
+        let when = (self.when.as_deref())
+            .ok_or_else(|| invalid("a rule needs days and times, such as 'mon-fri 08:00'"))?;
+        let when: When = when.parse()?;
+        let station = self.station.as_deref().map(|name| match name.trim() {
+            "-" | "–" => "",
+            name => name,
+        });
+        let rule = |action, station: Option<&str>| Rule {
+            rooms: self.rooms.iter().map(|room| room.trim().into()).collect(),
+            station: station.map(Into::into),
+            label: self.label.as_deref().unwrap_or_default().trim().into(),
+            is_enabled: self.enabled.unwrap_or(true),
+            ..Rule::new(when.clone(), action)
+        };
+        let play = |music: &str| Action::Play {
+            music: music.trim().into(),
+            shuffle: self.shuffle,
+        };
+        let rules = match (&self.announce, &self.play, self.volume) {
+            (Some(sound), None, None) => vec![rule(Action::Announce(sound.trim().into()), station)],
+            (None, Some(music), None) => vec![rule(play(music), station)],
+            (None, None, Some(percent)) => vec![rule(Action::Volume(percent), station)],
+            // The volume is meant for the rooms that play the music.
+            (None, Some(music), Some(percent)) => vec![
+                rule(play(music), station),
+                rule(Action::Volume(percent), station.or(Some(""))),
+            ],
+            (None, None, None) => {
+                return Err(invalid("a rule needs one of announce, play and volume"));
+            }
+            (Some(_), ..) => {
+                return Err(invalid(
+                    "a rule with announce cannot have play or volume; add a second rule for that",
+                ));
+            }
+        };
+        rules.iter().try_for_each(Rule::check)?;
+        Ok(rules)
+    }
+}
+
+impl Words {
+    pub(crate) fn as_slice(&self) -> &[String] {
+        match self {
+            Words::One(word) => std::slice::from_ref(word),
+            Words::Many(words) => words,
+        }
+    }
+}
+
+/// The time zone with this IANA name.
+///
+/// # Errors
+/// If there is none.
+pub(crate) fn zone(name: &str) -> Result<TimeZone, RequestError> {
+    let zone = TimeZone::get(name.trim()).ok();
+    zone.filter(|zone| zone.iana_name().is_some()).ok_or_else(|| {
+        invalid(format!(
+            "there is no time zone named {name}; use a name such as Europe/Berlin or America/New_York"
+        ))
+    })
+}
+
+/// The zone that a site without one adopts: the client's if that is known here, or else this computer's.
+pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
+    let known = |name: &str| zone(name).ok();
+    let own = || known(&lanradio_sys::clock::zone_name()?);
+    client.and_then(known).or_else(own).unwrap_or(TimeZone::UTC)
+}
+
+pub(crate) fn invalid(why: impl Into<String>) -> RequestError {
+    RequestError::Invalid(why.into())
+}

@@ -1,0 +1,153 @@
+//! The requests of the commands `schedule` and `alarm` to a node, and the files that go with them.
+
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+use std::time::Duration;
+
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
+
+use super::arguments::Arguments;
+use super::report::{Done, Report};
+use super::request::MAX_SOUND_FILE_BYTES;
+use crate::console::Console;
+use crate::control::leader::parse;
+use crate::control::site::client::{ask_within, no_node};
+use crate::error::AppError;
+use crate::node::session::Session;
+use lanradio_sys::random;
+use lanradio_sys::terminal::sanitize;
+
+/// A node may take six seconds for a request.
+const ANSWER_WITHIN: Duration = Duration::from_secs(8);
+/// A file has to travel, and a slow computer may encode a sound for a minute.
+const UPLOAD_WITHIN: Duration = Duration::from_secs(120);
+
+/// A command's connection to the site, and to its user.
+pub(super) struct Client<'a> {
+    pub(super) session: &'a mut Session,
+    pub(super) console: &'a mut dyn Console,
+}
+
+impl Client<'_> {
+    /// Sends a GET request for a path below `/api/v1/`.
+    pub(super) fn get(&mut self, path: &str) -> Result<Vec<u8>, AppError> {
+        self.request(path, None, ANSWER_WITHIN)
+    }
+
+    /// The timetable, without any day's events.
+    pub(super) fn report(&mut self) -> Result<Report, AppError> {
+        parse(&self.get("schedule?days=0")?)
+    }
+
+    /// Sends a command.
+    pub(super) fn post(&mut self, path: &str, mut arguments: Arguments) -> Result<Done, AppError> {
+        arguments.id = Some(command_id()?);
+        let body = serde_json::to_vec(&arguments).unwrap_or_default();
+        parse(&self.request(path, Some(body), ANSWER_WITHIN)?)
+    }
+
+    /// Sends a file to `/api/v1/schedule/{command}`.
+    pub(super) fn send_file<T: for<'de> Deserialize<'de>>(
+        &mut self,
+        command: &str,
+        query: &[(&str, &str)],
+        file: Vec<u8>,
+    ) -> Result<T, AppError> {
+        let query = (query.iter())
+            .map(|(key, value)| format!("&{key}={}", utf8_percent_encode(value, NON_ALPHANUMERIC)));
+        let query: String = query.collect();
+        let path = format!("schedule/{command}?id={}{query}", command_id()?);
+        parse(&self.request(&path, Some(file), UPLOAD_WITHIN)?)
+    }
+
+    /// Stores the sound in `file`, and returns the name that it got.
+    pub(super) fn store_sound(
+        &mut self,
+        file: &Path,
+        name: &str,
+        replaces: bool,
+    ) -> Result<String, AppError> {
+        #[derive(Deserialize)]
+        struct Stored {
+            name: String,
+        }
+        let query = [("name", name), ("replace", "1")];
+        let query = if replaces { &query[..] } else { &query[..1] };
+        let stored: Stored = self.send_file("sounds", query, read(file, MAX_SOUND_FILE_BYTES)?)?;
+        Ok(stored.name)
+    }
+
+    /// Removes the sounds that were stored for an edit that was then refused.
+    pub(super) fn discard_sounds(&mut self, names: Vec<String>) {
+        for name in names {
+            let arguments = Arguments {
+                name: Some(name),
+                ..Arguments::default()
+            };
+            // The refusal matters more than this failure.
+            let _left_behind = self.post("schedule/remove-sound", arguments);
+        }
+    }
+
+    pub(super) fn note(&mut self, text: &str) {
+        self.console.note(&sanitize(text));
+    }
+
+    pub(super) fn warn_of(&mut self, warnings: &[String]) {
+        for warning in warnings {
+            self.console.warn(&sanitize(warning));
+        }
+    }
+
+    /// Shows the warnings about an edit.
+    pub(super) fn warn_of_edit(&mut self, done: &Done) {
+        self.warn_of(&done.warnings);
+        if !done.applied {
+            let why =
+                "a room has not confirmed the change; it takes effect there when that room is back";
+            self.console.warn(why);
+        }
+    }
+
+    fn request(
+        &mut self,
+        path: &str,
+        body: Option<Vec<u8>>,
+        timeout: Duration,
+    ) -> Result<Vec<u8>, AppError> {
+        let answer = ask_within(self.session, &format!("/api/v1/{path}"), body, timeout)?;
+        answer.ok_or_else(|| no_node(self.session))
+    }
+}
+
+/// Reads a file of up to `limit_bytes`; `-` is standard input.
+pub(super) fn read(file: &Path, limit_bytes: usize) -> Result<Vec<u8>, AppError> {
+    let (mut bytes, most) = (Vec::new(), limit_bytes as u64 + 1);
+    let read = match file.as_os_str() == "-" {
+        true => std::io::stdin().take(most).read_to_end(&mut bytes),
+        false => File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes)),
+    };
+    let why = match read {
+        Ok(length) if length <= limit_bytes => return Ok(bytes),
+        Ok(_) => format!("it exceeds {} MiB; use a shorter file", limit_bytes >> 20),
+        Err(error) => format!("{error}; check its name and permissions"),
+    };
+    let text = format!("cannot read {}: {why}", file.display());
+    Err(AppError::Files(sanitize(&text)))
+}
+
+/// The name that the sound in a file gets.
+pub(super) fn name_of(file: &Path) -> String {
+    let name = file.file_name().unwrap_or_default();
+    name.to_string_lossy().into_owned()
+}
+
+pub(super) fn refusal(why: impl std::fmt::Display) -> AppError {
+    AppError::Refused(sanitize(&why.to_string()))
+}
+
+fn command_id() -> Result<String, AppError> {
+    Ok(format!("{:016x}", random::node_id()?))
+}

@@ -1,0 +1,311 @@
+//! The documents of the timetable's API. `docs/timetable-api.md` describes their fields.
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::situation::Situation;
+use super::warnings;
+use lanradio_timetable::{self as timetable, Action, BUILT_IN_SOUNDS, Occurrence, Timetable};
+use lanradio_wire::ids::FRAME_MICROS;
+use lanradio_wire::site::time::Source;
+
+/// The most days in one report.
+pub(crate) const MAX_DAYS: u8 = 7;
+/// The most events that are listed for one day.
+const MAX_EVENTS: usize = 500;
+/// How far ahead the next event is looked for.
+const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(366 * 24);
+
+/// The document of `GET /api/v1/schedule`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Report {
+    pub(crate) zone: Option<String>,
+    pub(crate) clock: Clock,
+    pub(crate) today: Option<Date>,
+    pub(crate) alarm: Option<Alarm>,
+    pub(crate) rules: Vec<Rule>,
+    pub(crate) days: Vec<Day>,
+    pub(crate) next: Option<Event>,
+    pub(crate) special_days: Vec<SpecialDay>,
+    pub(crate) silent_days: Vec<Date>,
+    pub(crate) day_types: Vec<String>,
+    pub(crate) sounds: Vec<Sound>,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// The timetable's part of the site's report.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Summary {
+    /// It changes whenever the timetable does.
+    pub revision: u32,
+    /// How many rules there are.
+    pub rules: usize,
+    /// `None` unless the alarm is on.
+    pub alarm: Option<Alarm>,
+    /// The state of the site's clock.
+    pub clock: Trust,
+}
+
+/// Whether bells may ring by the site's time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Trust {
+    /// They may.
+    pub trusted: bool,
+    /// Where the time comes from.
+    pub source: Source,
+}
+
+/// The alarm, while it is on.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Alarm {
+    /// The name of its sound.
+    pub sound: String,
+    /// Its volume, in per cent.
+    pub volume: u16,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Clock {
+    #[serde(flatten)]
+    pub(crate) trust: Trust,
+    pub(crate) now: String,
+    pub(crate) unix_ms: i64,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Rule {
+    pub(crate) id: String,
+    pub(crate) when: String,
+    pub(crate) announce: Option<String>,
+    pub(crate) play: Option<String>,
+    pub(crate) volume: Option<u16>,
+    pub(crate) shuffle: bool,
+    pub(crate) rooms: Vec<String>,
+    pub(crate) station: Option<String>,
+    pub(crate) label: String,
+    pub(crate) enabled: bool,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Day {
+    pub(crate) date: Date,
+    pub(crate) r#type: String,
+    pub(crate) label: String,
+    pub(crate) silent: bool,
+    pub(crate) events: Vec<Event>,
+    pub(crate) more: usize,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Event {
+    pub(crate) at: String,
+    pub(crate) rule: String,
+    pub(crate) edge: Edge,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Edge {
+    Start,
+    End,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct SpecialDay {
+    pub(crate) days: String,
+    pub(crate) r#type: String,
+    pub(crate) label: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Sound {
+    pub(crate) name: String,
+    pub(crate) built_in: bool,
+    pub(crate) duration_ms: Option<u64>,
+}
+
+/// The response to a command.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Done {
+    pub(crate) done: bool,
+    pub(crate) applied: bool,
+    pub(crate) stored: bool,
+    pub(crate) warnings: Vec<String>,
+    pub(crate) rules: Vec<String>,
+    pub(crate) added: usize,
+    pub(crate) removed: usize,
+    /// The rules of the timetable that are not among `rules`.
+    pub(crate) others: usize,
+    pub(crate) zone: Option<String>,
+    /// When one of `rules` next begins.
+    pub(crate) next: Option<Event>,
+}
+
+impl Report {
+    /// The report with the events of `days` days, from the date `from` or else from today.
+    pub(crate) fn new(situation: &Situation, from: Option<Date>, days: u8) -> Report {
+        let (table, zone) = (&*situation.table, situation.zone());
+        let today = (situation.trusted_time()).map(|now| zone.to_datetime(now).date());
+        let dates = std::iter::successors(from.or(today), |date| date.tomorrow().ok());
+        let special = table.calendar.special.iter().map(|day| SpecialDay {
+            days: day.days.to_string(),
+            r#type: day.day_type.to_string(),
+            label: day.label.clone(),
+        });
+        Report {
+            zone: table.zone_name.clone(),
+            clock: Clock {
+                trust: Trust::of(situation.source),
+                now: rfc_3339(situation.now, &zone),
+                unix_ms: situation.now.as_millisecond(),
+            },
+            today,
+            alarm: Alarm::of(table),
+            rules: table.rules.iter().map(Rule::new).collect(),
+            days: (dates.take(days.min(MAX_DAYS).into()))
+                .map(|date| Day::new(table, date, &zone))
+                .collect(),
+            next: Event::next(situation, |_| true),
+            special_days: special.collect(),
+            silent_days: (table.calendar.silent.iter().copied())
+                .filter(|date| today.is_none_or(|today| *date >= today))
+                .collect(),
+            day_types: day_types(table),
+            sounds: sounds(table),
+            warnings: warnings::of_timetable(situation),
+        }
+    }
+}
+
+impl Summary {
+    /// The summary of a timetable that has this digest.
+    pub(crate) fn new(table: &Timetable, digest: u64, source: Source) -> Summary {
+        Summary {
+            // JavaScript's numbers cannot hold all 64 bits.
+            revision: (digest ^ (digest >> 32)) as u32,
+            rules: table.rules.len(),
+            alarm: Alarm::of(table),
+            clock: Trust::of(source),
+        }
+    }
+
+    /// Whether the site has rules, or the alarm is on.
+    pub(crate) fn is_in_use(&self) -> bool {
+        self.rules > 0 || self.alarm.is_some()
+    }
+}
+
+impl Trust {
+    fn of(source: Source) -> Trust {
+        Trust {
+            trusted: source != Source::Untrusted,
+            source,
+        }
+    }
+}
+
+impl Alarm {
+    fn of(table: &Timetable) -> Option<Alarm> {
+        table.alarm.as_ref().map(|alarm| Alarm {
+            sound: alarm.sound.clone(),
+            volume: alarm.volume,
+        })
+    }
+}
+
+impl Rule {
+    fn new(rule: &timetable::Rule) -> Rule {
+        let mut shown = Rule {
+            id: rule.id.to_string(),
+            when: rule.when.to_string(),
+            rooms: rule.rooms.clone(),
+            station: rule.station.clone(),
+            label: rule.label.clone(),
+            enabled: rule.is_enabled,
+            ..Rule::default()
+        };
+        match &rule.action {
+            Action::Announce(sound) => shown.announce = Some(sound.clone()),
+            Action::Play { music, shuffle } => {
+                (shown.play, shown.shuffle) = (Some(music.clone()), *shuffle);
+            }
+            Action::Volume(percent) => shown.volume = Some(*percent),
+        }
+        shown
+    }
+}
+
+impl Day {
+    fn new(table: &Timetable, date: Date, zone: &TimeZone) -> Day {
+        let (day_type, special) = table.calendar.day(date);
+        let listed = table.day_iter(date).take(MAX_EVENTS);
+        Day {
+            date,
+            r#type: day_type.to_string(),
+            label: special.map(|day| day.label.clone()).unwrap_or_default(),
+            silent: table.calendar.is_silent(date),
+            events: listed.map(|one| Event::new(&one, zone)).collect(),
+            more: table.day_count(date).saturating_sub(MAX_EVENTS),
+        }
+    }
+}
+
+impl Event {
+    /// The next event of the rules that `keep` accepts, if the time is trusted.
+    pub(crate) fn next(
+        situation: &Situation,
+        keep: impl Fn(&timetable::Rule) -> bool,
+    ) -> Option<Event> {
+        let now = situation.trusted_time()?;
+        let until = now.checked_add(LOOK_AHEAD).ok()?;
+        let next = situation.table.between(now, until, keep).next()?;
+        Some(Event::new(&next, &situation.zone()))
+    }
+
+    fn new(occurrence: &Occurrence<'_>, zone: &TimeZone) -> Event {
+        Event {
+            at: rfc_3339(occurrence.at, zone),
+            rule: occurrence.rule.id.to_string(),
+            edge: match occurrence.edge {
+                timetable::Edge::Start => Edge::Start,
+                timetable::Edge::End => Edge::End,
+            },
+        }
+    }
+}
+
+fn rfc_3339(time: Timestamp, zone: &TimeZone) -> String {
+    format!("{:.0}", time.display_with_offset(zone.to_offset(time)))
+}
+
+fn day_types(table: &Timetable) -> Vec<String> {
+    table.day_types().iter().map(ToString::to_string).collect()
+}
+
+/// A stored sound hides a built-in one with its name.
+fn sounds(table: &Timetable) -> Vec<Sound> {
+    let built_in = BUILT_IN_SOUNDS.into_iter();
+    let built_in = (built_in.filter(|name| table.sound(name).is_none())).map(|name| Sound {
+        name: name.into(),
+        built_in: true,
+        duration_ms: None,
+    });
+    let stored = table.sounds.iter().map(|sound| Sound {
+        name: sound.name.clone(),
+        built_in: false,
+        duration_ms: Some(u64::from(sound.frames) * FRAME_MICROS / 1_000),
+    });
+    built_in.chain(stored).collect()
+}

@@ -1,0 +1,117 @@
+//! Sentences about what keeps the timetable or the alarm from working, each with a remedy.
+
+use std::collections::BTreeSet;
+
+use super::situation::Situation;
+use lanradio_core::site::{Member, View};
+use lanradio_timetable::{DayType, Rule, Timetable};
+
+/// Why nothing is due.
+pub(crate) const NO_CLOCK: &str = "no clock can be trusted, so nothing rings; set the time with lanradio schedule time now, or give one computer NTP or a battery clock";
+/// The most names in one sentence.
+const MAX_LISTED: usize = 12;
+
+/// All that is wrong with the timetable.
+pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
+    let rules = situation.table.rules.iter().filter(|rule| rule.is_enabled);
+    let mut warnings = of_rules(situation, &rules.collect::<Vec<_>>());
+    if situation.trusted_time().is_some() {
+        warnings.extend_from_slice(&situation.clock_warnings);
+    }
+    warnings.extend_from_slice(&situation.warnings);
+    if situation.table.alarm.is_some() {
+        warnings.extend(of_alarm(&situation.view));
+    }
+    warnings
+}
+
+/// What keeps these rules from working.
+pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
+    if rules.is_empty() {
+        return Vec::new();
+    }
+    let (table, view) = (&situation.table, &situation.view);
+    let unknown_zone = table.zone_name.as_ref().filter(|_| table.zone.is_none());
+    let rooms = distinct(
+        rules
+            .iter()
+            .flat_map(|rule| &rule.rooms)
+            .map(String::as_str),
+    );
+    let stations = distinct(rules.iter().filter_map(|rule| rule.station.as_deref()));
+    let sounds = distinct(rules.iter().filter_map(|rule| rule.sound()));
+    let is_tuned = |station: &str| members(view).any(|member| member.is_on(station));
+    let is_addressed = |member: &&Member| {
+        let (id, station) = (member.speaker.id, member.station.as_deref());
+        (rules.iter()).any(|rule| rule.addresses(&member.name, id, station))
+    };
+    let outdated = members(view).filter(|member| member.is_released());
+    let warnings = [
+        situation.trusted_time().is_none().then(|| NO_CLOCK.into()),
+        unknown_zone.map(|zone| {
+            format!("this computer does not know the time zone {zone}, so nothing rings here; update lanradio, or choose another with lanradio schedule zone")
+        }),
+        list(rooms.filter(|room| view.find_rooms(room).is_err())).map(|unknown| {
+            let known = list(view.rooms.iter().map(|room| room.name()));
+            let known = known.map(|names| format!(" (the rooms are: {names})"));
+            format!("there is no room named {unknown} yet{}; name one with lanradio rooms rename", known.unwrap_or_default())
+        }),
+        list(stations.filter(|station| !station.is_empty() && !is_tuned(station))).map(|names| {
+            format!("no room is tuned to the station {names} yet; see lanradio tune")
+        }),
+        list(sounds.filter(|sound| !table.has_sound(sound))).map(|names| {
+            format!("the site has no sound named {names}; add it with lanradio schedule sound add FILE")
+        }),
+        list(outdated.filter(is_addressed).map(|member| &*member.name)).map(|names| {
+            format!("an older lanradio, which rings no bells, runs in {names}; update it")
+        }),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+/// The rooms in which the alarm does not sound.
+pub(crate) fn of_alarm(view: &View) -> Vec<String> {
+    let rooms = |is_so: fn(&Member) -> bool| {
+        let rooms = view.rooms.iter();
+        list((rooms.filter(|room| room.members.iter().all(is_so))).map(|room| room.name()))
+    };
+    let warnings = [
+        view.rooms.is_empty().then(|| {
+            "the alarm sounds nowhere, because there are no rooms; run lanradio listen in a room".into()
+        }),
+        rooms(|member| !member.is_online()).map(|names| {
+            format!("the alarm does not sound in {names} (offline); warn the people there by other means")
+        }),
+        rooms(Member::is_released).map(|names| {
+            format!("the alarm does not sound in {names} (older lanradio); warn the people there by other means")
+        }),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+/// Says so if days of this type have no rules of their own.
+pub(crate) fn of_day_type(table: &Timetable, day_type: &DayType) -> Option<String> {
+    let is_its = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
+    let has_rules = *day_type == DayType::normal() || table.rules.iter().any(is_its);
+    (!has_rules).then(|| {
+        format!("nothing rings on {day_type} days, except rules with a date or the type any; a rule for such days looks like '{day_type} 08:00'")
+    })
+}
+
+fn members(view: &View) -> impl Iterator<Item = &Member> {
+    view.rooms.iter().flat_map(|room| &room.members)
+}
+
+fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> impl Iterator<Item = &'a str> {
+    BTreeSet::from_iter(names).into_iter()
+}
+
+/// `None` if there are no names.
+fn list<'a>(mut names: impl Iterator<Item = &'a str>) -> Option<String> {
+    let listed: Vec<_> = names.by_ref().take(MAX_LISTED).collect();
+    let more = match names.count() {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    (!listed.is_empty()).then(|| listed.join(", ") + &more)
+}

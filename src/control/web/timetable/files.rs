@@ -1,0 +1,146 @@
+//! Import and export of the timetable's CSV and ICS files.
+
+use axum::body::Body;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+
+use super::super::body::{Unread, read};
+use super::super::guard::is_form;
+use super::super::site::is_staff;
+use super::super::upload::is_on;
+use super::super::{Client, content, refused};
+use super::work::{self, off_thread};
+use crate::control::error::RequestError;
+use crate::control::timetable::arguments::{first_zone, invalid};
+use lanradio_media::text::as_text;
+use lanradio_timetable::spreadsheet::{self, Defaults};
+use lanradio_timetable::{DayType, Edit, ics};
+
+/// The header by which a page says that it is no form.
+const NO_FORM: &str = "x-lanradio";
+
+/// The query of a request, in which a name may be repeated.
+struct Parameters(Vec<(String, String)>);
+
+/// `GET /api/v1/schedule/export`.
+pub(super) async fn export(State(client): State<Client>) -> Result<Response, RequestError> {
+    let (table, _) = work::table(&client).await?;
+    let file = off_thread(move || spreadsheet::write(&table.rules)).await?;
+    let name = HeaderValue::from_static("attachment; filename=\"timetable.csv\"");
+    let file = content("text/csv; charset=utf-8", file);
+    Ok(([(header::CONTENT_DISPOSITION, name)], file).into_response())
+}
+
+/// `POST /api/v1/schedule/import`.
+pub(super) async fn import(
+    State(client): State<Client>,
+    Query(parameters): Query<Vec<(String, String)>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, Response> {
+    let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await?;
+    let done = add_rules(&client, file, &Parameters(parameters)).await;
+    Ok(done.into_response())
+}
+
+/// `POST /api/v1/schedule/holidays`.
+pub(super) async fn holidays(
+    State(client): State<Client>,
+    Query(parameters): Query<Vec<(String, String)>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, Response> {
+    let file = receive(&client, &headers, body, ics::MAX_BYTES).await?;
+    let done = assign_days(&client, file, &Parameters(parameters)).await;
+    Ok(done.into_response())
+}
+
+async fn add_rules(
+    client: &Client,
+    file: Vec<u8>,
+    given: &Parameters,
+) -> Result<Response, RequestError> {
+    let defaults = Defaults {
+        days: given.get("days").map(Into::into),
+        sound: given.get("announce").map(Into::into),
+        rooms: given.all("room").map(Into::into).collect(),
+    };
+    let (table, _) = work::table(client).await?;
+    let sheet = off_thread(move || {
+        let sheet = spreadsheet::read(&file, as_text, &defaults)?;
+        for (line, rule) in &sheet.rules {
+            let checked = rule.sound().map_or(Ok(()), |name| table.check_sound(name));
+            checked.map_err(|error| invalid(format!("line {line}: {error}")))?;
+        }
+        Ok::<_, RequestError>(sheet)
+    });
+    let sheet = sheet.await??;
+    let edit = Edit::AddRules {
+        rules: sheet.rules.into_iter().map(|(_, rule)| rule).collect(),
+        replaces: given.is_on("replace"),
+        zone: Some(first_zone(given.get("zone"))),
+    };
+    work::edit(client, given.get("id"), edit, sheet.warnings).await
+}
+
+async fn assign_days(
+    client: &Client,
+    file: Vec<u8>,
+    given: &Parameters,
+) -> Result<Response, RequestError> {
+    let day_type: DayType = given.get("type").unwrap_or("holiday").parse()?;
+    let (_, today) = work::table(client).await?;
+    let read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
+    let edit = Edit::AssignDays(read.days);
+    work::edit(client, given.get("id"), edit, read.warnings).await
+}
+
+/// Reads a file of up to `limit_bytes` that staff has sent, and no plain form can have.
+async fn receive(
+    client: &Client,
+    headers: &HeaderMap,
+    body: Body,
+    limit_bytes: usize,
+) -> Result<Vec<u8>, Response> {
+    let file = tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await;
+    if is_form(headers) && !headers.contains_key(NO_FORM) {
+        let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
+        return Err(refused(415, why));
+    }
+    match file {
+        // The node checks the edit too. This spares it the parsing of a guest's file.
+        Ok(Ok(_)) if !is_staff(client).await => Err(refused(
+            403,
+            "only staff can change the timetable; do this on a computer that sends or listens",
+        )),
+        Ok(Ok(file)) => Ok(file),
+        Ok(Err(Unread::TooLong)) => {
+            let most = limit_bytes >> 20;
+            Err(refused(
+                413,
+                &format!("the file exceeds {most} MiB; split it"),
+            ))
+        }
+        Ok(Err(Unread::Broken)) | Err(_) => Err(refused(
+            400,
+            "the upload is incomplete; send the file again",
+        )),
+    }
+}
+
+impl Parameters {
+    fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        let named = self.0.iter().filter(move |(key, _)| key == name);
+        (named.map(|(_, value)| value.as_str())).filter(|value| !value.is_empty())
+    }
+
+    fn get(&self, name: &str) -> Option<&str> {
+        self.all(name).next()
+    }
+
+    /// Whether a switch is present, and not set to a word for off.
+    fn is_on(&self, name: &str) -> bool {
+        (self.0.iter()).any(|(key, value)| key == name && is_on(Some(value)))
+    }
+}

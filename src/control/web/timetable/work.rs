@@ -1,0 +1,153 @@
+//! What the timetable's routes share: requests to the node, and work that is too slow for the server's thread.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::response::Response;
+use jiff::civil::Date;
+use serde::Serialize;
+use tokio::sync::Semaphore;
+
+use super::super::commands::number;
+use super::super::{Client, JSON, RequestKind, content};
+use crate::control::error::RequestError;
+use crate::control::request::Answer;
+use crate::control::timetable::arguments::invalid;
+use crate::control::timetable::report::{Done, Event};
+use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::situation::{Confirmed, zone_of};
+use crate::control::timetable::warnings;
+use lanradio_timetable::{Edit, Rule, Timetable};
+
+/// The threads that work for clients at a time. Other requests wait for their turn.
+static WORKERS: Semaphore = Semaphore::const_new(2);
+
+/// Which warnings an edit can deserve.
+pub(super) enum Concern {
+    Rules,
+    Days(Option<lanradio_timetable::DayType>),
+    Alarm,
+    Nothing,
+}
+
+/// Asks the node.
+pub(super) async fn ask(
+    client: &Client,
+    request: TimetableRequest,
+) -> Result<Answer, RequestError> {
+    match client.ask(RequestKind::Timetable(request)).await {
+        Answer::Refused(error) => Err(error),
+        answer => Ok(answer),
+    }
+}
+
+/// The timetable, and today's date if the time is trusted.
+pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
+    let Answer::Timetable(table, now) = ask(client, TimetableRequest::Table).await? else {
+        return Err(RequestError::Internal("expected the timetable"));
+    };
+    let today = now.map(|now| zone_of(&table).to_datetime(now).date());
+    Ok((table, today))
+}
+
+/// Makes the edit with this `id`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
+pub(super) async fn edit(
+    client: &Client,
+    id: Option<&str>,
+    edit: Edit,
+    notes: Vec<String>,
+) -> Result<Response, RequestError> {
+    let (number, concern) = (number(id).map_err(invalid)?, Concern::of(&edit));
+    let edit = Box::new(edit);
+    let Answer::Confirmed(confirmed) = ask(client, TimetableRequest::Edit { number, edit }).await?
+    else {
+        return Err(RequestError::Internal("expected a confirmation"));
+    };
+    let is_quick = matches!(concern, Concern::Alarm | Concern::Nothing);
+    let answer = move || {
+        let mut done = done(&confirmed, &concern);
+        done.warnings.splice(..0, notes);
+        done
+    };
+    match is_quick {
+        // The alarm's answer must not wait behind other clients.
+        true => Ok(json(&answer())),
+        false => json_off_thread(answer).await,
+    }
+}
+
+pub(super) async fn off_thread<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, RequestError> {
+    let turn = WORKERS.acquire().await;
+    let done = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        work()
+    });
+    (done.await).map_err(|_| RequestError::Internal("a thread has failed"))
+}
+
+pub(super) async fn json_off_thread<T: Serialize>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<Response, RequestError> {
+    off_thread(move || json(&work())).await
+}
+
+fn json(value: &impl Serialize) -> Response {
+    content(JSON, serde_json::to_vec(value).unwrap_or_default())
+}
+
+impl Concern {
+    fn of(edit: &Edit) -> Concern {
+        match edit {
+            Edit::AddRules { .. } | Edit::ChangeRule(_) => Concern::Rules,
+            Edit::AssignDays(days) => Concern::Days(days.first().map(|day| day.day_type.clone())),
+            Edit::Alarm(Some(_)) => Concern::Alarm,
+            _ => Concern::Nothing,
+        }
+    }
+}
+
+fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
+    let (edited, situation) = (&confirmed.edited, &confirmed.situation);
+    let (table, ids) = (&situation.table, BTreeSet::from_iter(&edited.rules));
+    let is_edited = |rule: &Rule| ids.contains(&rule.id);
+    let rules: Vec<_> = table.rules.iter().filter(|rule| is_edited(rule)).collect();
+    let mut done = Done {
+        done: true,
+        applied: confirmed.confirmation.is_applied,
+        stored: confirmed.confirmation.is_stored,
+        warnings: edited.warnings.clone(),
+        rules: edited.rules.iter().map(ToString::to_string).collect(),
+        added: edited.added,
+        removed: edited.removed,
+        others: table.rules.len() - rules.len(),
+        zone: table.zone_name.clone(),
+        next: None,
+    };
+    let unstored = (!done.stored).then(|| {
+        "no resident computer stores the timetable, so it lasts only while lanradio is running somewhere; start one with --resident".into()
+    });
+    match concern {
+        Concern::Rules => {
+            done.next = Event::next(situation, is_edited);
+            let is_due = done.next.is_some() || !rules.iter().any(|rule| rule.is_enabled);
+            let never = (!is_due && situation.trusted_time().is_some()).then(|| {
+                "this is not due within a year; check its dates, or assign its day type with lanradio schedule day".into()
+            });
+            let open = (!situation.has_passphrase).then(|| {
+                "the site has no passphrase, so anybody on this network can change the timetable; create one with lanradio key".into()
+            });
+            done.warnings.extend(warnings::of_rules(situation, &rules));
+            done.warnings
+                .extend([never, unstored, open].into_iter().flatten());
+        }
+        Concern::Days(day_type) => {
+            let silent = (day_type.as_ref()).and_then(|name| warnings::of_day_type(table, name));
+            done.warnings.extend(silent.into_iter().chain(unstored));
+        }
+        Concern::Alarm => done.warnings.extend(warnings::of_alarm(&situation.view)),
+        Concern::Nothing => {}
+    }
+    done
+}
