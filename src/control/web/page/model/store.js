@@ -16,6 +16,8 @@ import { recall } from './browser.js';
 
 /** Long enough to read a message and reach its Undo button. */
 const TOAST_MS = 8000;
+/** A long message stays for as long as it takes to read. */
+const LETTER_MS = 70;
 
 /** @type {Queue} */
 export const EMPTY_QUEUE = {
@@ -83,7 +85,7 @@ export function update(changes = {}) {
  */
 export function notify(text, action) {
   clearTimeout(toastTimer);
-  toastTimer = setTimeout(update, TOAST_MS, { toast: null });
+  toastTimer = setTimeout(update, Math.max(TOAST_MS, text.length * LETTER_MS), { toast: null });
   update({ toast: { text, action } });
 }
 

@@ -90,7 +90,10 @@ export const fieldsOf = ({ when, announce, play, volume, shuffle, rooms, station
   ({ when, announce, play, volume, shuffle, rooms, station, label, enabled });
 
 /** @param {RuleFields} fields */
-export const addRule = async fields => confirmChange('Added the rule', withNewWarnings(await submit('add', { ...fields, zone: deviceZone() })));
+export async function addRule(fields) {
+  const response = await submit('add', { ...fields, zone: deviceZone() });
+  return confirmChange(response.added ? 'Added the rule' : 'The timetable already has this rule', withNewWarnings(response));
+}
 
 /**
  * @param {Rule} rule

@@ -19,7 +19,7 @@ import { MissedToday } from './log.js';
 import { detailsOf, entry, LongList, noRules, openRuleMenu } from './rules.js';
 
 /** On a screen that is this wide, the days of the week stand side by side and start open. */
-const WIDE = '(min-width: 900px)';
+const WIDE = '(min-width: 1200px)';
 /** Today's list starts with this many of the events that are over. */
 const MOST_PAST = 2;
 

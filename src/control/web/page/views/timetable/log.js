@@ -55,7 +55,7 @@ export function Log({ schedule }) {
   const shown = onlyMissed && missed.length ? missed : bells;
   return html`<div id="log">
     ${warnings.map(warning => html`<p class="note">${capital(warning)}</p>`)}
-    ${missed.length > 0 && checkbox(`Show only the ${count(missed.length, 'missed bell')}`, onlyMissed, setOnlyMissed)}
+    ${missed.length > 0 && checkbox(`Only missed bells (${missed.length})`, onlyMissed, setOnlyMissed)}
     ${[...new Set(shown.map(bell => dateOf(bell.at)))].map(date => html`<section key=${date}>
       <h2>${dayName(date)}</h2><ul class="entries">${shown.filter(bell => dateOf(bell.at) === date).map(row)}</ul>
     </section>`)}

@@ -63,7 +63,7 @@ function Sounds({ schedule }) {
         iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
       ]}
     </li>`)}</ul>
-    ${fileButton('Upload a sound of up to a minute', ([file]) => sendSound(file), { name: 'upload', accept: SOUND_FILES })}
+    ${fileButton('Upload a sound', ([file]) => sendSound(file), { name: 'upload', accept: SOUND_FILES })}
   </div>`;
 }
 

@@ -112,7 +112,7 @@ export function Tab() {
       ${SECTIONS.map(({ id, label }) => html`<a href=${linkTo('timetable', id)} aria-current=${id === section.id ? 'page' : null}>${label}</a>`)}
     </nav>
     ${schedule ? html`${clockNote(schedule, reload)}
-        ${isStaff() && warningNotes(schedule.warnings)}
+        ${isStaff() && ['today', 'rules'].includes(section.id) && warningNotes(schedule.warnings)}
         ${isStaff() && (section.id === 'rules' || section.id === 'today' && !schedule.rules.length)
           && html`<div class="tools">${button('add', 'Add a rule', () => openNewRule(schedule), { class: 'filled' })}</div>`}
         <${section.view} schedule=${schedule} />
