@@ -9,6 +9,7 @@ use crate::control::listing::unavailable;
 use crate::monitor::status::Delivery;
 use lanradio_core::engine::Engine;
 use lanradio_sys::terminal::sanitize;
+use lanradio_timetable::bells::{Outcome, Reason};
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
 
@@ -35,7 +36,42 @@ const OF_NODES: [OfReport; 13] = [
     ("replica_ratio", "Fraction of the queue that this node has copied.", |r| Some(f64::from(r.replica_percent) / 100.0)),
 ];
 
-/// All metrics; there are some also while nothing is on air.
+/// What has become of the bells of this node's speaker since it started.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct BellCounts {
+    rung: u64,
+    muted: u64,
+    /// In the order of [`Reason::ALL`].
+    missed: [u64; Reason::ALL.len()],
+}
+
+impl BellCounts {
+    pub(crate) fn add(&mut self, outcome: Outcome) {
+        match outcome {
+            Outcome::Claimed => {}
+            Outcome::Rang => self.rung += 1,
+            Outcome::Muted | Outcome::Alarm => self.muted += 1,
+            Outcome::Missed(reason) => self.missed[reason as usize] += 1,
+        }
+    }
+
+    /// Their metrics.
+    pub(crate) fn text(self) -> String {
+        let mut out = String::new();
+        let total = |count| [(String::new(), count as f64)];
+        let help = "Bells that this room has rung.";
+        family(&mut out, "bells_rung_total", help, total(self.rung));
+        let help = "Bells that were silent, because this room was muted or the alarm was on.";
+        family(&mut out, "bells_muted_total", help, total(self.muted));
+        let missed = (Reason::ALL.into_iter().zip(self.missed))
+            .map(|(reason, count)| (label("reason", reason.as_str()), count as f64));
+        let help = "Bells that this room has missed, by reason.";
+        family(&mut out, "bells_missed_total", help, missed);
+        out
+    }
+}
+
+/// All metrics of the station; there are some also while nothing is on air.
 pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant) -> String {
     let node = &engine.node;
     let mut out = String::new();

@@ -18,6 +18,7 @@ use crate::control::artwork::Artwork;
 use crate::control::remotes::Control;
 use crate::control::request::{Answer, Request};
 use crate::library::service::SiteLibrary;
+use crate::monitor::metrics::BellCounts;
 use crate::node::http_client::Job;
 use crate::node::session::Stranger;
 use crate::notice::Notice;
@@ -142,6 +143,8 @@ pub(crate) struct Member {
     pub(crate) network: Network,
     /// The songs on disk; `None` unless the node is resident.
     pub(crate) song_cache: Option<SongCache>,
+    /// For the metrics; `None` without a speaker.
+    pub(crate) bells: Option<BellCounts>,
     /// An own encoding whose beginning was dropped while it played, and a frame from which on it is held.
     truncated: Option<(TrackId, u64)>,
     /// Where the next check of `files` against the queue continues.
@@ -169,6 +172,7 @@ impl Member {
             encodings: BTreeSet::new(),
             network,
             song_cache: None,
+            bells: None,
             truncated: None,
             last_checked_file: None,
             artwork: Artwork::default(),

@@ -12,8 +12,12 @@ mod file;
 mod log;
 mod machine;
 mod record;
+#[cfg(test)]
+mod rig;
 mod ringer;
 mod search;
+#[cfg(test)]
+mod tests;
 mod view;
 
 pub use entry::{Bell, Entry, Outcome, Reason};

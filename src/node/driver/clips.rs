@@ -12,6 +12,7 @@ use crate::notice::Notice;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::spool::Spool;
 use crate::sources::upload::uploads::{Place, Progress, Reply, Upload};
+use crate::sources::voice::Voice;
 use crate::sources::workers::{Threads, Workers};
 use lanradio_core::clips::{self, Address, Audience, Output, Peer, Playback, Receipt, RoomEvent};
 use lanradio_core::station::mix::MAX_VOICES;
@@ -22,7 +23,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, NodeId, TrackId};
 
 /// The player may write a block this much earlier than the output needs it.
-const WRITE_AHEAD: Duration = Duration::from_millis(120);
+pub(super) const WRITE_AHEAD: Duration = Duration::from_millis(120);
 /// Requests of each kind that may wait for their answers.
 const MAX_WAITING: usize = 32;
 
@@ -39,7 +40,7 @@ pub(super) struct Clips {
     deadline: Option<Instant>,
 }
 
-/// An announcement that has arrived by HTTP.
+/// An announcement that has arrived by HTTP, or a bell that is tried out.
 struct Uploaded {
     outgoing: Outgoing,
     /// Its file and its uploader, until the rooms have accepted it.
@@ -59,39 +60,43 @@ impl Clips {
 }
 
 impl Driver<'_> {
-    /// Does what is due. Call it after the music of the turn has been written.
+    /// Does what is due. Call it after the music of the turn has been written, and after the timetable has given the mixer its sounds.
     pub(super) fn run_clips(&mut self) {
-        if self.clips.protocol.is_none() {
-            return;
-        }
         let now = self.now();
-        if self.site.is_settled(now) {
-            for request in std::mem::take(&mut self.clips.early) {
-                self.take_clip_upload(request);
-            }
-        }
-        self.feed_clips();
         if let Some(speaker) = &mut self.speaker {
             speaker.output.fill(now);
         }
-        self.clip_protocol().handle_timeout(now);
-        self.flush_clips();
-        let clips = &self.clips;
-        let deadlines = [
-            clips
-                .protocol
-                .as_ref()
-                .and_then(|protocol| protocol.poll_timeout()),
-            self.speaker
-                .as_ref()
-                .and_then(|speaker| speaker.output.fill_timeout()),
-            (!clips.early.is_empty()).then(|| now + FRAME),
-        ];
-        let encoding = clips
-            .uploaded
-            .iter()
-            .map(|one| one.outgoing.poll_timeout(now));
-        self.clips.deadline = encoding.chain(deadlines).flatten().min();
+        let protocol = (self.clips.protocol.is_some()).then(|| self.run_clip_protocol(now));
+        let filler = (self.speaker.as_ref()).and_then(|speaker| speaker.output.fill_timeout());
+        self.clips.deadline = protocol.flatten().into_iter().chain(filler).min();
+    }
+
+    /// Announces a sound that is encoded already.
+    ///
+    /// # Errors
+    /// If this node has too many announcements open.
+    pub(super) fn announce_packets(
+        &mut self,
+        audience: Audience,
+        packets: Vec<Vec<u8>>,
+    ) -> Result<(), RequestError> {
+        if self.clips.uploaded.len() >= MAX_VOICES {
+            return Err(Refusal::TooManyVoices.into());
+        }
+        let (sender, receiver) = crossbeam_channel::bounded(1);
+        let _has_room = sender.send(Ok(packets));
+        let voice = Voice {
+            packets: receiver,
+            microphone: None,
+            is_recording: true,
+        };
+        self.clip_protocol();
+        let outgoing = Outgoing::new(self.new_clip_id(), audience, voice);
+        self.clips.uploaded.push(Uploaded {
+            outgoing,
+            upload: None,
+        });
+        Ok(())
     }
 
     /// Handles a message of the clip protocol, and answers it at once.
@@ -127,6 +132,31 @@ impl Driver<'_> {
             _ => return Some(request),
         }
         None
+    }
+
+    /// Returns the protocol's next deadline.
+    fn run_clip_protocol(&mut self, now: Instant) -> Option<Instant> {
+        if self.site.is_settled(now) {
+            for request in std::mem::take(&mut self.clips.early) {
+                self.take_clip_upload(request);
+            }
+        }
+        self.feed_clips();
+        self.clip_protocol().handle_timeout(now);
+        self.flush_clips();
+        let clips = &self.clips;
+        let deadlines = [
+            clips
+                .protocol
+                .as_ref()
+                .and_then(|protocol| protocol.poll_timeout()),
+            (!clips.early.is_empty()).then(|| now + FRAME),
+        ];
+        let encoding = clips
+            .uploaded
+            .iter()
+            .map(|one| one.outgoing.poll_timeout(now));
+        encoding.chain(deadlines).flatten().min()
     }
 
     /// The protocol, with the current state of the loudspeaker.
@@ -182,13 +212,18 @@ impl Driver<'_> {
         let chimes = place == Place::Over { chimes: true };
         let voice = Threads.encode_voice(file.path().to_owned(), name, chimes, encoding);
         let voice = voice.map_err(|error| RequestError::System(error.to_string()))?;
-        let id = u128::from(member.command_number()) << 64 | u128::from(member.command_number());
-        let id = TrackId(id.to_be_bytes());
+        let id = self.new_clip_id();
         self.clips.uploaded.push(Uploaded {
             outgoing: Outgoing::new(id, audience, voice),
             upload: Some((file, reply)),
         });
         Ok(id)
+    }
+
+    fn new_clip_id(&mut self) -> TrackId {
+        let member = &mut self.participant.member;
+        let id = u128::from(member.command_number()) << 64 | u128::from(member.command_number());
+        TrackId(id.to_be_bytes())
     }
 
     /// Passes encoded uploads to the protocol, and drops those that are not audio.

@@ -4,10 +4,12 @@ use std::fmt;
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
+use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
 use crate::occurrences::Occurrence;
 use crate::rule::{Action, RuleId};
+use crate::table::Timetable;
 use lanradio_wire::directory::is_same_name;
 
 /// One occurrence of an announce rule. It outlives the rule.
@@ -18,17 +20,12 @@ pub struct Bell {
     /// That time, as the rule states it.
     pub local: DateTime,
     /// Its rule.
-    #[serde(with = "RuleNumber")]
     pub rule: RuleId,
     /// The name of its sound.
     pub sound: String,
     /// Its rule's label.
     pub label: String,
 }
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "RuleId")]
-struct RuleNumber(u32);
 
 /// A line of a room's record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,6 +98,12 @@ impl Bell {
             || (has_same_time || self.at == other.at) && self.has_sound_of(other)
     }
 
+    /// When it is due, in RFC 3339 with the site's offset.
+    pub fn due_text(&self, table: &Timetable) -> String {
+        let offset = (table.zone.as_ref()).map_or(Offset::UTC, |zone| zone.to_offset(self.at));
+        self.at.display_with_offset(offset).to_string()
+    }
+
     pub(super) fn has_sound_of(&self, other: &Bell) -> bool {
         self.sound == other.sound || is_same_name(&self.sound, &other.sound)
     }
@@ -138,7 +141,7 @@ impl Outcome {
 }
 
 impl Reason {
-    /// All reasons.
+    /// All reasons, in their order.
     pub const ALL: [Reason; 9] = [
         Reason::Late,
         Reason::NoTime,

@@ -22,7 +22,7 @@ pub struct Contents {
     /// The file exists, and nothing of it is lost.
     pub(super) is_intact: bool,
     pub(super) changes: Vec<Change>,
-    /// The site's time at the last write.
+    /// At the last write, the room had dealt with all bells up to this time.
     pub(super) written_at: Option<Timestamp>,
     pub(super) bytes: usize,
 }

@@ -35,7 +35,7 @@ pub struct Bells {
     has_bells: bool,
     /// `None` until there are both bells and a trusted time.
     position: Option<Position>,
-    /// The site's time at the last call, if that was trusted.
+    /// All bells up to this time have been dealt with; `None` if the time was not trusted at the last call.
     time: Option<Timestamp>,
     downtime: Downtime,
     deadline: Option<Instant>,
@@ -99,8 +99,9 @@ impl Bells {
         } else if time.is_some() {
             self.first_bells = Some(now);
         }
-        self.time = time.map(|time| time.at(now));
         self.ringer.handle_timeout(view, time, now);
+        let open = self.ringer.first().map(|at| shifted(at, -1));
+        self.time = time.map(|time| time.at(now).min(open.unwrap_or(Timestamp::MAX)));
     }
 
     /// Takes the result of a `Disk::Read`.
@@ -275,7 +276,7 @@ impl Bells {
         if from.is_some_and(|from| from > time) {
             record.change(Change::Rewind(time));
         }
-        let from = (from.filter(|_| is_writable)).map(|from| shifted(from, -micros(MAX_LATE)));
+        let from = from.filter(|_| is_writable);
         self.downtime = Downtime::Logged(from);
         if let Some(from) = from {
             let until = site.at(self.ringer.started);

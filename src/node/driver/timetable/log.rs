@@ -1,17 +1,103 @@
-//! The log of the bells, which a node gathers from all rooms.
+//! The requests for the log of the bells. They wait until this node has read its own record.
+
+mod gathering;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::json;
 
 use super::super::Driver;
-use crate::control::request::Request;
+use crate::control::answers::content;
+use crate::control::error::RequestError;
+use crate::control::request::{Answer, Request};
+use gathering::{Gathering, OwnLog};
+use lanradio_sys::thread;
+use lanradio_timetable::bells::MAX_ENTRIES;
+use lanradio_wire::time::Instant;
 
+/// How long a request waits for this node's disk.
+const DISK_TIMEOUT: Duration = Duration::from_millis(500);
+const MAX_WAITING: usize = 32;
+/// Logs that are gathered at once.
+const MAX_GATHERING: usize = 4;
+
+/// The requests that wait.
 #[derive(Default)]
-pub(super) struct Log;
+pub(super) struct Log {
+    waiting: Vec<Waiting>,
+    /// Each thread that gathers holds a clone.
+    gathering: Arc<()>,
+}
+
+struct Waiting {
+    request: Request,
+    limit: usize,
+    is_for_site: bool,
+    deadline: Instant,
+}
 
 impl Driver<'_> {
-    pub(super) fn run_log(&mut self) {}
+    pub(super) fn run_log(&mut self) {
+        if self.timetable.log.waiting.is_empty() {
+            return;
+        }
+        let is_read = self.speaker.is_none() || self.timetable.bells.machine.get_mut().open_log();
+        let now = self.now();
+        let is_due = |one: &mut Waiting| is_read || now >= one.deadline;
+        let due: Vec<_> = self.timetable.log.waiting.extract_if(.., is_due).collect();
+        for one in due {
+            let entries = self.timetable.bells.machine.get_mut().log(one.limit);
+            match one.is_for_site {
+                true => self.start_gathering(OwnLog { entries }, one),
+                false => one.request.answer(content(json!(OwnLog { entries }))),
+            }
+        }
+    }
 
     /// Answers `Log`, now or later.
-    pub(super) fn gather_log(&mut self, _limit: usize, _request: Request) {}
+    pub(super) fn gather_log(&mut self, limit: usize, request: Request) {
+        self.queue_for_log(limit, true, request);
+    }
 
-    /// Answers `OwnLog`.
-    pub(super) fn serve_log(&mut self, _limit: usize, _request: Request) {}
+    /// Answers `OwnLog`, now or later.
+    pub(super) fn serve_log(&mut self, limit: usize, request: Request) {
+        self.queue_for_log(limit, false, request);
+    }
+
+    fn queue_for_log(&mut self, limit: usize, is_for_site: bool, request: Request) {
+        if self.timetable.log.waiting.len() == MAX_WAITING {
+            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+        }
+        self.timetable.bells.machine.get_mut().open_log();
+        let deadline = self.now() + DISK_TIMEOUT;
+        self.timetable.log.waiting.push(Waiting {
+            request,
+            limit: limit.min(MAX_ENTRIES),
+            is_for_site,
+            deadline,
+        });
+    }
+
+    fn start_gathering(&mut self, own: OwnLog, Waiting { request, limit, .. }: Waiting) {
+        if Arc::strong_count(&self.timetable.log.gathering) > MAX_GATHERING {
+            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+        }
+        let time = self.site_time().filter(|time| time.is_trusted());
+        let gathering = Gathering {
+            table: Arc::clone(&self.timetable.table),
+            view: self.site.view(),
+            time: time.map(|time| time.at(self.now())),
+            own,
+            limit,
+            home: self.session.home(),
+            passphrase: self.session.target.passphrase.clone(),
+        };
+        let token = Arc::clone(&self.timetable.log.gathering);
+        // Without a thread the request is dropped, and its client is told to try again.
+        drop(thread::spawn("bell log", move || {
+            request.answer(content(gathering.run()));
+            drop(token);
+        }));
+    }
 }

@@ -1,0 +1,114 @@
+//! Bells that staff try out. They travel as announcements, so they need no clock, and no room logs them.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::super::super::Driver;
+use crate::control::announce::outgoing::sanitized;
+use crate::control::answers::content;
+use crate::control::error::RequestError;
+use crate::control::request::{Answer, Request};
+use crate::timetable::sounds::built_in::BuiltIn;
+use lanradio_core::clips::{Address, Audience};
+use lanradio_core::site::Member;
+use lanradio_sys::terminal::sanitize;
+use lanradio_timetable::{Action, Rule};
+use lanradio_wire::time::Instant;
+
+/// How long a trial waits for its sound, and for the rooms to be known.
+const TIMEOUT: Duration = Duration::from_millis(1_500);
+const MAX_WAITING: usize = 8;
+
+/// The trials that cannot start yet.
+#[derive(Default)]
+pub(super) struct Trials {
+    /// Each with its deadline.
+    waiting: Vec<(Instant, Rule, Request)>,
+    /// A node without a speaker has no other use for these.
+    built_in: BuiltIn,
+}
+
+impl Trials {
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.waiting.first().map(|(deadline, ..)| *deadline)
+    }
+}
+
+impl Driver<'_> {
+    /// Rings a rule's sound now in the rooms that it addresses, and answers the request.
+    pub(in super::super) fn try_bell(&mut self, rule: &Rule, request: Request) {
+        let (deadline, trials) = (self.now() + TIMEOUT, &mut self.timetable.bells.trials);
+        if trials.waiting.len() == MAX_WAITING {
+            return request.answer(Answer::Refused(RequestError::TooManyRequests));
+        }
+        trials.waiting.push((deadline, rule.clone(), request));
+    }
+
+    pub(super) fn run_trials(&mut self) {
+        let now = self.now();
+        for (deadline, rule, request) in std::mem::take(&mut self.timetable.bells.trials.waiting) {
+            let is_overdue = now >= deadline;
+            let result = match is_overdue || self.site.is_settled(now) {
+                true => self.start_trial(&rule, is_overdue).transpose(),
+                false => None,
+            };
+            match result {
+                Some(result) => request.answer(result.unwrap_or_else(Answer::Refused)),
+                None => (self.timetable.bells.trials.waiting).push((deadline, rule, request)),
+            }
+        }
+    }
+
+    /// Returns `None` if the sound may still come.
+    fn start_trial(
+        &mut self,
+        rule: &Rule,
+        is_overdue: bool,
+    ) -> Result<Option<Answer>, RequestError> {
+        let Action::Announce(name) = &rule.action else {
+            return Err(RequestError::Invalid("this rule rings no bell".into()));
+        };
+        let (held, built_in) = (self.sound(name), &mut self.timetable.bells.trials.built_in);
+        if held.is_none() {
+            let started = built_in.prepare(name, &self.session.waiter.waker());
+            started.map_err(|error| RequestError::System(error.to_string()))?;
+        }
+        let packets = match held.or_else(|| built_in.get(name)) {
+            Some(packets) => packets,
+            None if !is_overdue => return Ok(None),
+            None => {
+                return Err(RequestError::System(format!(
+                    "this computer does not have the sound {} yet; try again, or see the warnings of lanradio schedule",
+                    sanitize(name)
+                )));
+            }
+        };
+        let audience = self.audience_of(rule)?;
+        let (rooms, warnings) = (
+            sanitized(&audience.reached(&[])),
+            sanitized(&audience.warnings(&[])),
+        );
+        self.announce_packets(audience, packets.to_vec())?;
+        Ok(Some(content(json!({
+            "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
+        }))))
+    }
+
+    fn audience_of(&self, rule: &Rule) -> Result<Audience, RequestError> {
+        let view = self.site.view();
+        let is_addressed =
+            |one: &&Member| rule.addresses(&one.name, one.speaker.id, one.station.as_deref());
+        let members = view.rooms.iter().flat_map(|room| &room.members);
+        let ids = members
+            .filter(is_addressed)
+            .map(|one| one.speaker.id.to_string());
+        let audience = Audience::of(&Address::Rooms(ids.collect()), &view)?;
+        match audience.peers().is_empty() {
+            true => Err(RequestError::Invalid(
+                "no running room is addressed by this rule; lanradio rooms shows which are offline or off".into(),
+            )),
+            false => Ok(audience),
+        }
+    }
+}
