@@ -1,0 +1,222 @@
+//! The invariants, and the counts that show how much they were put to the test.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use jiff::Timestamp;
+
+use crate::oracle::{MINUTE, Oracle, SECOND, instant_of};
+use crate::room::{Process, Room};
+use lanradio_timetable::bells::Bell;
+use lanradio_wire::NodeId;
+use lanradio_wire::site::time::Source;
+
+/// A room owes a bell if it has the rule and the right time for one of these spans around it, and has run since the first began. The
+/// first is long enough for all sounds of one instant. The second is for a room that gets the time late.
+pub(crate) const OWED_US: [Range<i64>; 2] = [-3 * SECOND..8 * SECOND, 15 * SECOND..30 * SECOND];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Breach {
+    Twice,
+    Missed,
+    /// A room rang what none of its rules asked for, or over 30 s late.
+    NotDue,
+    /// A room that reaches a trusted clock has no time.
+    NoTime,
+    /// Long after the last fault, a room that reaches a time server is 100 ms off.
+    Unpunctual,
+    /// Rooms that have long reached each other are a millisecond apart.
+    OutOfStep,
+}
+
+#[derive(Default)]
+pub(crate) struct Judge {
+    pub(crate) oracle: Oracle,
+    pub(crate) counts: BTreeMap<&'static str, i64>,
+    pub(crate) breaches: Vec<(Breach, String)>,
+    /// When a process last started or ended, or the network or a clock changed.
+    pub(crate) changed_us: i64,
+    /// By instant, room and sound.
+    heard: BTreeMap<(i64, usize, String), Heard>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Heard {
+    /// Without the room's delay.
+    start_us: i64,
+    process: NodeId,
+    is_recorded: bool,
+    is_misled: bool,
+}
+
+impl Judge {
+    pub(crate) fn count(&mut self, what: &'static str) {
+        *self.counts.entry(what).or_default() += 1;
+    }
+
+    /// A room begins to play a bell.
+    pub(crate) fn hear(&mut self, number: usize, room: &Room, bell: &Bell, now_us: i64) {
+        let (process, at_us) = (room.process.as_ref().unwrap(), instant_of(bell.local));
+        let heard = Heard {
+            start_us: now_us - room.delay_us,
+            process: process.id,
+            is_recorded: room.keeps_records(now_us),
+            is_misled: process.misled_us > now_us - 5 * SECOND,
+        };
+        self.count(if heard.is_misled {
+            "bells heard by a wrong clock"
+        } else {
+            "bells heard by the right time"
+        });
+        let mut known = process.known_during(now_us - 2 * SECOND..now_us);
+        let is_due = known.any(|known| {
+            self.oracle
+                .due(known, number, room.is_off, at_us)
+                .contains(&*bell.sound)
+        });
+        if !is_due
+            || !heard.is_misled && !(-SECOND..31 * SECOND).contains(&(heard.start_us - at_us))
+        {
+            self.breach(Breach::NotDue, number, now_us, format!("{bell:?}"));
+        }
+        let Some(first) = self
+            .heard
+            .insert((at_us, number, bell.sound.clone()), heard)
+        else {
+            return;
+        };
+        // A room that could not record a bell has no trace of it after a restart. It can still skip all that was due before its start,
+        // but that is of no use if a clock was wrong, and it has no reason to if its disk works again.
+        let is_forgotten = !first.is_recorded && first.process != process.id;
+        if is_forgotten && (first.is_misled || heard.is_misled) {
+            self.count("unavoidable repeats: no record, a restart and a wrong clock");
+        } else if is_forgotten && room.is_resident && heard.is_recorded {
+            self.count("unavoidable repeats: a disk that recovers with a restart");
+        } else {
+            self.breach(
+                Breach::Twice,
+                number,
+                now_us,
+                format!("{bell:?}, {first:?}, {heard:?}"),
+            );
+        }
+    }
+
+    /// One of the [`OWED_US`] around an instant has ended.
+    pub(crate) fn check_bells(&mut self, rooms: &[Room], at_us: i64, span: usize) {
+        let (from_us, now_us) = (at_us + OWED_US[0].start, at_us + OWED_US[span].end);
+        for (number, room, process) in running(rooms) {
+            let Some(right_us) = process.right_since_us else {
+                continue;
+            };
+            let is_judged = span > 0 && right_us <= from_us;
+            if is_judged || process.started_us > from_us || right_us > at_us + OWED_US[span].start {
+                continue;
+            }
+            let known = process.known_during(from_us..now_us);
+            let due = known.map(|known| self.oracle.due(known, number, room.is_off, at_us));
+            for sound in due.reduce(|all, due| &all & &due).unwrap_or_default() {
+                self.count("bells owed");
+                if self.changed_us > at_us - MINUTE {
+                    self.count("bells owed within a minute of a fault");
+                }
+                if span > 0 {
+                    self.count("bells owed late");
+                }
+                match self.heard.get(&(at_us, number, sound.into())) {
+                    Some(heard) if heard.is_misled => {
+                        self.count("bells owed that a wrong clock had rung")
+                    }
+                    Some(_) => {}
+                    None => self.breach(
+                        Breach::Missed,
+                        number,
+                        at_us,
+                        format!("{sound}; {:?}", process.bells.log(2)),
+                    ),
+                }
+            }
+        }
+    }
+
+    /// Checks the rooms' times, and how well the bells of an instant agreed.
+    pub(crate) fn check_times(&mut self, rooms: &[Room], at_us: i64, now_us: i64) {
+        let calm_us = at_us - self.changed_us;
+        let mut starts = BTreeMap::new();
+        for (number, room, process) in running(rooms).filter(|_| calm_us > 5 * SECOND) {
+            let near = running(rooms).filter(|(_, other, _)| other.partition == room.partition);
+            let clocks = Vec::from_iter(
+                near.map(|(_, other, _)| other)
+                    .filter(|other| other.source != Source::Untrusted),
+            );
+            if !clocks.is_empty() && process.time(now_us).is_none() {
+                self.breach(Breach::NoTime, number, now_us, String::new());
+            }
+            let sounds = self
+                .heard
+                .range((at_us, number, String::new())..(at_us, number + 1, String::new()));
+            let first = sounds
+                .map(|(_, heard)| *heard)
+                .min_by_key(|heard| heard.start_us);
+            let is_settled =
+                calm_us > 15 * MINUTE && process.known.last().unwrap().0 < at_us - MINUTE;
+            let is_misled = |number: usize| self.was_misled(at_us, number);
+            let Some(first) = first.filter(|_| is_settled && !is_misled(number)) else {
+                continue;
+            };
+            let late_us = first.start_us - at_us;
+            let has_server = clocks.iter().any(|clock| clock.source == Source::Ntp);
+            if has_server && clocks.iter().all(|clock| clock.error_us.abs() < SECOND) {
+                self.measure(
+                    "most µs from the true time",
+                    late_us,
+                    100_000,
+                    Breach::Unpunctual,
+                    (number, at_us),
+                );
+            }
+            let apart_us = late_us - *starts.entry(room.partition).or_insert(late_us);
+            self.measure(
+                "most µs from the first room",
+                apart_us,
+                1_000,
+                Breach::OutOfStep,
+                (number, at_us),
+            );
+            self.count("bells timed");
+        }
+    }
+
+    fn was_misled(&self, at_us: i64, room: usize) -> bool {
+        let mut sounds = self
+            .heard
+            .range((at_us, room, String::new())..(at_us, room + 1, String::new()));
+        sounds.any(|(_, heard)| heard.is_misled)
+    }
+
+    fn measure(
+        &mut self,
+        what: &'static str,
+        us: i64,
+        limit_us: i64,
+        breach: Breach,
+        (room, at_us): (usize, i64),
+    ) {
+        let most = self.counts.entry(what).or_default();
+        *most = us.abs().max(*most);
+        if us.abs() >= limit_us {
+            self.breach(breach, room, at_us, format!("{us} µs"));
+        }
+    }
+
+    fn breach(&mut self, breach: Breach, room: usize, at_us: i64, details: String) {
+        let at = Timestamp::from_microsecond(at_us).unwrap();
+        self.breaches
+            .push((breach, format!("room {room} at {at}: {details}")));
+    }
+}
+
+fn running(rooms: &[Room]) -> impl Iterator<Item = (usize, &Room, &Process)> {
+    (rooms.iter().enumerate())
+        .filter_map(|(number, room)| Some((number, room, room.process.as_deref()?)))
+}

@@ -1,0 +1,79 @@
+//! A school year of 20 rooms in virtual time, with the real clocks, bells and documents, and faults that are aimed at the bells.
+//!
+//! * `world`, `room`: the computers, their disks and their network. Beacons and the exchange of documents are modelled, not run.
+//! * `school`: the timetable, and the random edits and faults
+//! * `oracle`: what is due, without the crate's own calendar or a database of zones; `judge`: the invariants
+//!
+//! By default it runs the days around both changes of daylight saving. `LANRADIO_SOAK=1` runs the whole year, `LANRADIO_SEED=n` selects
+//! a seed, and `--nocapture` shows the counts.
+
+#![allow(clippy::unwrap_used, reason = "these are tests")]
+
+mod judge;
+mod oracle;
+mod room;
+mod school;
+mod world;
+
+use std::ops::Range;
+
+use judge::{Breach, Judge};
+use oracle::{AUTUMN_DAY, SPRING_DAY};
+use room::Flaw;
+
+/// From Monday, 30 August 2027, in days since 1970.
+const YEAR: Range<i64> = 21_060..21_060 + 365;
+const AUTUMN: Range<i64> = AUTUMN_DAY - 3..AUTUMN_DAY + 3;
+const SPRING: Range<i64> = SPRING_DAY - 3..SPRING_DAY + 3;
+
+fn seed() -> u64 {
+    std::env::var("LANRADIO_SEED").map_or(1, |seed| seed.parse().unwrap())
+}
+
+#[track_caller]
+fn assert_sound(days: Range<i64>, seed: u64) {
+    let Judge {
+        counts, breaches, ..
+    } = school::run(days.clone(), seed, None);
+    println!(
+        "{} days with seed {seed}: {counts:#?}",
+        days.end - days.start
+    );
+    assert!(
+        breaches.is_empty(),
+        "seed {seed}: {} breaches, first {:#?}",
+        breaches.len(),
+        &breaches[..breaches.len().min(10)]
+    );
+    // The faults must leave enough to judge.
+    assert!(
+        counts["bells owed"] > 50 * (days.end - days.start),
+        "{counts:#?}"
+    );
+}
+
+#[test]
+fn no_room_hears_a_bell_twice_or_misses_one() {
+    if std::env::var_os("LANRADIO_SOAK").is_some_and(|value| value == "1") {
+        return assert_sound(YEAR, seed());
+    }
+    assert_sound(AUTUMN, seed());
+    assert_sound(SPRING, seed());
+}
+
+#[test]
+fn judge_catches_each_flaw() {
+    for (flaw, breach) in [
+        (Flaw::DiskDropsAppends, Breach::Twice),
+        (Flaw::NeedsController, Breach::Missed),
+        (Flaw::NoDaylightSaving, Breach::NotDue),
+        (Flaw::IgnoresSpecialDays, Breach::NotDue),
+        (Flaw::KeepsTimeToItself, Breach::NoTime),
+    ] {
+        let is_caught = |seed| {
+            let breaches = school::run(AUTUMN_DAY + 1..AUTUMN_DAY + 4, seed, Some(flaw)).breaches;
+            breaches.iter().any(|(found, _)| *found == breach)
+        };
+        assert!((0..10).any(is_caught), "{flaw:?} went unnoticed");
+    }
+}
