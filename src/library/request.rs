@@ -48,6 +48,8 @@ pub enum Choice {
 pub enum When {
     /// After the current song, which is then skipped.
     Now,
+    /// In place of all that is playing or waiting.
+    Replace,
     /// After the current song.
     Next,
     /// At the end.
@@ -174,6 +176,7 @@ impl Enqueue {
         let mut body = json!(self.choice);
         let (field, place) = match self.when {
             When::Now => ("when", "now".into()),
+            When::Replace => ("when", "replace".into()),
             When::Next => ("when", "next".into()),
             When::End => ("when", "end".into()),
             When::Wish => ("when", "wish".into()),

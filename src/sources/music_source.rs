@@ -6,6 +6,7 @@
 //! * `uploads`: so do songs that arrive by HTTP
 //! * `folders`: a loop follows the changes in its folders
 //! * `requests`: users pick songs and `streams`, or `undo` an edit; `batches`: these go into the queue
+//! * `replacing`: or they take the place of all that it has
 //! * `review`: picks change their owner, go missing and return
 //! * `scheduling`: which song is encoded next, and how fast
 //! * `encoded`: the encoders' packets go into the library
@@ -19,6 +20,7 @@ mod listing;
 mod missing;
 mod pace;
 mod radio;
+mod replacing;
 mod requests;
 mod review;
 mod scheduling;
@@ -45,6 +47,7 @@ use lanradio_wire::time::Instant;
 use listing::Listing;
 use missing::MissingFiles;
 use pace::EasyPace;
+pub(crate) use replacing::has_replaced;
 use requests::Requests;
 pub(crate) use requests::Terms;
 use review::Review;
@@ -138,7 +141,7 @@ impl MusicSource {
         self.queue_files(member)?;
         self.follow_folders(member);
         self.batches.advance(member, self.encoding);
-        self.requests.advance(member, now);
+        self.requests.advance(member, &mut self.batches, now);
         self.uploads.advance(member, now);
         member.drop_truncated();
         self.take_encoded(member, now);

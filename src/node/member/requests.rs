@@ -12,7 +12,7 @@ use crate::library::request::Role;
 use crate::monitor::metrics;
 use crate::sources::upload::uploads::Place;
 use lanradio_core::station::queue;
-use lanradio_wire::command::Outcome;
+use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::time::Instant;
 
 impl Member {
@@ -33,6 +33,13 @@ impl Member {
                 Answer::Refused(RequestError::NothingOnAir)
             }
             &RequestKind::Change { number, change } => {
+                // A pause with this number also ends one for want of listeners, so that the next listener does not resume the music.
+                let idle_pause = node
+                    .plan()
+                    .queue()
+                    .idle_pause()
+                    .filter(|_| change == Change::Pause);
+                let number = idle_pause.map_or(number, queue::idle_resume_number);
                 if node.handle_command(number, change, now) {
                     return self.commands.push((number, request));
                 }
@@ -66,7 +73,12 @@ impl Member {
             RequestKind::OnAir(wanted) => Answer::OnAir(self.on_air(*wanted, now)),
             RequestKind::Metrics => Answer::Content {
                 kind: metrics::KIND,
-                bytes: metrics::text(&self.engine, self.statistics().rejected, now).into_bytes(),
+                bytes: (metrics::text(&self.engine, self.statistics().rejected, now)
+                    + &self
+                        .bells
+                        .map(metrics::BellCounts::text)
+                        .unwrap_or_default())
+                    .into_bytes(),
             },
             kind => answers::answer(&mut self.view(now), kind),
         };

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::MusicSource;
-use super::batches::{Addition, Origin, label_of};
+use super::batches::{Addition, Batches, Origin, label_of};
+use super::replacing::Replacing;
 use super::streams::Stream;
 use super::undo;
 use crate::control::error::RequestError;
@@ -51,6 +52,8 @@ struct Waiting {
     failure: Option<String>,
     /// The song that it has interrupted, and the frame there unless that is a radio.
     interrupted: Option<(EntryId, Option<u64>)>,
+    /// `None` unless its songs replace the queue.
+    replacing: Option<Replacing>,
 }
 
 /// What remains to be done once the queue shows the first song.
@@ -76,14 +79,14 @@ impl MusicSource {
     ) {
         let accepted = match &request.kind {
             _ if self.requests.waiting.len() >= MAX_WAITING => Err(RequestError::TooManyCommands),
-            RequestKind::Enqueue(enqueue) => self.enqueue(enqueue, terms, member),
+            RequestKind::Enqueue(enqueue) => self.enqueue(enqueue, terms, member, now),
             RequestKind::Undo { number } => {
-                (self.undo(*number, member)).map(|result| (result, Step::Answer))
+                (self.undo(*number, member)).map(|result| (result, Step::Answer, None))
             }
             _ => Err(RequestError::Internal("expected songs to add")),
         };
         match accepted {
-            Ok((result, step)) => {
+            Ok((result, step, replacing)) => {
                 self.requests.waiting.push(Waiting {
                     request: Some(request),
                     result,
@@ -91,6 +94,7 @@ impl MusicSource {
                     since: now,
                     failure: None,
                     interrupted: None,
+                    replacing,
                 });
                 self.batches.advance(member, self.encoding);
                 self.is_open = true;
@@ -103,8 +107,9 @@ impl MusicSource {
         &mut self,
         enqueue: &Enqueue,
         terms: &Terms<'_>,
-        member: &Member,
-    ) -> Result<(Enqueued, Step), RequestError> {
+        member: &mut Member,
+        now: Instant,
+    ) -> Result<(Enqueued, Step, Option<Replacing>), RequestError> {
         let (node, guest) = (&member.engine.node, enqueue.guest.map(|tag| tag.max(1)));
         let when = guest.map_or(enqueue.when, |_| When::Wish);
         // Everything derives from the number, so that a repetition at any node gives the same entries.
@@ -130,7 +135,8 @@ impl MusicSource {
             return Err(RequestError::TooManyWishes(terms.wish_limit));
         }
         if !node.plan().queue().knows(first) {
-            ids.truncate(self.room(node)?);
+            let cleared = (when == When::Replace).then(|| node.plan().queue().upcoming().skip(1));
+            ids.truncate(self.room(node, cleared.map_or(0, Iterator::count))?);
             skipped += origins.len() - ids.len();
         }
         let label = match origins.first() {
@@ -142,26 +148,29 @@ impl MusicSource {
             true => Turn::Looped,
             false => Turn::Once,
         };
-        let mut place = first_place(when, node);
-        self.batches
-            .push(ids.iter().zip(origins).map(|(&id, origin)| {
-                // Under a released leader, any place but the end costs a command for each song.
-                let is_appended = place == Place::End && node.plan().is_released();
-                let next = if is_appended { place } else { Place::After(id) };
-                let place = std::mem::replace(&mut place, next);
-                Addition {
-                    id,
-                    place,
-                    turn,
-                    origin,
-                }
-            }));
+        let songs = additions(&ids, origins, (first_place(when, node), turn), node);
+        let mut replacing = None;
+        match when {
+            When::Replace => {
+                replacing = Some(Replacing::start(
+                    enqueue.number,
+                    songs,
+                    &mut member.engine.node,
+                    now,
+                ));
+            }
+            _ => self.batches.push(songs),
+        }
         let step = match (guest, when) {
             (Some(_), _) => Step::CountWishes(terms.wish_limit),
-            (None, When::Now) => Step::Play(command),
+            (None, When::Now | When::Replace) => Step::Play(command),
             (None, _) => Step::Answer,
         };
-        Ok((enqueued(ids, skipped, &label.unwrap_or_default()), step))
+        Ok((
+            enqueued(ids, skipped, &label.unwrap_or_default()),
+            step,
+            replacing,
+        ))
     }
 
     fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
@@ -180,7 +189,7 @@ impl MusicSource {
                 undo::can_restore(entry, &catalog, member)
             })
             .ok_or(RequestError::NothingToUndo)?;
-        let left_out = songs.split_off(self.room(node)?.min(songs.len())).len();
+        let left_out = songs.split_off(self.room(node, 0)?.min(songs.len())).len();
         // An edit of which nothing can return must not hide the earlier ones.
         member.engine.node.begin_undo();
         let first = songs.first().ok_or(RequestError::Unavailable)?;
@@ -196,9 +205,9 @@ impl MusicSource {
         Ok(result)
     }
 
-    /// How many more songs the queue takes, if any.
-    fn room(&self, node: &Node) -> Result<usize, RequestError> {
-        match node.plan().room().saturating_sub(self.batches.songs()) {
+    /// How many more songs the queue takes, if any, once `cleared` songs have left it.
+    fn room(&self, node: &Node, cleared: usize) -> Result<usize, RequestError> {
+        match (node.plan().room() + cleared).saturating_sub(self.batches.songs()) {
             0 => Err(RequestError::QueueFull(node.plan().queue().len())),
             room => Ok(room),
         }
@@ -228,9 +237,12 @@ impl Requests {
     }
 
     /// Answers the requests whose songs the queue shows.
-    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
+    pub(super) fn advance(&mut self, member: &mut Member, batches: &mut Batches, now: Instant) {
         self.waiting.retain_mut(|waiting| {
-            let (progress, waited) = (waiting.advance(member, now), now.since(waiting.since));
+            let (progress, waited) = (
+                waiting.advance(member, batches, now),
+                now.since(waiting.since),
+            );
             let continues = matches!(progress, Ok(Progress::Waiting | Progress::Opening))
                 && waited < QUEUED_WITHIN;
             let answer = match progress {
@@ -261,7 +273,29 @@ enum Progress {
 }
 
 impl Waiting {
-    fn advance(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
+    fn advance(
+        &mut self,
+        member: &mut Member,
+        batches: &mut Batches,
+        now: Instant,
+    ) -> Result<Progress, RequestError> {
+        let node = &member.engine.node;
+        if (self.replacing.as_mut()).is_some_and(|replacing| !replacing.add(node, batches)) {
+            return Ok(Progress::Waiting);
+        }
+        let progress = self.take_step(member, now)?;
+        if let (Some(replacing), Progress::Opening | Progress::Done) =
+            (&mut self.replacing, progress)
+        {
+            self.interrupted = None;
+            if !replacing.finish(&self.result.ids, &mut member.engine.node, now) {
+                return Ok(Progress::Waiting);
+            }
+        }
+        Ok(progress)
+    }
+
+    fn take_step(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
         if let Some(why) = self.failure.take() {
             self.resume_interrupted(member, now);
             return Err(RequestError::Invalid(why));
@@ -356,6 +390,28 @@ fn origins_of(
     Ok((vec![Origin::Address(stream.into())], 0))
 }
 
+/// The songs with their ids, one after another from `place`.
+fn additions(
+    ids: &[EntryId],
+    origins: Vec<Origin>,
+    (mut place, turn): (Place, Turn),
+    node: &Node,
+) -> Vec<Addition> {
+    let addition = |(&id, origin)| {
+        // Under a released leader, any place but the end costs a command for each song.
+        let is_appended = place == Place::End && node.plan().is_released();
+        let next = if is_appended { place } else { Place::After(id) };
+        let place = std::mem::replace(&mut place, next);
+        Addition {
+            id,
+            place,
+            turn,
+            origin,
+        }
+    };
+    ids.iter().zip(origins).map(addition).collect()
+}
+
 fn first_place(when: When, node: &Node) -> Place {
     match when {
         When::End => Place::End,
@@ -364,7 +420,7 @@ fn first_place(when: When, node: &Node) -> Place {
         When::Wish if node.plan().is_released() => waiting_wishes(node)
             .last()
             .map_or(Place::Next, Place::After),
-        When::Now | When::Next | When::Wish => Place::Next,
+        When::Now | When::Next | When::Wish | When::Replace => Place::Next,
     }
 }
 

@@ -1,0 +1,114 @@
+//! The steps that make a request's songs replace the queue.
+//!
+//! The queue is cleared before they are added, and the song that `clear` leaves is removed once the first of them has been chosen. The station
+//! stays on air meanwhile. The commands' numbers derive from the request's, so two nodes with the same request replace the queue once.
+
+use std::collections::BTreeSet;
+
+use super::batches::{Addition, Batches};
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{EntryId, Queue, RequestId, Turn};
+use lanradio_core::station::random::Random;
+use lanradio_wire::command::{Change, Repeat};
+use lanradio_wire::time::Instant;
+
+/// See the module.
+pub(super) struct Replacing {
+    /// The request's number.
+    number: u64,
+    repeat: Repeat,
+    stage: Stage,
+}
+
+enum Stage {
+    /// These songs wait for the `clear`.
+    Clearing(Vec<Addition>),
+    Adding,
+    /// This is the last of the old songs that are being removed.
+    Removing(Option<EntryId>),
+}
+
+#[derive(Clone, Copy)]
+enum Command {
+    Clear = 1,
+    Resume,
+    Repeat,
+}
+
+/// Whether the request with this number has replaced the queue, lately.
+pub(crate) fn has_replaced(number: u64, queue: &Queue) -> bool {
+    Command::Repeat.is_done(number, queue)
+}
+
+impl Replacing {
+    pub(super) fn start(
+        number: u64,
+        songs: Vec<Addition>,
+        node: &mut Node,
+        now: Instant,
+    ) -> Replacing {
+        let first = songs.first();
+        let is_new = first.is_some_and(|first| !node.plan().queue().knows(first.id));
+        if is_new && node.followed_term().is_some() {
+            node.handle_command(Command::Clear.number(number), Change::Clear, now);
+        }
+        let is_looped = first.is_some_and(|first| first.turn == Turn::Looped);
+        Replacing {
+            number,
+            repeat: if is_looped { Repeat::All } else { Repeat::Off },
+            stage: Stage::Clearing(songs),
+        }
+    }
+
+    /// Adds the songs once the queue has been cleared. Returns false until the turn after that.
+    pub(super) fn add(&mut self, node: &Node, batches: &mut Batches) -> bool {
+        let Stage::Clearing(songs) = &mut self.stage else {
+            return true;
+        };
+        if !node.is_asking() || Command::Clear.is_done(self.number, node.plan().queue()) {
+            batches.push(std::mem::take(songs));
+            self.stage = Stage::Adding;
+        }
+        false
+    }
+
+    /// Removes what is left of the old queue, now that it has these songs. Returns whether that is done.
+    pub(super) fn finish(&mut self, songs: &[EntryId], node: &mut Node, now: Instant) -> bool {
+        if matches!(self.stage, Stage::Adding) {
+            let mut old = Vec::new();
+            if !has_replaced(self.number, node.plan().queue()) {
+                old = older_than(songs, node);
+                old.iter().for_each(|song| node.withdraw_song(*song));
+                // The first song ends a pause only if it can be played, and no live sound is on air.
+                node.handle_command(Command::Resume.number(self.number), Change::Resume, now);
+                let repeat = Change::Repeat(self.repeat);
+                node.handle_command(Command::Repeat.number(self.number), repeat, now);
+            }
+            self.stage = Stage::Removing(old.pop().filter(|_| !node.plan().is_released()));
+        }
+        let queue = node.plan().queue();
+        !matches!(self.stage, Stage::Removing(Some(song)) if queue.get(song).is_some())
+            && (!node.is_asking() || has_replaced(self.number, queue))
+    }
+}
+
+impl Command {
+    fn number(self, request: u64) -> u64 {
+        Random::new(request.rotate_left(self as u32) ^ self as u64).bits()
+    }
+
+    fn is_done(self, request: u64, queue: &Queue) -> bool {
+        (queue.receipt(RequestId::Command(self.number(request)))).is_some()
+    }
+}
+
+/// The songs that are still to come, and were added before `songs`. Those are many if the node has joined the station only for this request.
+fn older_than(songs: &[EntryId], node: &Node) -> Vec<EntryId> {
+    let (plan, queue) = (node.plan(), node.plan().queue());
+    let first = songs.iter().find_map(|song| queue.get(*song));
+    let added = first.map_or(0, |first| first.added);
+    let coming = plan.scheduled(node.play_position()).chain(queue.upcoming());
+    let old = coming.filter(|entry| entry.added < added && entry.turn != Turn::Fallback);
+    let old: BTreeSet<EntryId> = old.map(|entry| entry.id).collect();
+    old.into_iter().collect()
+}
