@@ -1,1 +1,182 @@
 //! Music and volume, which hold from one boundary to the next.
+//!
+//! A node applies what holds now, whenever the boundary was. It applies each state once, so a change by hand lasts until the next one.
+//! `docs/opening-hours.md` has the rules.
+//!
+//! * `holding`: the state at a given time; `tracker`: whether it is due; `records`: what the document remembers
+//! * `volume`: this node's room; `music`: one station
+
+mod holding;
+mod interface;
+mod music;
+mod records;
+#[cfg(test)]
+mod tests;
+mod tracker;
+mod volume;
+
+use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+
+use crate::clock::SiteTime;
+use crate::{Action, Timetable};
+pub use interface::{Failure, Output, Surroundings};
+use lanradio_core::site::Document;
+use lanradio_wire::site::{Key, Value};
+use lanradio_wire::time::Instant;
+use music::{Station, station_of};
+pub use records::Fate;
+use volume::RoomVolume;
+
+/// The most stations whose music is scheduled. The rules of further ones, in the order of their names, do nothing.
+pub const MAX_STATIONS: usize = 128;
+
+/// One node's part in scheduled music and volume, as a state machine.
+#[derive(Debug, Default)]
+pub struct States {
+    table: Arc<Timetable>,
+    volume: RoomVolume,
+    stations: Vec<Station>,
+    /// `None` while no rule is for music or volume.
+    rest: Option<Rest>,
+    /// There is input that [`States::advance`] has not seen.
+    has_news: bool,
+    /// This node has resumed its station, and the station's state is not known yet.
+    has_resumed: bool,
+    /// What this node last saw as a leader.
+    fate: Option<Fate>,
+    outputs: VecDeque<Output>,
+}
+
+/// For how long there is nothing to do.
+#[derive(Debug)]
+struct Rest {
+    revision: u64,
+    times: Range<Timestamp>,
+    until: Option<Instant>,
+}
+
+impl States {
+    /// Whether to call [`States::advance`]. `revision` changes with the site's document and presence. It takes constant time.
+    pub fn is_due(
+        &self,
+        table: &Arc<Timetable>,
+        revision: u64,
+        time: &SiteTime,
+        now: Instant,
+    ) -> bool {
+        let is_over = |rest: &Rest| {
+            rest.revision != revision
+                || !rest.times.contains(&time.at(now))
+                || rest.until.is_some_and(|until| now >= until)
+        };
+        self.has_news || !Arc::ptr_eq(table, &self.table) || self.rest.as_ref().is_some_and(is_over)
+    }
+
+    /// Does what is due. Call it only with a trusted time, and once the site has settled.
+    pub fn advance(
+        &mut self,
+        table: &Arc<Timetable>,
+        (around, revision): (&Surroundings<'_>, u64),
+        time: &SiteTime,
+        now: Instant,
+    ) {
+        let (time, is_edited) = (time.at(now), !Arc::ptr_eq(table, &self.table));
+        let mut has_rules = self.rest.is_some();
+        if is_edited {
+            self.table = Arc::clone(table);
+            self.list_stations();
+            let mut actions = table.rules.iter().map(|rule| &rule.action);
+            has_rules = actions.any(|action| !matches!(action, Action::Announce(_)));
+        }
+        let (table, outputs) = ((&**table, is_edited), &mut self.outputs);
+        self.volume.advance(table, around, time, outputs);
+        for station in &mut self.stations {
+            let is_own = station.is(around.own.1.station.as_deref());
+            station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
+            station.advance(table, around, (time, now), outputs);
+        }
+        (self.has_news, self.has_resumed) = (false, false);
+        let known = self.stations.iter().map(Station::known_for);
+        let ends = (known.chain([self.volume.known_for()]).flatten()).map(|known| known.end);
+        self.rest = has_rules.then(|| Rest {
+            revision,
+            times: time..ends.fold(Timestamp::MAX, Timestamp::min),
+            until: self.stations.iter().filter_map(Station::poll_timeout).min(),
+        });
+    }
+
+    /// When to call [`States::advance`] next.
+    pub fn poll_timeout(&self, time: &SiteTime) -> Option<Instant> {
+        let rest = self.rest.as_ref()?;
+        let boundary = (rest.times.end < Timestamp::MAX).then(|| time.local(rest.times.end));
+        boundary.into_iter().chain(rest.until).min()
+    }
+
+    /// The next thing to do, in order.
+    pub fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// Whether a station's music should wait for a scan of the library, with [`Failure::Scanning`].
+    pub fn waits_for_scan(&self, station: &str) -> bool {
+        (self.stations.iter()).any(|known| known.is(Some(station)) && known.waits_for_scan())
+    }
+
+    /// Handles the result of an [`Output::Play`] or an [`Output::Pause`].
+    pub fn handle_result(
+        &mut self,
+        station: &str,
+        result: Result<(), Failure>,
+        time: &SiteTime,
+        now: Instant,
+    ) {
+        if let Some(station) = (self.stations.iter_mut()).find(|known| known.is(Some(station))) {
+            station.handle_result(result, (time.at(now), now), &mut self.outputs);
+            self.has_news = true;
+        }
+    }
+
+    /// This node is putting its station on air from a stored queue, which may be from before the end of a span.
+    pub fn handle_resumed(&mut self) {
+        (self.has_news, self.has_resumed) = (true, true);
+    }
+
+    /// Takes the fate of the music of the station that this node leads, or `None` if it leads none. Returns the field to write, if that is
+    /// news. It needs neither rules nor a time.
+    pub fn handle_fate(
+        &mut self,
+        fate: Option<Fate>,
+        station: &str,
+        document: &Document,
+    ) -> Option<(Key, Value)> {
+        if fate == self.fate
+            || self.has_resumed
+            || self.stations.iter().any(|station| station.has_resumed)
+        {
+            return None;
+        }
+        // A station that has had no songs was only an announcement.
+        let had_songs = std::mem::replace(&mut self.fate, fate).is_some();
+        (fate.filter(|fate| had_songs || *fate != Fate::RanOut))?.field(document, station)
+    }
+
+    /// Disabled rules count too, so that a station notices when one is enabled.
+    fn list_stations(&mut self) {
+        let names = self.table.rules.iter().filter_map(station_of);
+        let names: BTreeSet<&str> = names.collect();
+        let mut earlier = std::mem::take(&mut self.stations);
+        for name in names {
+            let is_named = |station: &Station| station.is(Some(name));
+            if self.stations.len() < MAX_STATIONS && !self.stations.iter().any(is_named) {
+                let known = earlier.iter().position(is_named);
+                let station =
+                    known.map_or_else(|| Station::new(name), |at| earlier.swap_remove(at));
+                self.stations.push(station);
+            }
+        }
+    }
+}

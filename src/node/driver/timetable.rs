@@ -68,8 +68,9 @@ impl Timekeeping {
 }
 
 impl Driver<'_> {
-    /// Does what is due. A host has no part in the timetable; the node that started it has.
+    /// Does what is due. A host leaves the timetable to the node that started it.
     pub(super) fn run_timetable(&mut self) {
+        self.record_music_by_hand();
         if self.config.site.is_host() {
             return;
         }

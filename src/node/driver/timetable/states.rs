@@ -1,28 +1,325 @@
-//! The driver's part of scheduled music and volume.
+//! The driver's part of scheduled music and volume: it turns the outputs of the state machine into requests, as a client would make them.
+
+mod choice;
+
+use std::time::Duration;
+
+use serde_json::json;
+use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::super::Driver;
-use crate::control::error::RequestError;
-use crate::control::request::Request;
-use lanradio_timetable::Rule;
+use crate::control::answers::content;
+use crate::control::error::{ErrorClass, RequestError};
+use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
+use crate::library::offer::LibraryOptions;
+use crate::library::request::{Enqueue, When};
+use crate::notice::{Notice, TimetableNotice};
+use crate::sources::music_source::has_replaced;
+use lanradio_core::site::Edit;
+use lanradio_core::station::Node;
+use lanradio_sys::terminal::sanitize;
+use lanradio_timetable::clock::SiteTime;
+use lanradio_timetable::states::{self, Failure, Fate, Output, Surroundings};
+use lanradio_timetable::{Action, Rule};
+use lanradio_wire::command::Change;
+use lanradio_wire::control::{EndReason, State};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
 
+/// A host answers from its own thread, which does not wake this one.
+const POLLS_EVERY: Duration = Duration::from_millis(100);
+/// Longer than the requests' own timeouts, so it matters only if a host hangs.
+const ANSWERED_WITHIN: Duration = Duration::from_secs(45);
+/// The ticket of an edit that no client waits for.
+const NO_TICKET: u64 = 0;
+
+/// The state machine, and its requests.
 #[derive(Default)]
-pub(super) struct States;
+pub(super) struct States {
+    machine: states::States,
+    /// At most one for each station.
+    asked: Vec<Asked>,
+    due_at: Option<Instant>,
+}
+
+struct Asked {
+    station: String,
+    is_pause: bool,
+    answer: oneshot::Receiver<Answer>,
+    until: Instant,
+}
 
 impl States {
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        None
+        self.due_at
+    }
+
+    fn take_answers(&mut self, time: &SiteTime, now: Instant) {
+        self.asked.retain_mut(|asked| {
+            let result = match asked.answer.try_recv() {
+                Err(TryRecvError::Empty) if now < asked.until => return true,
+                Err(_) => Err(RequestError::Timeout),
+                Ok(Answer::Refused(error))
+                    if asked.is_pause && error.class() == ErrorClass::NotFound =>
+                {
+                    Ok(())
+                }
+                Ok(Answer::Refused(error)) => Err(error),
+                Ok(_) => Ok(()),
+            };
+            let result = result.map_err(|error| Failure::Refused(error.to_string()));
+            (self.machine).handle_result(&asked.station, result, time, now);
+            false
+        });
     }
 }
 
 impl Driver<'_> {
-    pub(super) fn run_states(&mut self) {}
+    /// Applies the music and the volume that are due.
+    pub(super) fn run_states(&mut self) {
+        let now = self.now();
+        self.timetable.states.due_at = None;
+        let is_ready = self.site.is_settled(now) && !self.tuner.is_moving();
+        let Some(time) = self
+            .site_time()
+            .filter(|time| is_ready && time.is_trusted())
+        else {
+            return;
+        };
+        let (table, states) = (&self.timetable.table, &mut self.timetable.states);
+        states.take_answers(&time, now);
+        if (states.machine).is_due(table, self.site.revision(), &time, now) {
+            self.advance_states(&time, now);
+            while let Some(output) = self.timetable.states.machine.poll_output() {
+                self.carry_out_state(output, &time);
+            }
+        }
+        let states = &mut self.timetable.states;
+        let poll_at = (!states.asked.is_empty()).then_some(now + POLLS_EVERY);
+        states.due_at = states
+            .machine
+            .poll_timeout(&time)
+            .into_iter()
+            .chain(poll_at)
+            .min();
+    }
+
+    /// Has the leader of a station record a pause or a stop, so that the timetable does not start the music again. Hosts do this too.
+    pub(super) fn record_music_by_hand(&mut self) {
+        let (node, now) = (&self.participant.member.engine.node, self.now());
+        let machine = &mut self.timetable.states.machine;
+        if node.is_resuming() {
+            machine.handle_resumed();
+        }
+        let is_known = self.site.is_settled(now) && !self.tuner.is_moving();
+        let Some(station) = self.site.presence().station.as_deref().filter(|_| is_known) else {
+            return;
+        };
+        let field = match fate(node) {
+            // A queue that is being replaced, or emptied, is without songs for a moment.
+            Some(Fate::Playing | Fate::Paused) if node.plan().queue().is_empty() => None,
+            fate => machine.handle_fate(fate, station, self.site.document()),
+        };
+        if let Some((key, value)) = field {
+            let _full = self.site.write(vec![(key, Some(value))]);
+        }
+    }
 
     /// Checks that the site has the music that a rule names.
-    pub(super) fn check_music(&self, _music: &str) -> Result<(), RequestError> {
-        Ok(())
+    pub(super) fn check_music(&self, music: &str) -> Result<(), RequestError> {
+        choice::find(music, &self.library.handle().catalog(), &self.site.saved()).map(drop)
     }
 
     /// Applies a rule's music or volume now, as a change by hand would, and answers the request.
-    pub(super) fn try_state(&mut self, _rule: &Rule, _number: u64, _request: Request) {}
+    pub(super) fn try_state(&mut self, rule: &Rule, number: u64, mut request: Request) {
+        let result = match &rule.action {
+            Action::Play { music, shuffle } => {
+                let station = rule.station.as_deref().unwrap_or_default();
+                match self.replacement(station, (music, *shuffle), number) {
+                    Ok(kind) => {
+                        request.kind = kind;
+                        return self.dispatch_own(request);
+                    }
+                    Err(error) => Err(error),
+                }
+            }
+            Action::Volume(percent) => self.try_volume(rule, *percent),
+            Action::Announce(_) => Err(RequestError::Internal("expected music or a volume")),
+        };
+        request.answer(result.map_or_else(Answer::Refused, |()| content(json!({ "done": true }))));
+    }
+
+    fn advance_states(&mut self, time: &SiteTime, now: Instant) {
+        let (site, node) = (&self.site, &self.participant.member.engine.node);
+        let others = site.neighbours().map(|node| (node.process, &node.presence));
+        let speaker = self.config.speaker.as_ref();
+        let around = Surroundings {
+            document: site.document(),
+            saved: &site.saved(),
+            own: (site.process(), site.presence()),
+            others: &others.collect::<Vec<_>>(),
+            keeps_volume: site.presence().is_resident
+                && speaker.is_some_and(|speaker| !speaker.is_volume_fixed),
+            has_library: !matches!(self.config.site.library, LibraryOptions::None),
+            is_on_air: is_on_air(node),
+            is_resuming: self.residence.is_resuming(),
+            lacks: &|number| {
+                node.plan().has_whole_queue() && !has_replaced(number, node.plan().queue())
+            },
+        };
+        let (table, machine) = (&self.timetable.table, &mut self.timetable.states.machine);
+        machine.advance(table, (&around, site.revision()), time, now);
+    }
+
+    fn carry_out_state(&mut self, output: Output, time: &SiteTime) {
+        match output {
+            Output::Volume(percent) => self.set_own_volume(percent),
+            Output::Play {
+                station,
+                music,
+                shuffle,
+                number,
+            } => {
+                let machine = &self.timetable.states.machine;
+                let waits = self.library.handle().is_scanning() && machine.waits_for_scan(&station);
+                let failure = match self.replacement(&station, (&music, shuffle), number) {
+                    Ok(kind) if !waits || choice::is_radio(&music, &self.site.saved()) => {
+                        return self.ask_station(station, kind);
+                    }
+                    Err(error) if !waits => Failure::Unavailable(error.to_string()),
+                    _ => Failure::Scanning,
+                };
+                let (now, machine) = (self.now(), &mut self.timetable.states.machine);
+                machine.handle_result(&station, Err(failure), time, now);
+                self.session.waiter.waker().wake();
+            }
+            Output::Pause { station, number } => {
+                let pause = self.pause_request(&station, number);
+                self.ask_station(station, pause);
+            }
+            Output::Write(key, value) => {
+                if let Err(refusal) = self.site.write(vec![(key, Some(value))]) {
+                    self.report(&Notice::Detail(refusal.to_string()));
+                }
+            }
+            Output::Applied { rule, is_end } => {
+                let what = if is_end { "has ended" } else { "applies" };
+                self.report(&Notice::Note(format!(
+                    "rule {rule} of the timetable {what}"
+                )));
+                self.report(&Notice::Timetable(TimetableNotice::Applied {
+                    rule,
+                    is_end,
+                }));
+            }
+            Output::Failed { rule, is_end, why } => {
+                let (verb, why) = (if is_end { "pause" } else { "start" }, sanitize(&why));
+                self.report(&Notice::Warning(format!(
+                    "the timetable cannot {verb} the music of rule {rule}, and keeps trying: {why}"
+                )));
+            }
+        }
+    }
+
+    fn set_own_volume(&mut self, percent: u16) {
+        let Some(mut settings) = self.link.settings.clone() else {
+            return;
+        };
+        settings.speaker.volume.percent = percent.min(settings.speaker.max_volume);
+        self.site.handle_volume(settings.speaker.volume);
+        self.apply(settings);
+    }
+
+    fn try_volume(&mut self, rule: &Rule, percent: u16) -> Result<(), RequestError> {
+        let (view, now, mut result) = (self.site.view(), self.now(), Err(RequestError::NoRooms));
+        for room in &view.rooms {
+            let mut members = room.members.iter().filter(|member| member.node.is_some());
+            let Some(member) = members.find(|member| {
+                rule.addresses(&member.name, member.speaker.id, member.station.as_deref())
+            }) else {
+                continue;
+            };
+            let change = match member.speaker.volume {
+                Volume { is_muted: true, .. } => VolumeChange::MutedAt(percent),
+                _ => VolumeChange::To(percent),
+            };
+            let edit = Edit::Volume(member.speaker.id.to_string(), change);
+            result = Ok(self.site.handle_edit(NO_TICKET, edit, now)?);
+        }
+        result
+    }
+
+    /// The request that replaces a station's queue with a loop of this music.
+    fn replacement(
+        &self,
+        station: &str,
+        (music, shuffle): (&str, bool),
+        number: u64,
+    ) -> Result<RequestKind, RequestError> {
+        let (catalog, saved) = (self.library.handle().catalog(), self.site.saved());
+        let choice = choice::find(music, &catalog, &saved)?;
+        choice::check_available(&choice, &catalog, &saved)?;
+        Ok(RequestKind::Enqueue(Box::new(Enqueue {
+            when: When::Replace,
+            shuffle,
+            repeat: true,
+            station: Some(station.into()),
+            ..Enqueue::new(number, choice)
+        })))
+    }
+
+    fn pause_request(&self, station: &str, number: u64) -> RequestKind {
+        let own = self.site.presence().station.as_deref();
+        if own.is_some_and(|own| is_same_name(own, station))
+            && is_on_air(&self.participant.member.engine.node)
+        {
+            let change = Change::Pause;
+            return RequestKind::Change { number, change };
+        }
+        RequestKind::Site(SiteRequest::Forward {
+            station: station.into(),
+            path: "/api/v1/pause".into(),
+            body: Some(
+                json!({ "id": format!("{number:x}") })
+                    .to_string()
+                    .into_bytes(),
+            ),
+        })
+    }
+
+    fn ask_station(&mut self, station: String, kind: RequestKind) {
+        let is_pause = !matches!(kind, RequestKind::Enqueue(_));
+        let (request, answer) = Request::new(kind, self.session.sockets.local_addr(), true);
+        let until = self.now() + ANSWERED_WITHIN;
+        self.timetable.states.asked.push(Asked {
+            station,
+            is_pause,
+            answer,
+            until,
+        });
+        self.dispatch_own(request);
+    }
+
+    /// The participant may have had its turn already, so it gets another.
+    fn dispatch_own(&mut self, request: Request) {
+        self.dispatch(request);
+        self.session.waiter.waker().wake();
+    }
+}
+
+fn is_on_air(node: &Node) -> bool {
+    node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)))
+}
+
+/// `None` unless the node leads, or is announcing an end that somebody may have wanted.
+fn fate(node: &Node) -> Option<Fate> {
+    let queue = node.plan().queue();
+    match node.state()? {
+        State::Over(EndReason::Stopped) => Some(Fate::Stopped),
+        State::Over(EndReason::Ended) => Some(Fate::RanOut),
+        State::Over(_) => None,
+        _ if queue.is_paused() && queue.idle_pause().is_none() => Some(Fate::Paused),
+        _ => Some(Fate::Playing),
+    }
 }

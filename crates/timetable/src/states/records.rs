@@ -1,0 +1,100 @@
+//! What the site's document remembers of the states: the one that was applied last, and what people have done with the music since.
+//!
+//! Any node may have written a field, so a malformed one counts as missing.
+
+use jiff::Timestamp;
+
+use lanradio_core::resume::station_key;
+use lanradio_core::site::Document;
+use lanradio_wire::site::{Key, SpeakerId, Value};
+
+/// One row for each station with scheduled music, and for each resident speaker with a scheduled volume.
+const TABLE: &str = "applied";
+const MUSIC: &str = "music";
+const BY_HAND: &str = "by_hand";
+const VOLUME: &str = "volume";
+
+/// The record of a state that has been applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Mark {
+    /// Earlier states are not applied any more.
+    pub(super) at: Timestamp,
+    /// The state's id.
+    pub(super) id: u64,
+    /// For music, the number of the latest command. For a span of volume, the volume from before it.
+    pub(super) detail: Option<u64>,
+}
+
+impl Mark {
+    pub(super) fn music_key(station: &str) -> Key {
+        Key::new(TABLE, &station_key(station), MUSIC)
+    }
+
+    pub(super) fn volume_key(speaker: SpeakerId) -> Key {
+        Key::new(TABLE, &speaker.to_string(), VOLUME)
+    }
+
+    pub(super) fn read(document: &Document, key: &Key) -> Option<Mark> {
+        let mut words = text(document, key)?.split(' ');
+        Some(Mark {
+            at: Timestamp::from_microsecond(words.next()?.parse().ok()?).ok()?,
+            id: words.next()?.parse().ok()?,
+            detail: words.next().and_then(|word| word.parse().ok()),
+        })
+    }
+
+    pub(super) fn value(self) -> Value {
+        let detail = self.detail.map_or("-".into(), |detail| detail.to_string());
+        Value::Text(format!("{} {} {detail}", self.at.as_microsecond(), self.id))
+    }
+}
+
+/// What has become of a station's music, as its leader sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    /// It plays, or waits for a listener.
+    Playing,
+    /// Somebody has paused it.
+    Paused,
+    /// Somebody has stopped it.
+    Stopped,
+    /// Its queue has played to its end.
+    RanOut,
+}
+
+impl Fate {
+    /// The latest fate that was recorded since `mark`.
+    pub(super) fn read(document: &Document, station: &str, mark: Mark) -> Option<Fate> {
+        let text = text(document, &Fate::key(station))?;
+        let fates = [Fate::Playing, Fate::Paused, Fate::Stopped, Fate::RanOut];
+        fates.into_iter().find(|fate| fate.text(mark) == text)
+    }
+
+    /// The field that records this fate, unless the document has it or the timetable has never played on the station.
+    pub(super) fn field(self, document: &Document, station: &str) -> Option<(Key, Value)> {
+        let mark = Mark::read(document, &Mark::music_key(station))?;
+        (Fate::read(document, station, mark) != Some(self))
+            .then(|| (Fate::key(station), Value::Text(self.text(mark))))
+    }
+
+    fn key(station: &str) -> Key {
+        Key::new(TABLE, &station_key(station), BY_HAND)
+    }
+
+    fn text(self, mark: Mark) -> String {
+        let word = match self {
+            Fate::Playing => "playing",
+            Fate::Paused => "paused",
+            Fate::Stopped => "stopped",
+            Fate::RanOut => "ran_out",
+        };
+        format!("{} {word}", mark.detail.unwrap_or_default())
+    }
+}
+
+fn text<'a>(document: &'a Document, key: &Key) -> Option<&'a str> {
+    match document.field(key)?.value.as_ref()? {
+        Value::Text(text) => Some(text),
+        _ => None,
+    }
+}

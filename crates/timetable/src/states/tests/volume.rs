@@ -1,0 +1,98 @@
+//! The volume of a room.
+
+use super::Site;
+use crate::Action::Volume;
+
+#[test]
+fn a_single_time_holds_from_the_day_on_which_it_was_added() {
+    let mut site = Site::new(1, "1 12:00", &[("22:00", Volume(30))]);
+    site.expect("1 13:00", &[]);
+    site.add("08:00", Volume(60));
+    site.expect(
+        "2 09:00",
+        &[
+            "1 13:00:00 0 volume 60",
+            "1 22:00:00 0 volume 30",
+            "2 08:00:00 0 volume 60",
+        ],
+    );
+}
+
+#[test]
+fn a_span_returns_to_the_volume_that_holds_otherwise() {
+    let rules = [("mon 08:00", Volume(60)), ("12:00-14:00", Volume(80))];
+    let mut site = Site::new(1, "1 07:00", &rules);
+    site.run("6 11:00");
+    (site.log, *site.volume(0)) = (Vec::new(), 50);
+    site.expect(
+        "6 15:00",
+        &["6 12:00:00 0 volume 80", "6 14:00:00 0 volume 60"],
+    );
+}
+
+#[test]
+fn spans_return_to_the_volume_from_before_them_also_after_a_restart() {
+    let rules = [("20:00-22:00", Volume(50)), ("22:00-06:00", Volume(20))];
+    let mut site = Site::new(1, "1 12:00", &rules);
+    *site.volume(0) = 70;
+    site.expect(
+        "1 23:00",
+        &["1 20:00:00 0 volume 50", "1 22:00:00 0 volume 20"],
+    );
+    site.cut_power();
+    site.expect("2 09:00", &[]);
+    site.boot(0);
+    site.expect("2 10:00", &["2 09:00:00 0 volume 70"]);
+}
+
+#[test]
+fn a_change_by_hand_survives_edits_clock_steps_and_the_restart_of_a_resident() {
+    let mut site = Site::new(2, "1 07:00", &[("08:00", Volume(60))]);
+    site.nodes[1].presence.is_resident = false;
+    site.expect(
+        "1 08:00:30",
+        &["1 08:00:00 0 volume 60", "1 08:00:00 1 volume 60"],
+    );
+    site.set_clock("1 07:59");
+    site.expect("1 09:00", &[]);
+    site.add("22:00", Volume(30));
+    site.change(0, |rule| rule.label = "Morning".into());
+    site.expect("1 10:00", &[]);
+    (0..2).for_each(|n| site.boot(n));
+    site.expect("1 11:00", &["1 10:00:00 1 volume 60"]);
+}
+
+#[test]
+fn removing_a_span_leaves_the_volume_alone_and_forgets_the_earlier_one() {
+    let rules = [("08:00-10:00", Volume(50)), ("09:00-12:00", Volume(20))];
+    let mut site = Site::new(1, "1 07:00", &rules);
+    site.expect(
+        "1 11:00",
+        &["1 08:00:00 0 volume 50", "1 09:00:00 0 volume 20"],
+    );
+    site.edit(|table| drop(table.rules.pop()));
+    site.expect("1 11:30", &[]);
+    site.boot(0);
+    site.expect(
+        "2 11:00",
+        &["2 08:00:00 0 volume 50", "2 10:00:00 0 volume 20"],
+    );
+}
+
+#[test]
+fn a_room_follows_the_spans_of_the_station_that_it_is_on() {
+    let mut site = Site::new(2, "1 07:00", &[("08:00-23:00", Volume(40))]);
+    site.change(0, |rule| rule.station = Some("bar".into()));
+    site.expect("1 12:00", &[]);
+    site.nodes[1].presence.station = Some("bar".into());
+    site.expect("1 13:00", &["1 12:00:00 1 volume 40"]);
+    site.nodes[1].presence.station = None;
+    site.expect("1 23:30", &["1 13:00:00 1 volume 100"]);
+}
+
+#[test]
+fn a_time_that_the_clocks_skip_applies_at_the_change() {
+    let rules = [("02:30", Volume(10)), ("02:10-02:20", Volume(90))];
+    let mut site = Site::new(1, "28 00:00", &rules);
+    site.expect("28 12:00", &["28 03:00:00 0 volume 10"]);
+}

@@ -1,0 +1,169 @@
+//! The state of one room's volume or one station's music, and whether it has yet to be applied.
+//!
+//! A state is due if it is later than the one that was applied last. So removing a rule, or setting the clock back a little, applies
+//! nothing again.
+
+use std::ops::Range;
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::holding::{State, holding, is_far_ahead, next_boundary};
+use super::records::Mark;
+use crate::{Rule, Timetable};
+
+/// Nobody can have applied a state that is younger than this, and then changed it by hand.
+const FRESH_FOR: SignedDuration = SignedDuration::from_secs(5);
+/// Puts a mark after a state that has the same time.
+const JUST_AFTER: SignedDuration = SignedDuration::from_micros(1);
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Tracker {
+    state: Option<State>,
+    /// The times for which the state is known; `None` before the first look at the rules.
+    known_for: Option<Range<Timestamp>>,
+    cause: Cause,
+    /// The state has been applied, or need not be.
+    is_done: bool,
+    mark: Option<Mark>,
+}
+
+/// Why the state has changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Cause {
+    /// Nothing but its time decides whether it is due.
+    #[default]
+    Time,
+    /// Its rule was enabled, so it is due even if it was applied before.
+    Enabling,
+    /// A special day, the zone or a move of the room has opened or closed a span. It is due even if it is older than the mark.
+    Shift,
+    /// The rule that held was removed or disabled, or still holds from another boundary. Nothing is applied.
+    Harmless,
+}
+
+impl Tracker {
+    pub(super) fn state(&self) -> Option<&State> {
+        self.state.as_ref()
+    }
+
+    pub(super) fn mark(&self) -> Option<Mark> {
+        self.mark
+    }
+
+    /// Until it is called at a time outside this range, [`Tracker::follow`] does nothing unless `is_edited`.
+    pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
+        self.known_for.as_ref()
+    }
+
+    /// Works out the state of the rules that `keep` accepts. Returns whether it is another one.
+    pub(super) fn follow(
+        &mut self,
+        (table, is_edited): (&Timetable, bool),
+        keep: impl Fn(&Rule) -> bool,
+        time: Timestamp,
+    ) -> bool {
+        if !is_edited && (self.known_for.as_ref()).is_some_and(|known| known.contains(&time)) {
+            return false;
+        }
+        let known_for = time..next_boundary(table, time, &keep);
+        let is_edited = self.known_for.replace(known_for).is_some() && is_edited;
+        let (old, mut new) = (self.state.take(), holding(table, time, &keep));
+        let is_in_force = |old: &State| table.rule(old.rule).is_some_and(|rule| rule.is_enabled);
+        // Without this, a span whose day has become a holiday would never end.
+        if let Some(old) = old.as_ref().filter(|old| old.is_span && is_in_force(old))
+            && is_edited
+            && new.as_ref().is_none_or(|new| new.action.is_none())
+        {
+            new = Some(old.cut_short(time));
+        }
+        let id = |state: &Option<State>| state.as_ref().map(|state| state.id);
+        let has_changed = id(&old) != id(&new);
+        if has_changed {
+            let was_applied =
+                std::mem::take(&mut self.is_done) || self.mark.map(|mark| mark.id) == id(&old);
+            self.cause = match (&old, &new) {
+                (Some(old), Some(new)) if is_edited && was_applied && is_alike(old, new) => {
+                    Cause::Harmless
+                }
+                (_, Some(new)) if is_edited && is_fresh(new, time) => Cause::Enabling,
+                (Some(old), _) if is_edited && !is_in_force(old) => Cause::Harmless,
+                (_, Some(new)) if is_edited && is_shift(old.as_ref(), new) => Cause::Shift,
+                _ => Cause::Time,
+            };
+        }
+        self.state = new;
+        has_changed
+    }
+
+    /// Takes the mark that the document has, unless this node knows a later one.
+    pub(super) fn handle_mark(&mut self, mark: Option<Mark>, time: Timestamp) {
+        let time_of = |mark: Option<Mark>| Some(mark?.at).filter(|at| !is_far_ahead(*at, time));
+        if mark.is_some() && time_of(mark) >= time_of(self.mark) {
+            self.mark = mark;
+        }
+    }
+
+    /// Whether the clock has been set back a little, to before the mark. Nothing is to be done until it has caught up.
+    pub(super) fn is_early(&self, time: Timestamp) -> bool {
+        (self.mark).is_some_and(|mark| mark.at > time && !is_far_ahead(mark.at, time))
+    }
+
+    /// Whether the state has yet to be applied. Once this is false, it stays so until the state changes.
+    pub(super) fn is_due(&mut self, time: Timestamp) -> bool {
+        let Some(state) = self.state.as_ref().filter(|_| !self.is_done) else {
+            return false;
+        };
+        let Some(mark) = (self.mark.as_mut()).filter(|mark| !is_far_ahead(mark.at, time)) else {
+            return true;
+        };
+        let is_due = match self.cause {
+            Cause::Enabling if mark.id == state.id => state.at > mark.at,
+            _ if mark.id == state.id => false,
+            Cause::Shift => true,
+            Cause::Harmless => {
+                // A node that starts later cannot know of the edit.
+                let after = state.at.checked_add(JUST_AFTER).unwrap_or(state.at);
+                mark.at = mark.at.max(after);
+                false
+            }
+            Cause::Time | Cause::Enabling => state.at >= mark.at,
+        };
+        self.is_done = !is_due;
+        is_due
+    }
+
+    /// This node has applied `state`. Returns its mark.
+    pub(super) fn handle_applied(
+        &mut self,
+        state: &State,
+        detail: Option<u64>,
+        time: Timestamp,
+    ) -> Mark {
+        let earlier = self.mark.filter(|mark| !is_far_ahead(mark.at, time));
+        *self.mark.insert(Mark {
+            at: earlier.map_or(state.at, |mark| mark.at.max(state.at)),
+            id: state.id,
+            detail,
+        })
+    }
+
+    pub(super) fn forget_detail(&mut self) {
+        self.mark.iter_mut().for_each(|mark| mark.detail = None);
+    }
+}
+
+/// Whether a state has only just begun.
+pub(super) fn is_fresh(state: &State, time: Timestamp) -> bool {
+    time.duration_since(state.at) < FRESH_FOR
+}
+
+fn is_shift(old: Option<&State>, new: &State) -> bool {
+    old.map_or(new.is_span, |old| {
+        (old.is_span || new.is_span) && !is_alike(old, new)
+    })
+}
+
+fn is_alike(old: &State, new: &State) -> bool {
+    (old.rule, &old.action) == (new.rule, &new.action)
+}

@@ -1,0 +1,83 @@
+//! The scheduled volume of this node's room.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use jiff::Timestamp;
+
+use super::interface::{Output, Surroundings};
+use super::records::Mark;
+use super::tracker::Tracker;
+use crate::{Action, Rule, Timetable};
+use lanradio_wire::room::MAX_VOLUME;
+use lanradio_wire::site::SpeakerId;
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct RoomVolume {
+    tracker: Tracker,
+    /// What rules address the room by: its name, its speaker and its station.
+    address: Option<(String, SpeakerId, Option<String>)>,
+}
+
+impl RoomVolume {
+    pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
+        self.tracker.known_for()
+    }
+
+    pub(super) fn advance(
+        &mut self,
+        (table, is_edited): (&Timetable, bool),
+        around: &Surroundings<'_>,
+        time: Timestamp,
+        outputs: &mut VecDeque<Output>,
+    ) {
+        let (_, own) = around.own;
+        let Some(speaker) = own.speaker else {
+            return;
+        };
+        let address = Some((own.name.clone(), speaker.id, own.station.clone()));
+        let has_moved = std::mem::replace(&mut self.address, address) != self.address;
+        let keep = |rule: &Rule| {
+            matches!(rule.action, Action::Volume(_))
+                && rule.addresses(&own.name, speaker.id, own.station.as_deref())
+        };
+        (self.tracker).follow((table, is_edited || has_moved), keep, time);
+        let key = Mark::volume_key(speaker.id);
+        if around.keeps_volume && self.tracker.mark().is_none() {
+            (self.tracker).handle_mark(Mark::read(around.document, &key), time);
+        }
+        let earlier = self.tracker.mark();
+        if !self.tracker.is_early(time) {
+            self.apply(speaker.volume.percent, time, outputs);
+        }
+        if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
+            && around.keeps_volume
+        {
+            outputs.push_back(Output::Write(key, mark.value()));
+        }
+    }
+
+    fn apply(&mut self, current: u16, time: Timestamp, outputs: &mut VecDeque<Output>) {
+        let is_due = self.tracker.is_due(time);
+        let before = (self.tracker.mark())
+            .and_then(|mark| u16::try_from(mark.detail?).ok())
+            .filter(|percent| *percent <= MAX_VOLUME);
+        let state = match self.tracker.state() {
+            Some(state) if is_due => state.clone(),
+            Some(state) if state.is_span => return,
+            // The rule of a span was removed, so its end will not come.
+            _ => return self.tracker.forget_detail(),
+        };
+        let percent = match state.action {
+            Some(Action::Volume(percent)) => Some(percent),
+            _ => before,
+        };
+        if let Some(percent) = percent {
+            let (rule, is_end) = (state.rule, state.action.is_none());
+            outputs.extend([Output::Volume(percent), Output::Applied { rule, is_end }]);
+        }
+        let returns_to = state.is_span.then(|| before.unwrap_or(current).into());
+        self.tracker.handle_applied(&state, returns_to, time);
+    }
+}

@@ -1,0 +1,65 @@
+//! The music that the words of a rule mean.
+
+use std::collections::VecDeque;
+
+use crate::control::error::RequestError;
+use crate::library::request::Choice;
+use lanradio_catalog::{Catalog, fold};
+use lanradio_core::site::Saved;
+
+/// A saved playlist, or else a saved radio, or else a folder of the library, or else the best match in the library.
+///
+/// # Errors
+/// If there is none of these, or the playlist is empty.
+pub(super) fn find(music: &str, catalog: &Catalog, saved: &Saved) -> Result<Choice, RequestError> {
+    let choice = match music.to_owned() {
+        name if saved.playlist(music).is_some() => Choice::Playlist(name),
+        name if saved.radio(music).is_some() => Choice::Radio(name),
+        words => folder(music, catalog).map_or(Choice::Find(words), Choice::Folder),
+    };
+    choice.check(catalog, saved).map(|()| choice)
+}
+
+/// Whether the music needs no library.
+pub(super) fn is_radio(music: &str, saved: &Saved) -> bool {
+    saved.playlist(music).is_none() && saved.radio(music).is_some()
+}
+
+/// Checks that some of a choice can be played now.
+///
+/// # Errors
+/// If the computers or disks of all its songs are away.
+pub(super) fn check_available(
+    choice: &Choice,
+    catalog: &Catalog,
+    saved: &Saved,
+) -> Result<(), RequestError> {
+    let is_available = |song| catalog.song(song).is_some_and(|song| song.is_available());
+    match matches!(choice, Choice::Radio(_))
+        || choice.songs(catalog, saved)?.into_iter().any(is_available)
+    {
+        true => Ok(()),
+        false => Err(RequestError::Unavailable),
+    }
+}
+
+/// The path of the folder with this path, or else of the highest one with this name or path in any case.
+fn folder(name: &str, catalog: &Catalog) -> Option<String> {
+    if let Some(folder) = catalog.folder(name) {
+        return Some(folder.path().into());
+    }
+    let wanted = fold(name.trim_matches('/'));
+    let mut folders = VecDeque::from([catalog.folder("")?]);
+    while let Some(folder) = folders.pop_front() {
+        if fold(if name.contains('/') {
+            folder.path()
+        } else {
+            folder.name()
+        }) == wanted
+        {
+            return Some(folder.path().into());
+        }
+        folders.extend(folder.folders());
+    }
+    None
+}
