@@ -194,6 +194,7 @@ fn sources() -> Vec<Source> {
         "crates/wire/src",
         "crates/core/src",
         "crates/catalog/src",
+        "crates/timetable/src",
         "crates/media/src",
         "crates/sys/src",
     ];
