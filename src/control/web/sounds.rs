@@ -12,10 +12,8 @@ use serde::Deserialize;
 
 use super::upload::{Refusal, is_on, name_of, refuse};
 use super::{Answer, Client, RequestKind, refused, respond};
-use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::request::{MAX_SOUND_FILE_BYTES, TimetableRequest};
 
-/// The largest upload: a minute of uncompressed studio sound fits.
-const MAX_UPLOAD_BYTES: u64 = 128 << 20;
 /// A small computer encodes a minute of sound in this time, and the node waits for another node's copy.
 const STORED_WITHIN: Duration = Duration::from_secs(60);
 
@@ -56,7 +54,8 @@ async fn store(
         return Err((400, "give the sound a name, as in ?name=bell.mp3".into()));
     }
     let may_add = RequestKind::Timetable(TimetableRequest::MayAddSound);
-    let (file, _among_uploads) = (client.spool(may_add, MAX_UPLOAD_BYTES, headers, pieces)).await?;
+    let (file, _among_uploads) =
+        (client.spool(may_add, MAX_SOUND_FILE_BYTES as u64, headers, pieces)).await?;
     let kind = RequestKind::Timetable(TimetableRequest::AddSound {
         file: Box::new(file),
         name,

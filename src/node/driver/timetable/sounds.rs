@@ -204,7 +204,7 @@ impl Driver<'_> {
             });
             sounds.copies.handle_peers(peers, now);
         }
-        if is_new && self.speaker.is_some() {
+        if is_new {
             self.prepare_built_in(&table);
         }
     }
