@@ -59,7 +59,8 @@ pub fn read(
             MAX_BYTES >> 20
         )));
     }
-    let events = events::read(&lines::read(&decode(&lines::with_whole_characters(file))))?;
+    let text = decode(&lines::with_whole_characters(file));
+    let events = events::read(&lines::read(&text)?)?;
     let mut import = Import {
         today: today.unwrap_or(Date::MIN),
         horizon: today

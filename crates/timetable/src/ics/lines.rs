@@ -2,6 +2,11 @@
 
 use std::borrow::Cow;
 
+use crate::refusal::Refusal;
+
+/// The most unfolded lines, which bounds the memory for a file of very short ones.
+const MAX_LINES: usize = 200_000;
+
 /// An unfolded line, without its parameters.
 #[derive(Debug)]
 pub(super) struct Line {
@@ -14,21 +19,27 @@ pub(super) struct Line {
 }
 
 /// Unfolds a text. A line without a colon becomes a name with an empty value.
-pub(super) fn read(text: &str) -> Vec<Line> {
+pub(super) fn read(text: &str) -> Result<Vec<Line>, Refusal> {
     let mut unfolded: Vec<(usize, String)> = Vec::new();
     for (index, line) in text.lines().enumerate() {
         // Files that were joined have byte order marks in the middle.
         let line = line.trim_start_matches('\u{feff}');
+        let unfolded_lines = unfolded.len();
         match (line.strip_prefix([' ', '\t']), unfolded.last_mut()) {
             (Some(rest), Some((_, whole))) => whole.push_str(rest),
             _ if line.is_empty() => {}
+            _ if unfolded_lines == MAX_LINES => {
+                return Err(Refusal::Full(format!(
+                    "the file has more than {MAX_LINES} lines; export only the calendar with the holidays"
+                )));
+            }
             _ => unfolded.push((index + 1, line.to_owned())),
         }
     }
-    unfolded
-        .iter()
-        .map(|(number, text)| Line::parse(*number, text))
-        .collect()
+    let lines = unfolded.into_iter();
+    Ok(lines
+        .map(|(number, text)| Line::parse(number, &text))
+        .collect())
 }
 
 /// Repairs UTF-8 that was folded in the middle of a character, by moving the fold behind it. Other bytes are returned as they are.

@@ -1,5 +1,7 @@
 //! Calendars as the usual programs write them.
 
+use proptest::prelude::*;
+
 use super::*;
 
 fn read_bytes(file: &[u8]) -> Result<Holidays, Refusal> {
@@ -214,9 +216,24 @@ fn faulty_files_are_refused_with_the_line() {
             "<html>Please sign in</html>".into(),
             "not an iCalendar file",
         ),
+        ("a\n".repeat(200_001), "200000 lines"),
         (" ".repeat(MAX_BYTES + 1), "4 MiB"),
     ] {
         let refusal = read_bytes(file.as_bytes()).unwrap_err().to_string();
         assert!(refusal.contains(expected), "{refusal}");
+    }
+}
+
+proptest! {
+    #[test]
+    fn dates_and_rules_at_the_ends_of_their_ranges_never_panic(
+        start in "(00000101|20270131|99991231)(T000000Z?|T235960Z)?",
+        end in "(DTEND:(00000101|20270201|99991231T235959Z)|DURATION:-?P(1D|366D|7304484D|19998Y)|X-MICROSOFT-CDO-ALLDAYEVENT:TRUE)",
+        rule in "(DAILY|WEEKLY|MONTHLY|YEARLY)(;(INTERVAL|COUNT|BYMONTH|BYMONTHDAY|BYSETPOS)=(0|2|-32768|65535)|;BYDAY=(-32768|53|é)?SU){0,3}",
+        today in prop::option::of(prop::sample::select(vec![Date::MIN, date(2027, 1, 1), Date::MAX])),
+    ) {
+        let file = calendar(&[&format!("DTSTART:{start}|{end}|RRULE:FREQ={rule};COUNT=9")]);
+        let utf_8 = |file: &[u8]| String::from_utf8_lossy(file).into();
+        let _ = read(file.as_bytes(), utf_8, &DayType::holiday(), today);
     }
 }

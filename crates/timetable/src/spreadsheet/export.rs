@@ -2,7 +2,7 @@
 
 use super::cells::{ALL_ROOMS, UNNAMED_STATION, is_blank, means_all_rooms};
 use super::days::ANY_TYPE;
-use super::grid::escape;
+use super::grid::{escape, trimmed};
 use crate::days::DayType;
 use crate::rule::{Action, Rule};
 use crate::when::{Times, format_time};
@@ -80,8 +80,7 @@ fn cells(rule: &Rule) -> [String; 13] {
 
 /// A name within a list of rooms.
 fn room(name: &str) -> String {
-    let is_plain = name.trim_matches(|c: char| !c.is_alphanumeric()) == name;
-    match is_plain && !is_blank(name) && !means_all_rooms(name) {
+    match trimmed(name) == name && !is_blank(name) && !means_all_rooms(name) {
         true => quoted(name),
         false => format!("\"{}\"", name.replace('"', "\"\"")),
     }

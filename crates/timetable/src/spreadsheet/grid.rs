@@ -75,6 +75,11 @@ pub(super) fn rows(text: &str) -> Result<Vec<Row>, Refusal> {
     Ok(rows)
 }
 
+/// A text without the spaces and invisible characters at its ends.
+pub(super) fn trimmed(text: &str) -> &str {
+    text.trim_matches(|c: char| c.is_whitespace() || is_invisible(c))
+}
+
 /// Puts an apostrophe before what could become a formula. Where the list separator is the semicolon, Excel starts a cell after each one.
 pub(super) fn escape(text: &str) -> String {
     let escape = |part: &str| match is_formula(part) {
@@ -150,11 +155,14 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (usize, csv::Strin
 }
 
 fn row(line: usize, record: &csv::StringRecord) -> Option<Row> {
-    let clean = |cell: &str| {
-        let cell = cell.replace(char::is_control, " ");
-        unescape(cell.trim_matches(|c: char| c.is_whitespace() || is_invisible(c)))
-    };
-    let mut cells: Vec<String> = record.iter().map(clean).collect();
+    let cells = record
+        .iter()
+        .map(|cell| unescape(trimmed(&cell.replace(char::is_control, " "))));
+    // One cell beyond the limit is enough to refuse the row.
+    let cells = cells
+        .enumerate()
+        .filter(|(at, cell)| *at < MAX_COLUMNS || !cell.is_empty());
+    let mut cells: Vec<String> = cells.map(|(_, cell)| cell).take(MAX_COLUMNS + 1).collect();
     cells.truncate(cells.iter().rposition(|cell| !cell.is_empty())? + 1);
     Some(Row { line, cells })
 }

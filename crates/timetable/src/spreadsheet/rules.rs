@@ -293,8 +293,13 @@ impl<'a> Reader<'a> {
 
     fn action(&self, row: &'a Row) -> Result<Action, String> {
         let cell = |column| self.table.cell(row, &column);
+        let is_state = |column: &Column| matches!(column, Column::Play | Column::Volume);
+        let has_states = self.table.columns.iter().any(is_state);
         let shuffle = switch(cell(Column::Shuffle), "shuffle")?;
         match [Column::Sound, Column::Play, Column::Volume].map(cell) {
+            ["", "", ""] if has_states && self.defaults.sound.is_none() => {
+                Err("the row has no sound, music or volume; fill in one of them".into())
+            }
             ["", "", ""] => {
                 let sound = self.defaults.sound.as_deref();
                 Ok(Action::Announce(

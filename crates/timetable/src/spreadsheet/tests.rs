@@ -92,6 +92,7 @@ fn times_are_read_in_their_usual_spellings() {
             "11:30 – 12:15 PM\n1:15-2 PM",
             "mon-fri 11:30|mon-fri 12:15|mon-fri 13:15|mon-fri 14:00",
         ),
+        ("8:00,9a", "mon-fri 08:00"),
         ("22:00\n02:00", "mon-fri 22:00|mon-fri 02:00"),
         ("time (24h)\n12:30\n1:15", "mon-fri 12:30|mon-fri 01:15"),
         (
@@ -246,6 +247,11 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
         ("time,mon,tue\n8:00,,", 2, "no day is marked"),
         ("start,end\n14:00,13:00", 2, "before the start"),
         ("time,sound,volume\n8:00,bell,30", 2, "only one of"),
+        (
+            "time,volume\n8:00,\n9:00,30",
+            2,
+            "no sound, music or volume",
+        ),
         ("time,volume\n8:00,0.3", 2, "not a volume"),
         ("time,volume\n8:00,900", 2, "volume from 0"),
     ]);

@@ -116,6 +116,8 @@ impl Clock {
         let last_digit = text.rfind(|c: char| c.is_ascii_digit())?;
         let (digits, suffix) = text.split_at(last_digit + 1);
         let am_pm = match half.filter(|_| suffix.is_empty()).unwrap_or(suffix) {
+            // 9a is a class.
+            "a" | "p" if !digits.contains(':') => return None,
             "am" | "a.m." | "a.m" | "a" => "am",
             "pm" | "p.m." | "p.m" | "p" => "pm",
             "" | "h" | "hrs" | "uhr" => "",
