@@ -210,6 +210,14 @@ impl Browser {
         );
     }
 
+    /// Sets the value of a list, or of a field whose keys depend on the locale, such as a time.
+    #[track_caller]
+    pub(crate) fn set(&self, css: &str, value: &str) {
+        self.wait(&format!(
+            "(field => (field.value = {value:?}, ['input', 'change'].map(name => field.dispatchEvent(new Event(name))), field.value === {value:?}))($({css:?}))"
+        ));
+    }
+
     /// Puts a `pointer`, which is `mouse` or `touch`, on the middle of an element, and moves it right and down by so many pixels.
     #[track_caller]
     pub(crate) fn drag(&self, css: &str, pointer: &str, (right, down): (i32, i32)) {

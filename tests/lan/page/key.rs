@@ -94,7 +94,7 @@ fn guest_wishes_up_to_the_limit_and_cannot_skip() {
         "$('.invitation')?.textContent.includes('1 song') || ($('#lock') && location.reload())",
     );
     phone.shows("#title", &["first"]);
-    phone.shows("#tabs a", &["Playing", "Library"]);
+    phone.shows("#tabs a", &["Playing", "Library", "Timetable"]);
     phone.wait("$('#files') && !$('.skip, .toggle, .volume, .handle, #seek, #clear')");
 
     phone.tap("Wish for a song");
@@ -118,6 +118,6 @@ fn guest_wishes_up_to_the_limit_and_cannot_skip() {
     // An open page notices that guests are locked out.
     station.studio.run("site guests off").exits(0);
     phone.enter("#password", &format!("{}\n", printed(&station, "key page")));
-    phone.shows("#tabs a", &["Playing", "Library", "Rooms"]);
+    phone.shows("#tabs a", &["Playing", "Library", "Rooms", "Timetable"]);
     phone.wait("$('#now .skip')");
 }

@@ -11,3 +11,4 @@ mod key;
 mod library;
 mod long_queue;
 mod site;
+mod timetable;

@@ -48,4 +48,13 @@ export function roughly(ms) {
 
 export const deviceZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-export const deviceDate = () => dateOf(new Date(Date.now() - new Date().getTimezoneOffset() * 60000).toISOString());
+/** @param {Date} time */
+const onDevice = time => new Date(time.getTime() - time.getTimezoneOffset() * 60000).toISOString();
+
+export const deviceDate = () => dateOf(onDevice(new Date()));
+
+/**
+ * Whether this device would show the same time of day. The names of zones cannot be compared, because a zone has several.
+ * @param {string} at
+ */
+export const hasDeviceOffset = at => onDevice(new Date(at)).slice(0, 16) === at.slice(0, 16);

@@ -15,7 +15,7 @@ import { daysInWords } from './when.js';
 /** Long enough for a minute of uncompressed sound over a poor connection. */
 const UPLOAD_MS = 300000;
 
-/** The warnings that adding rules has brought up. They are the same for every rule, so each is shown once. @type {Set<string>} */
+/** The warnings that edits have brought up. Most are the same for every edit, so each is shown once. @type {Set<string>} */
 const shownWarnings = new Set();
 
 /**
@@ -55,7 +55,7 @@ const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warn
  */
 async function press(name, body, message, undo) {
   const response = await command(`schedule/${name}`, body, { lane: 'timetable' });
-  return Boolean(response) && confirmChange(message, response, undo);
+  return Boolean(response) && confirmChange(message, withNewWarnings(response), undo);
 }
 
 /**
@@ -127,9 +127,10 @@ export const silence = (date, on) =>
  * @param {SpecialDay} [replaced]
  */
 export async function saveDays(days, type, label, replaced) {
-  const response = await submit('day', { days, type, label });
+  await submit('day', { days, type, label });
   if (replaced && !days.includes(replaced.days)) await submit('remove-day', { days: [replaced.days] });
-  return confirmChange('Saved the special day', response);
+  // The form has already said what the node's warning would.
+  return confirmChange('Saved the special day', {});
 }
 
 /** @param {SpecialDay} special */
@@ -166,7 +167,7 @@ export const removeSound = name => press('remove-sound', { name }, `Removed “$
  */
 export async function importHolidays(file, type) {
   const response = await upload('holidays', { type }, file);
-  return confirmChange(`Added ${count(response.added, 'special day')}`, response);
+  return confirmChange(`Added ${count(response.added, 'special day')}`, withNewWarnings(response));
 }
 
 /**

@@ -10,7 +10,8 @@
  * @typedef {{ name: string, built_in: boolean, duration_ms?: number | null }} Sound
  * @typedef {{ trusted: boolean, source: 'ntp' | 'staff' | 'battery' | 'untrusted', now: string, unix_ms: number }} Clock
  * @typedef {{ zone: string | null, clock: Clock, today: string | null, rules: Rule[], days: Day[], next: Occurrence | null,
- *   special_days: SpecialDay[], silent_days: string[], day_types: string[], sounds: Sound[], warnings: string[] }} ScheduleJson
+ *   special_days: SpecialDay[], silent_days: string[], day_types: string[], sounds: Sound[], warnings: string[],
+ *   alarm_warnings: string[] }} ScheduleJson
  * @typedef {ScheduleJson & { aheadMs: number, byId: Map<string, Rule> }} Schedule `aheadMs` is the site's time minus this device's.
  *
  * @typedef {{ name: string, outcome: 'rang' | 'muted' | 'missed' | 'unknown', reason: string | null }} Outcome

@@ -43,7 +43,7 @@ function eventList(schedule, day, events = day.events) {
     const isOver = Date.parse(event.at) <= siteNow(schedule);
     return rule && entry({
       key: `${event.at} ${event.rule} ${event.edge}`, time: timeOf(event.at), title: titleOf(rule, event), details: detailsOf(rule),
-      open: () => openRuleMenu(schedule, rule), class: day.silent && rule.announce !== null ? 'struck' : isOver ? 'over' : '',
+      open: () => openRuleMenu(schedule, rule), class: isOver ? 'over' : '',
     });
   };
   return html`<${LongList} items=${events} row=${row} />${day.more > 0 && html`<p class="hint">${digits(day.more)} later events are not listed.</p>`}`;

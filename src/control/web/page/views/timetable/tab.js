@@ -5,7 +5,7 @@
 import { linkTo } from '../../model/route.js';
 import { EMPTY_SITE, isStaff, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
-import { dateOf, deviceZone, fullDate, roughly } from '../../model/timetable/dates.js';
+import { dateOf, fullDate, hasDeviceOffset, roughly } from '../../model/timetable/dates.js';
 import { readSchedule, setTime, siteNow, startAlarm } from '../../model/timetable/schedule.js';
 import { capital } from '../../model/timetable/when.js';
 import { html, useEffect } from '../../vendor.js';
@@ -39,7 +39,7 @@ const MOST_WARNINGS = 2;
 /** Loads the timetable, and again whenever it may have changed. */
 function useSchedule() {
   const key = state.site === EMPTY_SITE ? '' : 'schedule';
-  const { value, error, reload } = useLoad(key, [JSON.stringify(state.site.timetable)], readSchedule);
+  const { value, error, reload } = useLoad(key, [JSON.stringify([state.site.timetable, state.site.rooms.map(room => room.online)])], readSchedule);
   /** @type {Schedule | null} */
   const schedule = value;
   useEffect(() => {
@@ -55,11 +55,20 @@ function useSchedule() {
   return { schedule, error, reload };
 }
 
-/** @param {{ schedule: Schedule | null }} props */
-function AlarmForm({ schedule }) {
+/**
+ * Names the rooms in which the alarm cannot sound.
+ * @param {Schedule | null} schedule
+ */
+const alarmWarnings = schedule => schedule?.alarm_warnings.map(warning => html`<p class="note alert">${capital(warning)}</p>`);
+
+/** It works at once, without waiting for the sounds and the warnings. */
+function AlarmForm() {
+  /** @type {Schedule | null} */
+  const schedule = useLoad('schedule', [], readSchedule).value;
   const [{ sound, volume }, set] = useFields({ sound: 'siren', volume: '100' });
   return html`<${Form} class="alarming" verb="Yes, sound the alarm" submit=${() => startAlarm(sound, Number(volume))}>
     <p>It repeats in every room, even those that are muted or off, until somebody ends it.</p>
+    ${alarmWarnings(schedule)}
     <div class="pair">
       ${select('Sound', sound, sound => set({ sound }), 'sound', schedule?.sounds.map(({ name }) => [name]) ?? [])}
       ${input('Volume, in per cent', volume, volume => set({ volume }), { name: 'volume', type: 'number', min: 1, max: 100, required: true })}
@@ -67,6 +76,8 @@ function AlarmForm({ schedule }) {
     <small>lanradio is not a certified safety system.</small>
   <//>`;
 }
+
+const openAlarm = () => openSheet('Sound the alarm?', '', () => html`<${AlarmForm} />`);
 
 /**
  * @param {Schedule} schedule
@@ -93,7 +104,7 @@ function warningNotes(warnings) {
 
 /** @param {Schedule} schedule */
 function zoneNote({ zone, clock }) {
-  const text = dotted(zone && `Times are in ${zone.replaceAll('_', ' ')}${zone === deviceZone() ? '' : ', which is not this device’s zone'}`,
+  const text = dotted(zone && `Times are in ${zone.replaceAll('_', ' ')}${hasDeviceOffset(clock.now) ? '' : ', which is not this device’s zone'}`,
     zone && clock.trusted && `the site’s clock says ${clock.now.slice(11, 16)} on ${fullDate(dateOf(clock.now))}`);
   return text && html`<p id="zone" class="hint"><small>${text}</small></p>`;
 }
@@ -101,7 +112,6 @@ function zoneNote({ zone, clock }) {
 export function Tab() {
   const { schedule, error, reload } = useSchedule();
   const section = SECTIONS.find(({ id }) => id === state.route[1]) ?? SECTIONS[0];
-  const openAlarm = () => openSheet('Sound the alarm?', '', () => html`<${AlarmForm} schedule=${schedule} />`);
   return html`<div class="timetable ${section.id === 'week' ? 'wide' : ''}">
     <header class="title">
       <h1>Timetable</h1>
@@ -111,8 +121,9 @@ export function Tab() {
     <nav class="switch sections" aria-label="Timetable">
       ${SECTIONS.map(({ id, label }) => html`<a href=${linkTo('timetable', id)} aria-current=${id === section.id ? 'page' : null}>${label}</a>`)}
     </nav>
-    ${schedule ? html`${clockNote(schedule, reload)}
-        ${isStaff() && ['today', 'rules'].includes(section.id) && warningNotes(schedule.warnings)}
+    ${schedule ? html`${isStaff() && state.site.timetable?.alarm && alarmWarnings(schedule)}
+        ${clockNote(schedule, reload)}
+        ${isStaff() && schedule.clock.trusted && ['today', 'rules'].includes(section.id) && warningNotes(schedule.warnings)}
         ${isStaff() && (section.id === 'rules' || section.id === 'today' && !schedule.rules.length)
           && html`<div class="tools">${button('add', 'Add a rule', () => openNewRule(schedule), { class: 'filled' })}</div>`}
         <${section.view} schedule=${schedule} />

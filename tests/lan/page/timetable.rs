@@ -1,0 +1,202 @@
+//! The Timetable tab and the alarm.
+
+use std::fs;
+
+use nix::sys::signal::Signal;
+use serde_json::{Value, json};
+use testkit::{Process, Studio};
+
+use super::browser::Browser;
+
+/// Not on the usual page ports: when a room is killed, a node of another test would take its port and answer in its place.
+fn room(studio: &Studio, name: &str, flags: &str) -> Process {
+    studio.listener(&format!(
+        "listen --output null --page 127.0.0.1:0 --name {name} {flags}"
+    ))
+}
+
+/// Opens a section of the tab on a phone that is set to the time zone of Tokyo.
+fn open(studio: &Studio, room: &Process, section: &str) -> Browser {
+    let mut driver = std::process::Command::new("chromedriver");
+    driver.env("TZ", "Asia/Tokyo");
+    let url = format!("{}/#/timetable/{section}", room.page());
+    Browser::open_with(driver, &studio.dir, &url)
+}
+
+fn schedule(studio: &Studio) -> Value {
+    serde_json::from_slice(&studio.run("schedule --json").exits(0).stdout).unwrap()
+}
+
+fn add(studio: &Studio, when: &str, flags: &str) {
+    let words = ["schedule", "add", when].into_iter();
+    let command = studio.command(words.chain(flags.split(' ')));
+    Process::spawn(command).finish().exits(0);
+}
+
+fn save(phone: &Browser) {
+    phone.click("dialog footer button");
+    phone.wait("!$('dialog[open]')");
+}
+
+#[test]
+fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
+    let studio = Studio::new();
+    studio.tone("ding.wav", 500, 880.0);
+    let hall = room(&studio, "<i>hall", "--clock trusted");
+    let phone = open(&studio, &hall, "today");
+    phone.tap("Add a rule");
+    phone.set("[name=start]", "08:05");
+    phone.tap("Fri");
+    phone.tap("<i>hall");
+    phone.enter("[name=upload]", studio.path("ding.wav").to_str().unwrap());
+    phone.wait("$('[name=sound]').value === 'ding.wav'");
+    phone.enter("[name=label]", "<b>Period 1");
+    save(&phone);
+    phone.tap("Rules");
+    let shown = ["08:05", "<b>Period 1", "Mon–Thu · ding.wav · <i>hall"];
+    phone.shows("#rules :is(.time, b, small)", &shown);
+    let added = schedule(&studio);
+    assert_eq!(added["zone"], "Asia/Tokyo");
+    assert_eq!(added["rules"][0]["when"], "mon-thu 08:05");
+
+    phone.tap("<b>Period 1");
+    phone.tap("Disable");
+    phone.wait("$('#rules .struck')");
+    phone.tap("<b>Period 1");
+    phone.tap("Remove");
+    phone.shows(".empty h2", &["No rules yet"]);
+    phone.tap("Undo");
+    phone.shows("#rules .struck b", &["<b>Period 1"]);
+}
+
+#[test]
+fn editing_a_rule_changes_nothing_else_in_it() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    studio.tone("music/Jazz.wav", 1_000, 440.0);
+    let hall = room(&studio, "hall", "--clock trusted --library music");
+    let phone = open(&studio, &hall, "rules");
+    phone.wait("(await (await fetch('/api/v1/site')).json()).library.songs");
+    let rules = [
+        (
+            "short mon,wed-fri 01:00:30",
+            "--announce chime --room attic",
+        ),
+        ("sat 02:00-18:00 every 90s", "--announce bell --station bar"),
+        ("any daily 03:00-18:00 every 1h30m", "--announce bell"),
+        (
+            "2099-12-01..2099-12-24 04:00-02:00",
+            "--play Jazz --shuffle",
+        ),
+        ("exam 2099-06-01 05:00", "--volume 120"),
+    ];
+    for (when, flags) in rules {
+        add(&studio, when, flags);
+    }
+    let without_ids = |mut schedule: Value| {
+        for rule in schedule["rules"].as_array_mut().unwrap() {
+            rule["id"].take();
+        }
+        schedule["rules"].take()
+    };
+    let mut expected = without_ids(schedule(&studio));
+    phone.wait(&format!("$$('#rules li').length === {}", rules.len()));
+    for place in 0..rules.len() {
+        phone.click(&format!("#rules li:nth-child({}) button", place + 1));
+        phone.tap("Edit");
+        phone.enter("[name=label]", "named");
+        save(&phone);
+        phone.shows(&format!("#rules li:nth-child({}) b", place + 1), &["named"]);
+        expected[place]["label"] = json!("named");
+    }
+    assert_eq!(without_ids(schedule(&studio)), expected);
+}
+
+#[test]
+fn files_are_imported_and_a_bad_row_is_named() {
+    let studio = Studio::new();
+    let hall = room(&studio, "hall", "--clock trusted");
+    let event = "BEGIN:VEVENT\nDTSTART;VALUE=DATE:20990302\nDTEND;VALUE=DATE:20990304\nSUMMARY:<u>Break\nEND:VEVENT";
+    let calendar = format!("BEGIN:VCALENDAR\n{event}\nEND:VCALENDAR\n");
+    let choose = |phone: &Browser, name: &str, text: &str| {
+        fs::write(studio.path(name), text).unwrap();
+        phone.enter("[name=file]", studio.path(name).to_str().unwrap());
+    };
+    let phone = open(&studio, &hall, "rules");
+    phone.tap("More for the timetable");
+    phone.tap("Import rules from a spreadsheet");
+    choose(&phone, "bad.csv", "Time,Label\n8:05,First\n25:61,Second\n");
+    phone.tap("Import");
+    phone.wait("/line 3/i.test($('dialog [role=alert]').textContent)");
+    choose(&phone, "good.csv", "Time,Label\n8:05,First\n9:00,Second\n");
+    save(&phone);
+    phone.shows("#rules b", &["First", "Second"]);
+
+    phone.tap("Special days");
+    phone.tap("Import holidays");
+    choose(&phone, "holidays.ics", &calendar);
+    save(&phone);
+    phone.shows("#special-days b", &["<u>Break"]);
+    phone.visit(&format!("{}/#/timetable/week/2099-02-25", hall.page()));
+    phone.tap("Next week");
+    phone.shows("#week mark", &["<u>Break · Holiday"; 2]);
+    let [free, normal] = ["Nothing planned", "2 events, 08:05–09:00"];
+    let week = [free, free, normal, normal, normal, free, free];
+    phone.shows("#week header small", &week);
+}
+
+#[test]
+fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
+    let studio = Studio::new();
+    let [hall, _gym] = ["hall", "gym"].map(|name| room(&studio, name, "--clock untrusted"));
+    studio.tone("music.wav", 10_000, 440.0);
+    let _music = studio.start("send music.wav --loop --complexity 0 --clock untrusted");
+    let phone = open(&studio, &hall, "today");
+    phone.wait("$('#clock').textContent.includes('Nothing rings')");
+    phone.tap("Use this device’s time");
+    phone.wait("!$('#clock')");
+    // The site's zone is not the phone's.
+    studio.run("schedule zone America/New_York").exits(0);
+    add(&studio, "daily 12:00", "--announce bell");
+    phone.shows("#next b", &["12:00 bell"]);
+    phone.tap("No bells today");
+    phone.shows("#silence", &["Turn the bells back on"]);
+    assert_eq!(
+        schedule(&studio)["silent_days"].as_array().unwrap().len(),
+        1
+    );
+    phone.tap("Turn the bells back on");
+    phone.wait("!$('#today mark')");
+
+    phone.tap("Alarm");
+    phone.wait("$('dialog[open]') && !$('#alarm')");
+    phone.tap("Yes, sound the alarm");
+    phone.wait("$('#alarm') && $('#mini b').textContent === 'music'");
+    let before = hall.page();
+    hall.signal(Signal::SIGKILL);
+    phone.wait(&format!(
+        "!location.href.startsWith({before:?}) && $('#next') && $('#alarm')"
+    ));
+    phone.tap("Library");
+    phone.tap("End the alarm");
+    phone.tap("Yes, end the alarm");
+    phone.wait("!$('#alarm')");
+}
+
+#[test]
+fn guest_sees_the_log_and_the_alarm_but_no_controls() {
+    let studio = Studio::new();
+    studio.run("key").exits(0);
+    let hall = room(&studio, "hall", "--clock trusted");
+    studio.run("site guests on").exits(0);
+    add(&studio, "daily 00:00-23:59:50 every 10s", "--announce bell");
+    let phone = Browser::open(&studio.dir, &hall.page());
+    phone.wait("$('.invitation')");
+    phone.wait("!performance.getEntriesByType('resource').some(({ name }) => /timetable\\/|schedule/.test(name))");
+    phone.tap("Timetable");
+    phone.wait("$('#next') && !$('#silence, .title button, .entry button')");
+    phone.tap("Log");
+    phone.wait("$('#log .outcome').textContent === 'Rang in hall'");
+    studio.run("alarm siren").exits(0);
+    phone.wait("$('#alarm') && !$('#alarm button')");
+}
