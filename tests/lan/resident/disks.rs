@@ -13,7 +13,7 @@ use super::building::{Building, Room, SENDER, cut_power};
 const SONG_S: usize = 30;
 
 /// A file system that is mounted as a host's state directory until it is dropped.
-pub(super) struct Card(PathBuf);
+pub(crate) struct Card(PathBuf);
 
 impl Card {
     /// An ext4 file system of 256 MiB on a loop device.
@@ -28,20 +28,23 @@ impl Card {
         run(Command::new("mkfs.ext4")
             .args(options.split(' '))
             .arg(&image));
-        Card::mount(
-            building,
-            host,
-            &["-o", "loop,noatime", image.to_str().unwrap()],
-        )
+        let arguments = ["-o", "loop,noatime", image.to_str().unwrap()];
+        Card::mount(building.disk(host), &arguments)
     }
 
-    fn in_memory(building: &Building, host: usize, size: &str) -> Card {
+    /// A small file system without any free space.
+    pub(crate) fn full(path: PathBuf) -> Card {
+        let card = Card::in_memory(path, "64k");
+        fs::write(card.0.join("filler"), [1; 1 << 20]).unwrap_err();
+        card
+    }
+
+    fn in_memory(path: PathBuf, size: &str) -> Card {
         let size = format!("size={size}");
-        Card::mount(building, host, &["-t", "tmpfs", "-o", &size, "tmpfs"])
+        Card::mount(path, &["-t", "tmpfs", "-o", &size, "tmpfs"])
     }
 
-    fn mount(building: &Building, host: usize, arguments: &[&str]) -> Card {
-        let path = building.disk(host);
+    fn mount(path: PathBuf, arguments: &[&str]) -> Card {
         fs::create_dir(&path).unwrap();
         run(Command::new("mount").args(arguments).arg(&path));
         Card(path)
@@ -76,11 +79,7 @@ impl Drop for Freeze<'_> {
 #[test]
 fn full_disks_get_one_warning_each_and_the_music_plays() {
     let building = Building::new(1, 2, SONG_S);
-    let _cards = [SENDER, 1].map(|host| {
-        let card = Card::in_memory(&building, host, "64k");
-        fs::write(card.0.join("filler"), [1; 1 << 20]).unwrap_err();
-        card
-    });
+    let _cards = [SENDER, 1].map(|host| Card::full(building.disk(host)));
     let (room, sender) = (building.boot(1), building.send(&["--resident", "--loop"]));
     assert_plays_on(&room, 12);
     for node in [&*room, &sender] {
@@ -91,7 +90,7 @@ fn full_disks_get_one_warning_each_and_the_music_plays() {
 #[test]
 fn read_only_disk_resumes_what_it_holds() {
     let building = Building::new(1, 2, SONG_S);
-    let card = Card::in_memory(&building, 1, "64m");
+    let card = Card::in_memory(building.disk(1), "64m");
     let (room, sender) = (building.boot(1), building.send(&["--loop"]));
     building.wait_stored(&[1], 2);
     cut_power([&*room, &sender]);

@@ -3,7 +3,7 @@
 //! `kill -9` stands in for a power cut. Torn writes, and cuts at instants that real time cannot hit, are tested in `src/node/tests`.
 
 mod building;
-mod disks;
+pub(crate) mod disks;
 mod figures;
 mod power_cuts;
 mod songs;

@@ -9,7 +9,6 @@ use crate::control::announce::outgoing::sanitized;
 use crate::control::answers::content;
 use crate::control::error::RequestError;
 use crate::control::request::{Answer, Request};
-use crate::timetable::sounds::built_in::BuiltIn;
 use lanradio_core::clips::{Address, Audience};
 use lanradio_core::site::Member;
 use lanradio_sys::terminal::sanitize;
@@ -25,8 +24,6 @@ const MAX_WAITING: usize = 8;
 pub(super) struct Trials {
     /// Each with its deadline.
     waiting: Vec<(Instant, Rule, Request)>,
-    /// A node without a speaker has no other use for these.
-    built_in: BuiltIn,
 }
 
 impl Trials {
@@ -69,12 +66,7 @@ impl Driver<'_> {
         let Action::Announce(name) = &rule.action else {
             return Err(RequestError::Invalid("this rule rings no bell".into()));
         };
-        let (held, built_in) = (self.sound(name), &mut self.timetable.bells.trials.built_in);
-        if held.is_none() {
-            let started = built_in.prepare(name, &self.session.waiter.waker());
-            started.map_err(|error| RequestError::System(error.to_string()))?;
-        }
-        let packets = match held.or_else(|| built_in.get(name)) {
+        let packets = match self.sound(name) {
             Some(packets) => packets,
             None if !is_overdue => return Ok(None),
             None => {
