@@ -4,7 +4,7 @@
 //! and small, and its file ends up with its document.
 #![no_main]
 
-#[allow(dead_code, reason = "the seeds are for tests/fuzz_corpus.rs")]
+#[allow(dead_code, reason = "the seeds are for tests/fuzz_corpus")]
 mod site_node;
 
 use libfuzzer_sys::fuzz_target;

@@ -12,7 +12,7 @@ use lanradio_core::site::{
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::{
     BUCKETS, Beacon, Body, Channel, Field, Key, Packet, ReleasedRoom, Route, SiteId, SpeakerId,
-    Stamp, Storage, Value, clip, resume,
+    Stamp, Storage, Value, clip, resume, time,
 };
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -115,6 +115,7 @@ impl Node {
             Body::Released(_) => "released",
             Body::Resume(_) => "resume",
             Body::Clip(_) => "clip",
+            Body::Time(_) => "time",
         };
         let result = (self.site).handle_message(from, packet.from, packet.body, self.now);
         self.reached.insert(result.err().unwrap_or(name));
@@ -182,7 +183,7 @@ fn datagram(body: Body) -> Vec<u8> {
 }
 
 /// One message of each kind, from a visitor named hall.
-fn bodies(site: &Site) -> [Body; 10] {
+fn bodies(site: &Site) -> [Body; 12] {
     let mut presence = site.presence().clone();
     (presence.name, presence.is_resident) = ("hall".into(), false);
     (presence.speaker.iter_mut()).for_each(|speaker| speaker.id = SpeakerId(2));
@@ -250,6 +251,28 @@ fn bodies(site: &Site) -> [Body; 10] {
             ticket: 1,
             frames: Some(50),
             plan: clip::Plan::Wait,
+        })),
+        Body::Time(time::Message::Probe {
+            sent_us: 5_000_000,
+            padding: [0; 32],
+        }),
+        Body::Time(time::Message::Reply(time::Reply {
+            sent_us: 5_000_000,
+            received_us: 9_000_000,
+            replied_us: 9_000_100,
+            system_us: 1_800_000_000_000_000,
+            offer: time::ClockOffer {
+                source: time::Source::Ntp,
+                has_time: true,
+                generation: 0,
+                steps: 1,
+                own: time::Source::Battery,
+                started_ms: 1_799_999_000_000,
+            },
+            site_us: 1_800_000_000_000_000,
+            skew_ppb: 12_000,
+            confirmed_us: 1_799_999_900_000_000,
+            is_in_doubt: false,
         })),
     ]
 }

@@ -3,7 +3,7 @@
 //! Any bytes are refused, or give a volume that can be written again, merged, browsed and searched.
 #![no_main]
 
-#[allow(dead_code, reason = "the seeds are for tests/fuzz_corpus.rs")]
+#[allow(dead_code, reason = "the seeds are for tests/fuzz_corpus")]
 mod volume_bytes;
 
 use libfuzzer_sys::fuzz_target;
