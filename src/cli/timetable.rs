@@ -110,6 +110,11 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
         (_, None, _) if source("schedule_shuffle") == Source::Typed => {
             return Err("--shuffle needs --play".into());
         }
+        _ if arguments.station.is_some() && !arguments.rooms.is_empty() => {
+            return Err(
+                "give either --room or --station; a named room is addressed on any station".into(),
+            );
+        }
         _ => {}
     }
     // The rule is checked before its sound is uploaded. Of a file, only the name becomes part of it.

@@ -177,7 +177,10 @@ fn backup_restores_a_site_that_was_reset() {
     )
     .unwrap();
     studio.run("site import notepad.json").exits(0);
-    assert_eq!(site_of(&studio, 1), before);
+    let mut after = site_of(&studio, 1);
+    // A node that has just started may not know the time yet.
+    after["timetable"]["clock"] = before["timetable"]["clock"].clone();
+    assert_eq!(after, before);
 }
 
 #[test]

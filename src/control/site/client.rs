@@ -32,6 +32,8 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
     let own = session.sockets.local_addr().ip();
     let mut found = BTreeMap::new();
     for _ in 0..QUERIES {
+        // A node on this computer can answer before the call that sends the query has returned.
+        let asked_at = session.clock.now();
         session.query_site();
         let mut until = session.clock.now() + ASK_AGAIN;
         while session.clock.now() < until && !session.signals.stop_asked() {
@@ -41,7 +43,7 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
                 // Beacons that came before the query may be of nodes that have exited since.
                 if let Body::Beacon(beacon) = message.body
                     && beacon.presence.http_port != 0
-                    && message.arrived + ASK_AGAIN >= until
+                    && message.arrived >= asked_at
                 {
                     let (presence, at) = (beacon.presence, message.from);
                     // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
@@ -79,21 +81,24 @@ pub(crate) fn ask(
     body: Option<Value>,
 ) -> Result<Option<Vec<u8>>, AppError> {
     let body = body.map(|body| body.to_string().into_bytes());
-    ask_within(session, path, body, ANSWER_WITHIN)
+    let mut nodes = find_nodes(session);
+    ask_among(session, &mut nodes, path, body, ANSWER_WITHIN)
 }
 
-/// The same with any body, and with the time that each node has for its answer.
+/// The same with any body, and with the time that each of `nodes` has for its answer. The one that answers moves to the front.
 ///
 /// # Errors
 /// As above.
-pub(crate) fn ask_within(
-    session: &mut Session,
+pub(crate) fn ask_among(
+    session: &Session,
+    nodes: &mut [SocketAddr],
     path: &str,
     body: Option<Vec<u8>>,
     timeout: Duration,
 ) -> Result<Option<Vec<u8>>, AppError> {
     let mut failure = None;
-    for addr in find_nodes(session) {
+    for at in 0..nodes.len() {
+        let addr = nodes[at];
         let job = Job {
             key: 0,
             addr,
@@ -103,7 +108,10 @@ pub(crate) fn ask_within(
             patience: timeout,
         };
         match session.fetch(&job) {
-            Ok(bytes) => return Ok(Some(bytes)),
+            Ok(bytes) => {
+                nodes.swap(0, at);
+                return Ok(Some(bytes));
+            }
             // That node is busy, or is a command that holds no library.
             Err(FetchError::Refused {
                 status: 503, why, ..

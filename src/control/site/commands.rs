@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::client::{ask, ask_within, no_node};
+use super::client::{ask, ask_among, find_nodes, no_node};
 use super::report::{Report, Room, Speaker};
 use super::table::{UNNAMED, table};
 use super::{backup, local};
@@ -88,7 +88,8 @@ pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
 
 /// Adds the state of the timetable to a station's status, if the site uses one.
 pub(crate) fn with_timetable(session: &mut Session, status: String, as_json: bool) -> String {
-    let answer = ask_within(session, SITE, None, STATUS_WITHIN)
+    let mut nodes = find_nodes(session);
+    let answer = ask_among(session, &mut nodes, SITE, None, STATUS_WITHIN)
         .ok()
         .flatten();
     let report: Option<Report> = answer.and_then(|body| parse(&body).ok());

@@ -2,9 +2,11 @@
 
 use std::fs::File;
 use std::io::Read;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
@@ -13,7 +15,7 @@ use super::report::{Done, Report};
 use super::request::MAX_SOUND_FILE_BYTES;
 use crate::console::Console;
 use crate::control::leader::parse;
-use crate::control::site::client::{ask_within, no_node};
+use crate::control::site::client::{ask_among, find_nodes, no_node};
 use crate::error::AppError;
 use crate::node::session::Session;
 use lanradio_sys::random;
@@ -26,11 +28,28 @@ const UPLOAD_WITHIN: Duration = Duration::from_secs(120);
 
 /// A command's connection to the site, and to its user.
 pub(super) struct Client<'a> {
-    pub(super) session: &'a mut Session,
-    pub(super) console: &'a mut dyn Console,
+    session: &'a mut Session,
+    console: &'a mut dyn Console,
+    /// They are looked for once, so that a rule goes to the node that has just got its sound.
+    nodes: Vec<SocketAddr>,
 }
 
-impl Client<'_> {
+impl<'a> Client<'a> {
+    pub(super) fn new(session: &'a mut Session, console: &'a mut dyn Console) -> Client<'a> {
+        let nodes = find_nodes(session);
+        Client {
+            session,
+            console,
+            nodes,
+        }
+    }
+
+    /// The time by this computer's clock.
+    pub(super) fn now(&self) -> Timestamp {
+        let (_, wall_us) = self.session.clock.now_with_wall_us();
+        Timestamp::from_microsecond(wall_us as i64).unwrap_or_default()
+    }
+
     /// Sends a GET request for a path below `/api/v1/`.
     pub(super) fn get(&mut self, path: &str) -> Result<Vec<u8>, AppError> {
         self.request(path, None, ANSWER_WITHIN)
@@ -117,7 +136,13 @@ impl Client<'_> {
         body: Option<Vec<u8>>,
         timeout: Duration,
     ) -> Result<Vec<u8>, AppError> {
-        let answer = ask_within(self.session, &format!("/api/v1/{path}"), body, timeout)?;
+        let answer = ask_among(
+            self.session,
+            &mut self.nodes,
+            &format!("/api/v1/{path}"),
+            body,
+            timeout,
+        )?;
         answer.ok_or_else(|| no_node(self.session))
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use jiff::Timestamp;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 
@@ -89,7 +88,7 @@ pub(crate) fn run(
     session: &mut Session,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    let client = &mut Client { session, console };
+    let client = &mut Client::new(session, console);
     let nothing = Arguments::default();
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
@@ -155,8 +154,11 @@ fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, Ap
     if as_json {
         return Ok(verbatim(&body));
     }
-    if matches!(part, Part::All | Part::Time) || part == Part::Alarm && report.alarm.is_some() {
+    if matches!(part, Part::All | Part::Time | Part::Sounds) {
         client.warn_of(&report.warnings);
+    }
+    if part == Part::Alarm || part == Part::All && report.alarm.is_some() {
+        client.warn_of(&report.alarm_warnings);
     }
     Ok(match part {
         Part::All => tables::timetable(&report),
@@ -289,7 +291,7 @@ fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Don
     let Some(name) = &done.zone else {
         return client.warn_of_edit(done);
     };
-    let now = Timestamp::now();
+    let now = client.now();
     let offset = |name: &str| zone(name).ok().map(|zone| zone.to_offset(now));
     match zone_name() {
         Some(own) if offset(&own) != offset(name) => client.warn_of(&[format!(
@@ -357,7 +359,7 @@ fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, 
             .unwrap_or_else(TimeZone::system)
             .to_timestamp(local))
         .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
-        None => Timestamp::now(),
+        None => client.now(),
     };
     let arguments = Arguments {
         unix_ms: Some(time.as_millisecond()),
@@ -387,7 +389,13 @@ fn store_sound(
 
 fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
     let sound = match Path::new(word) {
-        file if file.is_file() => client.store_sound(file, &name_of(file), false)?,
+        file if file.is_file() => {
+            (client.store_sound(file, &name_of(file), false)).map_err(|error| {
+                refusal(format!(
+                    "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
+                ))
+            })?
+        }
         _ => word.into(),
     };
     let arguments = Arguments {

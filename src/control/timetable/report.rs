@@ -26,6 +26,7 @@ pub(crate) struct Report {
     pub(crate) clock: Clock,
     pub(crate) today: Option<Date>,
     pub(crate) alarm: Option<Alarm>,
+    pub(crate) alarm_warnings: Vec<String>,
     pub(crate) rules: Vec<Rule>,
     pub(crate) days: Vec<Day>,
     pub(crate) next: Option<Event>,
@@ -173,6 +174,7 @@ impl Report {
             },
             today,
             alarm: Alarm::of(table),
+            alarm_warnings: warnings::of_alarm(&situation.view),
             rules: table.rules.iter().map(Rule::new).collect(),
             days: (dates.take(days.min(MAX_DAYS).into()))
                 .map(|date| Day::new(table, date, &zone))

@@ -8,8 +8,8 @@ use serde::Deserialize;
 use super::report::{Alarm, Day, Edge, Event, Report, Rule, Summary};
 use super::warnings::NO_CLOCK;
 use crate::control::site::table::aligned;
+use crate::timetable::clock_words::origin;
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::site::time::Source;
 
 /// The most events of today that are listed.
 const MAX_EVENTS: usize = 60;
@@ -86,16 +86,11 @@ pub(super) fn timetable(report: &Report) -> String {
 }
 
 pub(super) fn time(report: &Report) -> String {
-    let source = match report.clock.trust.source {
-        Source::Ntp => "from a time server",
-        Source::Staff => "set by staff",
-        Source::Battery => "from a computer's own clock",
-        Source::Untrusted => "not trusted",
-    };
+    let source = origin(report.clock.trust.source);
     let now = local(&report.clock.now).map(|now| now.strftime("%a %F %T").to_string());
     let zone = report.zone.as_ref().map(|zone| format!(" in {zone}"));
     let (now, zone) = (now.unwrap_or_default(), zone.unwrap_or_default());
-    line(&format!("{now}{zone} ({source})"))
+    line(&format!("{now}{zone}, from {source}"))
 }
 
 pub(super) fn zone(report: &Report) -> String {

@@ -19,9 +19,6 @@ pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
         warnings.extend_from_slice(&situation.clock_warnings);
     }
     warnings.extend_from_slice(&situation.warnings);
-    if situation.table.alarm.is_some() {
-        warnings.extend(of_alarm(&situation.view));
-    }
     warnings
 }
 
@@ -69,24 +66,29 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
     warnings.into_iter().flatten().collect()
 }
 
-/// The rooms in which the alarm does not sound.
+/// The rooms in which the alarm cannot sound.
 pub(crate) fn of_alarm(view: &View) -> Vec<String> {
-    let rooms = |is_so: fn(&Member) -> bool| {
-        let rooms = view.rooms.iter();
-        list((rooms.filter(|room| room.members.iter().all(is_so))).map(|room| room.name()))
-    };
-    let warnings = [
-        view.rooms.is_empty().then(|| {
-            "the alarm sounds nowhere, because there are no rooms; run lanradio listen in a room".into()
-        }),
-        rooms(|member| !member.is_online()).map(|names| {
-            format!("the alarm does not sound in {names} (offline); warn the people there by other means")
-        }),
-        rooms(Member::is_released).map(|names| {
-            format!("the alarm does not sound in {names} (older lanradio); warn the people there by other means")
-        }),
+    // The site's limit for the volume does not apply to the alarm.
+    let is_limited = |member: &Member| member.speaker.max_volume == 0 && view.max_volume != Some(0);
+    let reasons: [(&dyn Fn(&Member) -> bool, &str); 3] = [
+        (&|member| !member.is_online(), "offline"),
+        (&Member::is_released, "older lanradio"),
+        (
+            &|member| member.is_online() && is_limited(member),
+            "--max-volume 0",
+        ),
     ];
-    warnings.into_iter().flatten().collect()
+    let silent = reasons.into_iter().filter_map(|(is_so, reason)| {
+        let rooms = (view.rooms.iter()).filter(|room| room.members.iter().all(is_so));
+        let names = list(rooms.map(|room| room.name()))?;
+        Some(format!(
+            "the alarm cannot sound in {names} ({reason}); warn the people there by other means"
+        ))
+    });
+    let nowhere = (view.rooms.is_empty()).then(|| {
+        "the alarm cannot sound, because there are no rooms; run lanradio listen in a room".into()
+    });
+    silent.chain(nowhere).collect()
 }
 
 /// Says so if days of this type have no rules of their own.

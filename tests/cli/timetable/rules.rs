@@ -1,1 +1,5 @@
-//! The timetable: rules.
+//! The rules of the timetable, as the commands and the HTTP API show and change them.
+
+mod commands;
+mod routes;
+mod scene;

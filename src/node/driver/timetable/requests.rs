@@ -37,6 +37,14 @@ pub(super) struct Requests {
     early: Vec<(Instant, TimetableRequest, Request)>,
 }
 
+impl Requests {
+    fn has_end_of_alarm(&self) -> bool {
+        self.early.iter().any(|(_, kind, _)| {
+            matches!(kind, TimetableRequest::Edit { edit, .. } if **edit == Edit::Alarm(None))
+        })
+    }
+}
+
 impl Driver<'_> {
     pub(super) fn run_timetable_requests(&mut self) {
         if self.timetable.requests.early.is_empty() {
@@ -60,7 +68,11 @@ impl Driver<'_> {
         }
         let can_wait = match &kind {
             TimetableRequest::Edit { edit, .. } => match &**edit {
-                Edit::Alarm(Some(alarm)) => !self.timetable.table.has_sound(&alarm.sound),
+                // It waits only for its sound's name, and so as not to overtake the end of an earlier alarm.
+                Edit::Alarm(Some(alarm)) => {
+                    !self.timetable.table.has_sound(&alarm.sound)
+                        || self.timetable.requests.has_end_of_alarm()
+                }
                 _ => true,
             },
             TimetableRequest::Show | TimetableRequest::Table => true,
@@ -86,10 +98,11 @@ impl Driver<'_> {
 
     /// A snapshot of the timetable, without the warnings about clocks, sounds and music.
     pub(in super::super) fn situation(&self) -> Situation {
-        let time = self.site_time();
+        let (now, wall_us) = self.session.clock.now_with_wall_us();
+        let own = Timestamp::from_microsecond(wall_us as i64).unwrap_or_default();
         Situation {
             table: Arc::clone(&self.timetable.table),
-            now: time.map_or_else(Timestamp::now, |time| time.at(self.now())),
+            now: self.site_time().map_or(own, |time| time.at(now)),
             source: self.time_source(),
             view: self.site.view(),
             has_passphrase: self.session.target.passphrase.is_some(),
