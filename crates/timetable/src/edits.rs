@@ -10,7 +10,8 @@ use serde::Serialize;
 use crate::calendar::SpecialDay;
 use crate::days::{Days, parse_date};
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Rule, RuleId, check_label};
+use crate::rule::{Action, Rule, RuleId, check_label};
+use crate::states::MAX_STATIONS;
 use crate::table::{
     self, Alarm, DAYS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, RULES, SOUNDS,
     Sound, Timetable,
@@ -102,6 +103,7 @@ impl Edit {
             Edit::ChangeRule(rule) => {
                 rule.check()?;
                 table.check_day_type(&rule)?;
+                check_stations(table.rules.iter().filter(|old| old.id != rule.id), [&rule])?;
                 editor.change_rule(editor.rule(rule.id)?, rule);
             }
             Edit::RemoveRules(ids) => {
@@ -180,6 +182,10 @@ impl<'a> Editor<'a> {
                 "a site can have {MAX_RULES} rules, and this would make {}; remove some, or combine them with weekdays or \"every\"",
                 staying + new.len()
             )));
+        }
+        match replaces {
+            true => check_stations([], rules)?,
+            false => check_stations(&self.table.rules, rules)?,
         }
         let mut freed = Vec::new();
         if replaces {
@@ -413,6 +419,26 @@ impl<'a> Editor<'a> {
 
     fn remove(&mut self, key: Key) {
         self.changes.insert(key, None);
+    }
+}
+
+/// Refuses new rules that play music on more stations than the nodes follow.
+fn check_stations<'a>(
+    staying: impl IntoIterator<Item = &'a Rule>,
+    new: impl IntoIterator<Item = &'a Rule>,
+) -> Result<(), Refusal> {
+    let station = |rule: &Rule| {
+        let name = rule.station.as_deref().unwrap_or_default();
+        matches!(rule.action, Action::Play { .. }).then(|| name.to_lowercase())
+    };
+    let mut stations = BTreeSet::from_iter(staying.into_iter().filter_map(station));
+    let allowed = stations.len().max(MAX_STATIONS);
+    stations.extend(new.into_iter().filter_map(station));
+    match stations.len() <= allowed {
+        true => Ok(()),
+        false => Err(Refusal::Full(format!(
+            "the timetable can play music on {MAX_STATIONS} stations; use one that has rules already"
+        ))),
     }
 }
 

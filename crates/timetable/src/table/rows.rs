@@ -26,13 +26,18 @@ impl Rows {
 
     /// The number of a key's row, if the key belongs here.
     pub(crate) fn row_of(&self, key: &Key) -> Option<u32> {
-        let row = u32::from_str_radix(&key.row, 16).ok()?;
-        (*key == self.key(row)).then_some(row)
+        let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+        let is_number = key.row.len() == 6 && key.row.bytes().all(is_digit);
+        let is_own = is_number && key.table == self.table && key.column == self.column;
+        u32::from_str_radix(&key.row, 16).ok().filter(|_| is_own)
     }
 
     /// The rows that have a value, with its text. The one that was written last comes last.
     pub(crate) fn texts<'a>(&self, document: &'a Document) -> Vec<(u32, &'a str)> {
-        let mut rows: Vec<_> = self.all(document).collect();
+        let mut rows: Vec<_> = self
+            .all(document)
+            .filter(|(.., value)| value.is_some())
+            .collect();
         rows.sort_by_key(|(_, stamp, _)| *stamp);
         let texts = rows.into_iter().filter_map(|(row, _, value)| match value? {
             Value::Text(text) => Some((row, text.as_str())),
@@ -72,9 +77,11 @@ impl Rows {
         &self,
         document: &'a Document,
     ) -> impl Iterator<Item = (u32, Stamp, Option<&'a Value>)> {
-        document.keys(self.table).filter_map(|key| {
-            let field = document.field(key)?;
-            Some((self.row_of(key)?, field.stamp, field.value.as_ref()))
-        })
+        // One pass over the document is cheaper than a lookup for each tombstone.
+        (document
+            .fields()
+            .skip_while(|(key, _)| key.table != self.table))
+        .take_while(|(key, _)| key.table == self.table)
+        .filter_map(|(key, field)| Some((self.row_of(key)?, field.stamp, field.value.as_ref())))
     }
 }

@@ -5,6 +5,7 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, ToSpan};
 
 use crate::site::{Site, at, bell, special};
+use lanradio_timetable::states::MAX_STATIONS;
 use lanradio_timetable::{
     Action, Alarm, Edit, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, Refusal, Rule,
     RuleId, Sound, SoundId, Timetable,
@@ -174,6 +175,26 @@ fn site_beyond_its_limit_can_still_be_replaced() {
     left.merge(&right);
     left.add(labelled("new", 10), true).unwrap();
     assert_eq!(left.table().rules.len(), 10);
+}
+
+#[test]
+fn music_on_too_many_stations_is_refused() {
+    let music = |station: usize| Rule {
+        action: Action::Play {
+            music: "Jazz".into(),
+            shuffle: false,
+        },
+        station: Some(station.to_string()),
+        ..bell("08:00")
+    };
+    let mut site = Site::new("UTC", (0..MAX_STATIONS).map(music));
+    assert!(is_full(site.add([music(MAX_STATIONS)], false)));
+    let id = site.table().rules[0].id;
+    site.edit(Edit::ChangeRule(Rule {
+        id,
+        ..music(MAX_STATIONS)
+    }))
+    .unwrap();
 }
 
 #[test]

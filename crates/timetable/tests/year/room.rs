@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,7 +53,7 @@ pub(crate) struct Room {
     pub(crate) partition: u64,
     pub(crate) disk: Health,
     pub(crate) file: Option<Vec<u8>>,
-    pub(crate) stored: Document,
+    pub(crate) stored: Rc<Document>,
     pub(crate) process: Option<Box<Process>>,
 }
 
@@ -70,7 +71,7 @@ pub(crate) struct Process {
     pub(crate) job: Option<Disk>,
     /// The sounds that the mixer has and that have not begun.
     pub(crate) clips: BTreeMap<u64, Bell>,
-    pub(crate) document: Document,
+    pub(crate) document: Rc<Document>,
     pub(crate) table: Arc<Timetable>,
     /// The demand, and the site's times for which it holds.
     demand: Option<(Demand, Range<Timestamp>)>,
@@ -101,7 +102,7 @@ impl Room {
             partition: 0,
             disk: Health::WorksSince(0),
             file: None,
-            stored: Document::default(),
+            stored: Rc::default(),
             process: None,
         }
     }
@@ -160,7 +161,7 @@ impl Process {
             bells: Bells::new(is_resident, started),
             job: None,
             clips: BTreeMap::new(),
-            document: Document::default(),
+            document: Rc::default(),
             table: Arc::default(),
             demand: None,
             known: vec![(0, Knowledge::default())],

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::ops::Range;
+use std::rc::Rc;
 use std::time::Duration;
 
 use crate::judge::Judge;
 use crate::oracle::SECOND;
 use crate::room::{Flaw, Health, Process, ROOMS, Room};
+use lanradio_core::site::Document;
 use lanradio_core::station::random::Random;
 use lanradio_timetable::Edit;
 use lanradio_timetable::bells::{Contents, Disk, Output};
@@ -16,6 +18,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::time::{ClockOffer, Message, Source};
 
 const BEACONS_EXPIRE_US: i64 = 10 * SECOND;
+const MAX_JOINS: usize = 32;
 const LOSS_PERCENT: i64 = 2;
 
 /// How a process ends.
@@ -36,6 +39,8 @@ pub(crate) struct World {
     events: BTreeMap<(i64, u64), (usize, NodeId, Event)>,
     scheduled: u64,
     timers_us: [i64; ROOMS],
+    /// The results of recent merges, by the two digests. Most rooms make the same ones.
+    joins: BTreeMap<(u64, u64), Rc<Document>>,
 }
 
 enum Event {
@@ -61,6 +66,7 @@ impl World {
             events: BTreeMap::new(),
             scheduled: 0,
             timers_us: [i64::MAX; ROOMS],
+            joins: BTreeMap::new(),
         }
     }
 
@@ -181,7 +187,7 @@ impl World {
             return false;
         };
         for (key, field) in process.document.stamp(effect.changes, process.id).unwrap() {
-            process.document.merge(&key, &field);
+            Rc::make_mut(&mut process.document).merge(&key, &field);
         }
         self.handle_document(room);
         self.turn(room);
@@ -317,21 +323,35 @@ impl World {
     }
 
     fn exchange(&mut self, room: usize) {
-        let mut document = std::mem::take(&mut self.process(room).document);
-        let before = document.digest();
-        for other in (0..ROOMS).filter(|other| self.reaches(room, *other)) {
-            let theirs = &self.rooms[other].process.as_ref().unwrap().document;
-            if theirs.digest() != document.digest() {
-                for (key, field) in theirs.fields() {
-                    document.merge(key, field);
-                }
+        let mut document = Rc::clone(&self.process(room).document);
+        for other in 0..ROOMS {
+            if self.reaches(room, other) {
+                let theirs = Rc::clone(&self.process(other).document);
+                document = self.join(document, &theirs);
             }
         }
-        let has_changed = document.digest() != before;
-        self.process(room).document = document;
-        if has_changed {
+        if document.digest() != self.process(room).document.digest() {
+            self.process(room).document = document;
             self.handle_document(room);
         }
+    }
+
+    fn join(&mut self, mut own: Rc<Document>, other: &Document) -> Rc<Document> {
+        let digests = (own.digest(), other.digest());
+        if digests.0 == digests.1 {
+            return own;
+        }
+        if self.joins.len() == MAX_JOINS {
+            self.joins.clear();
+        }
+        Rc::clone(self.joins.entry(digests).or_insert_with(|| {
+            for (key, field) in other.fields() {
+                if own.field(key) != Some(field) {
+                    Rc::make_mut(&mut own).merge(key, field);
+                }
+            }
+            own
+        }))
     }
 
     fn handle_document(&mut self, room: usize) {
