@@ -89,6 +89,7 @@ fn file_name(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::storage::folder::tests::Scratch;
 
     fn read_names(folder: &Folder) -> (Vec<String>, usize) {
         let Done::Read(files, errors) = read_all(folder) else {
@@ -100,15 +101,15 @@ mod tests {
 
     #[test]
     fn damaged_and_unfinished_files_are_deleted_and_newer_ones_left_alone() {
-        let root = tempfile::tempdir().unwrap();
-        let folder = Folder::at(root.path().into(), None);
+        let scratch = Scratch::new("sound-files");
+        let folder = Folder::at(scratch.0.clone(), None);
         assert_eq!(read_names(&folder), (vec![], 0));
         let recording = Recording::new([1; 16], &[vec![7; 100]]).unwrap();
         for name in ["../whole", "flipped", "cut", "newer", "removed"] {
             run(&DiskJob::Write(name.into(), recording.clone()), &folder).unwrap();
         }
         run(&DiskJob::Remove("removed".into()), &folder).unwrap();
-        let path = |name| root.path().join(file_name(name));
+        let path = |name| scratch.0.join(file_name(name));
         let mut flipped = fs::read(path("flipped")).unwrap();
         *flipped.last_mut().unwrap() ^= 1;
         fs::write(path("flipped"), flipped).unwrap();
@@ -116,6 +117,6 @@ mod tests {
         fs::write(path("newer"), "lanradio sound 2\n").unwrap();
         fs::write(path("unfinished").with_extension("new"), "lanr").unwrap();
         assert_eq!(read_names(&folder), (vec!["../whole".into()], 3));
-        assert_eq!(fs::read_dir(root.path().join(FOLDER)).unwrap().count(), 2);
+        assert_eq!(fs::read_dir(scratch.0.join(FOLDER)).unwrap().count(), 2);
     }
 }

@@ -135,8 +135,10 @@ impl Driver<'_> {
     /// This node's copy of the stored or built-in sound with this name. It is cheap, and never blocks.
     pub(super) fn sound(&self, name: &str) -> Option<Packets> {
         let sounds = &self.timetable.sounds;
-        let stored = || Some(Arc::clone(sounds.copies.by_name(name)?.packets()));
-        sounds.built_in.get(name).or_else(stored)
+        match sounds.copies.by_name(name) {
+            Some(stored) => Some(Arc::clone(stored.packets())),
+            None => sounds.built_in.get(name),
+        }
     }
 
     /// Sentences about the sounds that running rooms lack, each with a remedy.
