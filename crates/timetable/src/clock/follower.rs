@@ -37,8 +37,9 @@ const DOUBT_FOR: Duration = Duration::from_secs(3);
 pub(super) struct Follower {
     pub(super) process: NodeId,
     pub(super) addr: SocketAddr,
-    /// Its latest offer.
+    /// The offer in its latest reply, and whether its beacon differs from that.
     offer: ClockOffer,
+    has_news: bool,
     filter: ClockFilter,
     samples: u32,
     interval: Duration,
@@ -70,6 +71,7 @@ impl Follower {
             process: peer.process,
             addr: peer.addr,
             offer: peer.offer,
+            has_news: false,
             filter: ClockFilter::default(),
             samples: 0,
             interval: Duration::ZERO,
@@ -83,9 +85,7 @@ impl Follower {
     /// A changed offer may mean another time, so it is probed at once.
     pub(super) fn handle_peer(&mut self, peer: &Peer) {
         self.addr = peer.addr;
-        if std::mem::replace(&mut self.offer, peer.offer) != peer.offer {
-            self.interval = self.interval.min(INTERVALS.start);
-        }
+        self.has_news = self.offer != peer.offer;
     }
 
     /// Takes a reply, and returns the time to hold from now on, if the reply changes that.
@@ -139,6 +139,9 @@ impl Follower {
         if self.unanswered > 0 {
             return self.sent_at + RETRY_AFTER;
         }
+        if self.has_news {
+            return self.sent_at + self.interval.min(INTERVALS.start);
+        }
         let (usual, soon) = (self.sent_at + self.interval, self.sent_at + PRECISE_EVERY);
         match precise {
             Some(precise) if soon < precise.end => usual.min(soon.max(precise.start)),
@@ -156,7 +159,7 @@ impl Follower {
         let round_trip_us = (sample.round_trip_us())
             .filter(|_| (self.awaited_from..=self.sent_at).contains(&sample.sent))?;
         (self.awaited_from, self.unanswered) = (sample.sent.offset_by(1), 0);
-        self.offer = reply.offer;
+        (self.offer, self.has_news) = (reply.offer, false);
         if (self.filter.contradiction_us(&sample)).is_some_and(|off_us| off_us.abs() > JUMP_US) {
             self.filter.handle_jump(&sample);
             self.interval = Duration::ZERO;

@@ -92,18 +92,24 @@ impl Rank {
 
 impl Peers {
     pub(super) fn replace(&mut self, peers: impl Iterator<Item = Peer>, now: Instant) {
-        self.peers.clear();
-        self.peers.extend(peers);
+        let before = std::mem::replace(&mut self.peers, peers.collect());
         self.listed_at = now;
-        let is_listed = |process| self.peers.iter().any(|peer| peer.process == process);
-        self.ignored.retain(|(process, _)| is_listed(*process));
+        // A new offer is a sign of life, and may announce a step.
+        self.ignored.retain(|(process, _)| {
+            let offer =
+                |peers: &[Peer]| Some(peers.iter().find(|peer| peer.process == *process)?.offer);
+            offer(&self.peers).is_some_and(|new| offer(&before) == Some(new))
+        });
     }
 
-    /// A reply has brought an offer ahead of its beacon. Returns whether it is news.
+    /// A peer has replied, with an offer that may be ahead of its beacon. Returns whether either is news.
     pub(super) fn handle_offer(&mut self, process: NodeId, offer: ClockOffer) -> bool {
-        (self.peers.iter_mut())
+        let ignored = self.ignored.len();
+        self.ignored.retain(|(other, _)| *other != process);
+        let is_new = (self.peers.iter_mut())
             .find(|peer| peer.process == process)
-            .is_some_and(|peer| std::mem::replace(&mut peer.offer, offer) != offer)
+            .is_some_and(|peer| std::mem::replace(&mut peer.offer, offer) != offer);
+        is_new || self.ignored.len() < ignored
     }
 
     pub(super) fn ignore(&mut self, process: NodeId, now: Instant) {

@@ -26,6 +26,18 @@ pub enum Problem {
     },
 }
 
+impl Problem {
+    /// Whether both have the same cause, whatever their size.
+    pub fn is_same(self, other: Problem) -> bool {
+        match (self, other) {
+            (Problem::WrongClock { process, .. }, Problem::WrongClock { process: other, .. }) => {
+                process == other
+            }
+            _ => std::mem::discriminant(&self) == std::mem::discriminant(&other),
+        }
+    }
+}
+
 /// Why the time was not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotSet {

@@ -89,6 +89,22 @@ fn death_of_any_node_before_a_bell_keeps_the_rooms_together() {
 }
 
 #[test]
+fn follower_returns_to_a_keeper_that_it_had_given_up() {
+    let mut world = running(&[BOX, BOX, (Battery, 0)]);
+    world.demand(Demand::Alarm);
+    world.loss_percent = 100;
+    world.run(3 * SECOND);
+    world.loss_percent = 0;
+    world.set_system_clock(3, Battery, SECOND);
+    world.jitter_us = 3_000;
+    world.run(SECOND);
+    world.jitter_us = 200;
+    world.run(30 * SECOND);
+    world.assert_all(Battery, SECOND);
+    assert!(world.spread_us() < 150, "{:?}", world.errors_us());
+}
+
+#[test]
 fn one_wrong_clock_among_three_is_outvoted_and_named() {
     for wrong in 1..=3 {
         let clocks = [1, 2, 3].map(|id| (Battery, if id == wrong { HOUR } else { 0 }));
