@@ -3,6 +3,7 @@
 //! * `computer`: interfaces, buffers, sound device, clock and disk
 //! * `rooms`: how each room gets its sound, according to the leader
 //! * `site`: passphrases, and rooms that are offline
+//! * `timetable`: the site's time
 //! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
 //! * `stream`: loss and bursts of the music
 //! * `network`: what those results imply about firewalls, switches and the other computers
@@ -17,6 +18,7 @@ mod rooms;
 mod site;
 mod sounding;
 mod stream;
+mod timetable;
 
 use std::time::Duration;
 
@@ -59,6 +61,7 @@ pub fn run(
             rooms.report(&mut findings);
             network::judge(&sounding, &rooms, &session, &mut findings);
             site::judge(&mut session, &mut findings);
+            timetable::judge(&mut session, &mut findings);
         }
         Err(AppError::Interface(_)) => {} // found above
         Err(AppError::Sockets(error)) => findings.problem(

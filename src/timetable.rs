@@ -1,6 +1,7 @@
 //! The timetable's files and sounds. `lanradio_timetable` has its rules, and `node::driver::timetable` runs them.
 
 pub(crate) mod bell_file;
+pub(crate) mod clock_words;
 pub(crate) mod sounds;
 
 use jiff::tz::TimeZone;

@@ -10,10 +10,11 @@ use crate::output::room_memory::RoomMemory;
 use crate::output::writer::OutputConfig;
 use crate::sources::upload::spool::Spool;
 use lanradio_core::station::multicast_health::Link;
-use lanradio_sys::clock::Clock;
+use lanradio_sys::clock::{Clock, Trust};
 use lanradio_sys::sockets::RECEIVE_BUFFER_BYTES;
 use lanradio_sys::system::files;
 use lanradio_sys::{interface, thread};
+use lanradio_wire::site::time::Source;
 
 /// A sound server that takes longer hangs.
 const SOUND_TIMEOUT: Duration = Duration::from_secs(5);
@@ -140,7 +141,7 @@ pub(super) fn clock(findings: &mut Findings) {
     let clock = Clock::new();
     let says = format!("the clock says {}", clock.wall_local());
     match clock.is_set() {
-        true => findings.ok("clock", says),
+        true => findings.ok("clock", format!("{says}, and {}", source_of(clock))),
         false => findings.problem(
             "clock",
             format!(
@@ -148,6 +149,17 @@ pub(super) fn clock(findings: &mut Findings) {
             ),
             "set the clock, or turn on network time (timedatectl set-ntp true)",
         ),
+    }
+}
+
+/// What `--clock auto` finds.
+fn source_of(clock: Clock) -> &'static str {
+    match Trust::find(clock) {
+        Source::Ntp => "has network time",
+        Source::Battery | Source::Staff => "counts as a battery clock",
+        Source::Untrusted => {
+            "has neither network time nor a battery, so a timetable would not trust it"
+        }
     }
 }
 

@@ -367,7 +367,7 @@ impl Other<'_> {
             findings.note(
                 "clock",
                 format!("the clock of {who} differs by {by}; this does not affect the music"),
-                "for correct times in logs, turn on network time (NTP) on both computers",
+                "for correct times in logs and in the timetable, turn on network time (NTP) on both computers",
             );
         }
     }

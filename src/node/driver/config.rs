@@ -15,6 +15,7 @@ use lanradio_core::station::node;
 use lanradio_sys::{host, random};
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::Channel;
+use lanradio_wire::site::time::Source;
 
 /// The buffer of a station that a node without `--buffer` founds for an upload.
 pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
@@ -61,6 +62,8 @@ pub(crate) struct SiteOptions {
     pub(crate) is_resident: bool,
     /// `--disk-cache`.
     pub(crate) disk_cache_bytes: Option<u64>,
+    /// How far `--clock` trusts the system clock; `None` leaves it to detection.
+    pub(crate) clock: Option<Source>,
     /// `--max-volume`, if it was given.
     pub(crate) max_volume: Option<u16>,
     /// `--delay`.
