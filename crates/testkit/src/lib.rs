@@ -41,6 +41,7 @@ pub mod wav;
 pub mod wifi;
 
 mod environment;
+mod fake_clock;
 #[cfg(target_os = "linux")]
 mod host_process;
 #[cfg(target_os = "linux")]
@@ -50,6 +51,7 @@ mod studio;
 mod wait;
 
 pub use environment::{binary, cache_folder, isolate, require, require_root, run};
+pub use fake_clock::FakeClock;
 #[cfg(target_os = "linux")]
 pub use host_process::{SUSPENDED_S, on};
 #[cfg(target_os = "linux")]

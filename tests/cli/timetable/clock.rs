@@ -1,1 +1,79 @@
-//! The timetable: clock.
+//! The site's time: which clocks count, and setting it. `tests/lan/timetable/clocks.rs` has the clocks that are wrong.
+
+use std::fs;
+
+use serde_json::Value;
+use testkit::{Process, Studio, now_ns, wait_until};
+
+fn room(studio: &Studio, name: &str, flags: &str) -> Process {
+    studio.start(&format!("listen -o null --name {name} --events - {flags}"))
+}
+
+#[track_caller]
+fn wait_source(room: &Process, source: &str) {
+    room.wait_event_that("site_clock", |event| event["source"] == source);
+}
+
+#[track_caller]
+fn schedule(studio: &Studio) -> Value {
+    serde_json::from_slice(&studio.run("schedule --json").exits(0).stdout).unwrap()
+}
+
+fn doctor(studio: &Studio) -> Value {
+    let finished = studio.run("doctor -o null --duration 2s --json");
+    let report: Value = serde_json::from_slice(&finished.stdout).unwrap();
+    let mut findings = report["findings"].as_array().unwrap().iter();
+    let finding = findings.find(|finding| finding["check"] == "timetable");
+    finding.cloned().unwrap_or_default()
+}
+
+#[test]
+fn empty_timetable_shows_the_time_of_another_computer() {
+    let studio = Studio::new();
+    fs::write(studio.path("lanradio.conf"), "clock = untrusted\n").unwrap();
+    let hall = room(&studio, "Hall", "");
+    assert_eq!(hall.wait_event("site_clock")["trusted"], false);
+    assert_eq!(schedule(&studio)["clock"]["trusted"], false);
+
+    let _office = studio.start_with(&[("LANRADIO_CLOCK", "trusted")], "listen -o null");
+    wait_source(&hall, "battery");
+    let clock = &schedule(&studio)["clock"];
+    let apart_ms = clock["unix_ms"].as_i64().unwrap() - now_ns() / 1_000_000;
+    assert!(
+        clock["trusted"] == true && apart_ms.abs() < 20_000,
+        "{clock}"
+    );
+}
+
+#[test]
+fn time_set_by_staff_outlives_every_room_that_was_running() {
+    let studio = Studio::new();
+    let hall = room(&studio, "Hall", "--clock untrusted");
+    wait_source(&hall, "untrusted");
+    studio.run("schedule add 08:00 --announce bell").exits(0);
+    hall.wait_stderr("no clock can be trusted");
+    assert_eq!(doctor(&studio)["level"], "problem");
+
+    studio
+        .run("schedule time 2025-03-01T09:00")
+        .exits(1)
+        .says(&["before 2026"]);
+    studio.run("schedule time 2099-03-01T09:00").exits(0);
+    wait_source(&hall, "staff");
+    let office = room(&studio, "Office", "--clock trusted");
+    assert_eq!(office.wait_event("site_clock")["source"], "staff");
+    hall.kill();
+    office.wait_stderr("the clock of Office is");
+    wait_until("the office to have the timetable", || {
+        schedule(&studio)["today"] == "2099-03-01"
+    });
+    let finding = doctor(&studio);
+    let text = finding["text"].as_str().unwrap();
+    assert!(text.contains("days behind the site's time"), "{finding}");
+}
+
+#[test]
+fn unknown_value_of_the_flag_is_refused() {
+    let finished = Studio::new().run("listen --clock ntp");
+    finished.exits(2).says(&["auto, trusted, untrusted"]);
+}
