@@ -59,7 +59,9 @@ fn a_bell_rings_once_with_or_without_music_and_is_logged() {
         "schedule zone UTC",
         "schedule sound add gong.wav",
     ];
-    setup.map(|line| studio.run(line).exits(0));
+    for line in setup {
+        studio.run(line).exits(0);
+    }
     let time = soon(7);
     for rooms in ["--room hall --room yard", "--room hall --room lab"] {
         let line = format!("schedule add {time} --announce gong.wav --label Break {rooms}");
@@ -115,7 +117,9 @@ fn a_bell_continues_while_its_room_moves_and_a_trial_is_not_logged() {
     let _music = studio.start("send music.wav --loop --clock trusted");
     hall.wait_event("tuned_in");
     let setup = ["schedule zone UTC", "schedule sound add gong.wav"];
-    setup.map(|line| studio.run(line).exits(0));
+    for line in setup {
+        studio.run(line).exits(0);
+    }
     let line = format!("schedule add {} --announce gong.wav", soon(5));
     studio.run(&line).exits(0);
     let rule = hall.wait_event("bell")["rule"].as_str().unwrap().to_owned();

@@ -215,7 +215,8 @@ fn a_rule_that_was_stamped_by_a_clock_in_the_future_still_rings() {
 
 #[test]
 fn a_bell_waits_30_seconds_for_the_time_the_sound_or_the_device() {
-    let faults: [(fn(&mut Rig, bool), _); 3] = [
+    type SetFault = fn(&mut Rig, bool);
+    let faults: [(SetFault, _); 3] = [
         (
             |rig, on| rig.source = if on { Source::Untrusted } else { Source::Staff },
             Reason::NoTime,
