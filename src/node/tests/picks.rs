@@ -2,6 +2,7 @@
 
 mod adoption;
 mod folders;
+mod replace;
 mod undo;
 mod wishes;
 
