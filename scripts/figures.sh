@@ -17,7 +17,7 @@ cargo test --workspace --locked --test lan --test files --no-run
 
 step lan_tests figures
 step cargo test --workspace --locked --test files figures:: -- --ignored --test-threads=1
-step cargo bench --locked --bench figures -- snapcast resident idle unicast hour skip device edits library
+step cargo bench --locked --bench figures -- snapcast resident idle unicast hour skip device edits library timetable
 
 cpu=$(sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)
 machine="$(nproc) cores (${cpu:-unknown}), Linux $(uname -r | cut -d- -f1), $(rustc --version | cut -d' ' -f1-2)"

@@ -1,6 +1,6 @@
 //! The cost figures of `docs/measurements.md`, and the page itself.
 //!
-//!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits library
+//!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits library timetable
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
@@ -25,6 +25,7 @@ mod queue;
 mod resident;
 mod skip;
 mod snapcast;
+mod timetable;
 mod unicast;
 
 use std::process::ExitCode;
@@ -33,7 +34,7 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
-const SCENES: [(&str, Scene); 10] = [
+const SCENES: [(&str, Scene); 11] = [
     ("snapcast", snapcast::scene),
     ("resident", resident::scene),
     ("idle", idle::scene),
@@ -44,6 +45,7 @@ const SCENES: [(&str, Scene); 10] = [
     ("queue", queue::scene),
     ("edits", edits::scene),
     ("library", library::scene),
+    ("timetable", timetable::scene),
 ];
 
 fn main() -> ExitCode {

@@ -21,7 +21,7 @@ const LEFT: usize = 0;
 const RIGHT: usize = 1;
 
 /// Starts the room `N{n}`, on host `n` and as that player of the bus.
-pub(super) fn room(lan: &Lan, bus: &Bus, n: usize, flags: &[&str]) -> Process {
+pub(crate) fn room(lan: &Lan, bus: &Bus, n: usize, flags: &[&str]) -> Process {
     let name = format!("N{n}");
     let listen = ["-n", "-10", testkit::binary(), "listen", "--no-standby"];
     let arguments = [&listen[..], &["--name", &name], flags].concat();

@@ -1,5 +1,5 @@
 //! Announcements to chosen rooms, between network namespaces and on a real sound server.
 
-mod devices;
+pub(crate) mod devices;
 mod figures;
 mod rooms;

@@ -1,0 +1,108 @@
+//! The cost of a large timetable to a listener while nothing is due, beside that of a listener without one.
+
+use std::fmt::Write;
+use std::thread::sleep;
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use testkit::figure::{Figure, Goal, Topic};
+use testkit::sound_server::Server;
+use testkit::{Lan, Process};
+
+use crate::snapcast::Usage;
+
+const RULES: i64 = 2_000;
+/// By then the nodes have stopped their first search for stations, and stored the rules.
+const SETTLING: Duration = Duration::from_secs(15);
+const SPAN: Duration = Duration::from_secs(60);
+
+pub(crate) fn scene() -> Vec<Figure> {
+    // On one network, the two would share their timetable.
+    let (lans, server) = ([Lan::new(2), Lan::new(2)], Server::start());
+    let nodes = [0, 1].map(|n| listener(&lans[n], &server));
+    let lan = &lans[1];
+    std::fs::write(lan.dir.join("rules.csv"), rules()).unwrap();
+    lan.run(0, "schedule zone UTC").exits(0);
+    lan.run(0, &format!("schedule import {}", lan.path("rules.csv")))
+        .exits(0);
+    sleep(SETTLING);
+    let [without, with] = Usage::over(SPAN, nodes.each_ref());
+    assert!(
+        without.wake_ups.min(with.wake_ups) > 0.0,
+        "a listener has ended"
+    );
+    let listed = lan.run(0, "schedule --json").exits(0).stdout;
+    let listed: serde_json::Value = serde_json::from_slice(&listed).unwrap();
+    assert_eq!(listed["rules"].as_array().unwrap().len() as i64, RULES);
+    assert_eq!(listed["clock"]["trusted"], true);
+
+    let figure = |what: &str, unit, value, most: Option<f64>, method: &str| Figure {
+        topic: Topic::Cost,
+        what: what.into(),
+        unit,
+        values: vec![value],
+        goal: most.map(Goal::AtMost),
+        method: method.into(),
+    };
+    let method = "A lone resident with a sound device, over 60 s in which nothing is on air or due. The rules are 1,800 bells, 100 volumes \
+                  and 100 spans of music on four stations. The bound is that of a listener without rules.";
+    let beside = "The same on another network, during the same 60 s.";
+    let switches = "Voluntary context switches of all its threads. The bound is one more in five seconds than without rules.";
+    vec![
+        figure(
+            "CPU of an idle listener with 2,000 rules",
+            "%",
+            with.cpu,
+            Some(0.05),
+            method,
+        ),
+        figure(
+            "CPU of an idle listener without rules",
+            "%",
+            without.cpu,
+            None,
+            beside,
+        ),
+        figure(
+            "Wake-ups of an idle listener with 2,000 rules",
+            "a second",
+            with.wake_ups,
+            Some(without.wake_ups + 0.2),
+            switches,
+        ),
+        figure(
+            "Wake-ups of an idle listener without rules",
+            "a second",
+            without.wake_ups,
+            None,
+            beside,
+        ),
+    ]
+}
+
+fn listener(lan: &Lan, server: &Server) -> Process {
+    let arguments = ["listen", "--resident", "--clock", "trusted"];
+    let listener = lan.start_with(0, "listener", &arguments, |command| {
+        server.environment(command)
+    });
+    listener.wait_event("stats");
+    listener
+}
+
+/// A spreadsheet with a rule for every 30 s, from an hour after now.
+fn rules() -> String {
+    let (now, mut file) = (
+        Timestamp::now(),
+        "days,start,end,sound,volume,play,station\n".to_owned(),
+    );
+    let time = |s| (now + SignedDuration::from_secs(3_600 + s)).strftime("%T");
+    for n in 0..RULES {
+        let (start, end) = (time(30 * n), time(30 * n + 300));
+        _ = match n % 20 {
+            0 => writeln!(file, "daily,{start},{end},,{},,", n / 20),
+            1 => writeln!(file, "daily,{start},{end},,,Jazz,floor {}", n / 20 % 4),
+            _ => writeln!(file, "daily,{start},,bell,,,"),
+        };
+    }
+    file
+}
