@@ -1,73 +1,9 @@
-//! The timetable's sounds: the built-in ones, the encoding of uploads, and a resident's files.
+//! The timetable's sounds: the built-in ones, and a resident's files.
 
 pub(crate) mod built_in;
 pub(crate) mod files;
 
-use std::fs::File;
 use std::sync::Arc;
-
-use crossbeam_channel::{Receiver, bounded};
-
-use crate::sources::encoder::Encoding;
-use crate::sources::upload::spool::Spool;
-use crate::sources::voice;
-use lanradio_sys::thread::{self, ThreadError};
-use lanradio_sys::wait::Waker;
-use lanradio_timetable::sounds::{Origin, Recording};
-
-/// The path under which nodes ask each other for a sound, by its id.
-pub(crate) const PATH_FOR_NODES: &str = "/api/v1/schedule/sounds/";
-/// The encoder adds this many frames of silence to any sound.
-const TRAILING_FRAMES: usize = 2;
 
 /// The Opus packets of a sound, one for each frame.
 pub(crate) type Packets = Arc<Vec<Vec<u8>>>;
-
-/// Encodes an upload on a thread, as an announcement is encoded. Errors call it `name`, and `waker` fires at the end.
-pub(crate) fn encode(
-    file: Spool,
-    name: String,
-    levels: bool,
-    waker: Waker,
-) -> Result<Receiver<Result<Recording, String>>, ThreadError> {
-    let (to, result) = bounded(1);
-    thread::spawn("voice", move || {
-        let _node_has_exited = to.send(encode_now(&file, &name, levels));
-        waker.wake();
-    })?;
-    Ok(result)
-}
-
-fn encode_now(file: &Spool, name: &str, levels: bool) -> Result<Recording, String> {
-    let encoding = Encoding {
-        levels,
-        ..Encoding::default()
-    };
-    let packets = voice::encode(file.path(), name, false, encoding)?;
-    if packets.len() <= TRAILING_FRAMES {
-        return Err(format!("{name} has no sound; choose another file"));
-    }
-    let origin = origin_of(file).map_err(|error| format!("cannot read {name}: {error}"))?;
-    Recording::new(origin, &packets).ok_or_else(|| format!("{name} is too long; shorten it"))
-}
-
-fn origin_of(file: &Spool) -> std::io::Result<Origin> {
-    /// Lets `io::copy` feed the hash.
-    struct Hashing(blake3::Hasher);
-
-    impl std::io::Write for Hashing {
-        fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-            self.0.update(bytes);
-            Ok(bytes.len())
-        }
-
-        fn flush(&mut self) -> std::io::Result<()> {
-            Ok(())
-        }
-    }
-
-    let mut hashing = Hashing(blake3::Hasher::new());
-    std::io::copy(&mut File::open(file.path())?, &mut hashing)?;
-    let hash = hashing.0.finalize();
-    Ok(std::array::from_fn(|at| hash.as_bytes()[at]))
-}

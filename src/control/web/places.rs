@@ -106,7 +106,7 @@ pub(super) fn is_for_nodes(path: &str) -> bool {
     is_frames
         || path.starts_with("/plan/")
         || path.starts_with("/library/")
-        || path.starts_with(crate::timetable::sounds::PATH_FOR_NODES)
+        || path.starts_with("/api/v1/schedule/sounds/")
         || ["/programme", "/queue"].contains(&path)
 }
 

@@ -1,5 +1,6 @@
 //! The driver's part of the timetable's sounds: it connects their copies to the other nodes and to the disk.
 
+mod encoding;
 mod uploads;
 
 use std::collections::BTreeSet;
@@ -16,9 +17,9 @@ use crate::node::http_client::{Client, FetchError, Fetched, Fetcher, Job};
 use crate::node::session::Session;
 use crate::notice::Notice;
 use crate::storage::{Lane, Storage};
+use crate::timetable::sounds::Packets;
 use crate::timetable::sounds::built_in::{BuiltIn, SIREN};
 use crate::timetable::sounds::files::{self, Done};
-use crate::timetable::sounds::{PATH_FOR_NODES, Packets};
 use lanradio_sys::random;
 use lanradio_timetable::sounds::{Copies, DiskJob, FetchFailure, Output, Peer};
 use lanradio_timetable::{Action, Sound, SoundId, Timetable};
@@ -110,7 +111,7 @@ impl Sounds {
         let job = Job {
             key: random::seed().unwrap_or_default(),
             addr: peer.addr,
-            path: format!("{PATH_FOR_NODES}{}", sound.id),
+            path: format!("/api/v1/schedule/sounds/{}", sound.id),
             body: None,
             limit_bytes: sound.bytes as usize,
             patience: ANSWER_WITHIN

@@ -6,12 +6,12 @@ use crossbeam_channel::{Receiver, TryRecvError};
 use serde_json::json;
 
 use super::super::super::Driver;
+use super::encoding::encode;
 use crate::control::answers::content;
 use crate::control::error::RequestError;
 use crate::control::news::ms_of;
 use crate::control::request::{Answer, Request};
 use crate::sources::upload::spool::Spool;
-use crate::timetable::sounds::encode;
 use lanradio_timetable::sounds::{Recording, entry_for};
 use lanradio_timetable::{Edit, Sound};
 use lanradio_wire::time::Instant;
