@@ -11,6 +11,8 @@ pub(crate) const NO_CLOCK: &str = "no clock can be trusted, so nothing rings; se
 /// The most names in one sentence.
 const MAX_LISTED: usize = 12;
 
+type Test<'a> = &'a dyn Fn(&Member) -> bool;
+
 /// All that is wrong with the timetable.
 pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
     let rules = situation.table.rules.iter().filter(|rule| rule.is_enabled);
@@ -70,7 +72,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
 pub(crate) fn of_alarm(view: &View) -> Vec<String> {
     // The site's limit for the volume does not apply to the alarm.
     let is_limited = |member: &Member| member.speaker.max_volume == 0 && view.max_volume != Some(0);
-    let reasons: [(&dyn Fn(&Member) -> bool, &str); 3] = [
+    let reasons: [(Test<'_>, &str); 3] = [
         (&|member| !member.is_online(), "offline"),
         (&Member::is_released, "older lanradio"),
         (
