@@ -223,9 +223,7 @@ impl SiteClock {
             return;
         }
         if !self.is_needed() {
-            (self.role, self.held) = (Role::Idle, None);
-            self.estimate = Some(self.estimate_from_beacons(now));
-            return;
+            return self.become_idle(now);
         }
         let generation = self.generation();
         if let Some(held) = &mut self.held
@@ -240,12 +238,20 @@ impl SiteClock {
             (Some(peer), Role::Following(follower)) if follower.process == peer.process => {
                 follower.handle_peer(peer);
             }
-            (Some(peer), _) => {
-                self.role = Role::Following(Box::new(Follower::new(peer, now)));
-                self.estimate = None;
-            }
+            (Some(&peer), _) => self.become_follower(&peer, now),
             (None, _) => self.become_keeper(now),
         }
+    }
+
+    fn become_idle(&mut self, now: Instant) {
+        (self.role, self.held) = (Role::Idle, None);
+        self.estimate = Some(self.estimate_from_beacons(now));
+    }
+
+    /// The estimate may be far from a time that staff has set, so it goes.
+    fn become_follower(&mut self, peer: &Peer, now: Instant) {
+        self.role = Role::Following(Box::new(Follower::new(peer, now)));
+        self.estimate = None;
     }
 
     fn become_keeper(&mut self, now: Instant) {
