@@ -44,11 +44,15 @@ fn stat(id: i32) -> Vec<String> {
     fields.split_whitespace().map(str::to_owned).collect()
 }
 
-/// The only child of `parent`.
+/// A child of `parent`. A file may have two at once: one reads its tags for the library.
 #[track_caller]
 fn child(parent: &Process) -> i32 {
-    wait_until("a single child", || children(parent).len() == 1);
-    children(parent)[0]
+    let mut found = None;
+    wait_until("a child", || {
+        found = children(parent).pop();
+        found.is_some()
+    });
+    found.unwrap()
 }
 
 #[test]
