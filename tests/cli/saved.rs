@@ -259,6 +259,8 @@ fn clear_of_another_station_is_undone_after_its_music_has_ended() {
     wait_until("the songs to be queued", || total() == Some(3));
     post("clear", json!({}));
     post("next", json!({}));
+    // Without listeners the station is paused, and would stay on air.
+    post("resume", json!({}));
     wait_until("the music to end", || {
         let site = api(&room, "site", None).1;
         let mut stations = site["stations"].as_array().unwrap().iter();
