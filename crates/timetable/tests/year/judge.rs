@@ -15,6 +15,9 @@ use lanradio_wire::site::time::Source;
 /// first is long enough for all sounds of one instant. The second is for a room that gets the time late.
 pub(crate) const OWED_US: [Range<i64>; 2] = [-3 * SECOND..8 * SECOND, 15 * SECOND..30 * SECOND];
 
+/// A bell may be 30 s late, after waiting 3 s for another sound of its instant, by a clock that is a second off.
+const IN_TIME_US: Range<i64> = -SECOND..34 * SECOND;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Breach {
     Twice,
@@ -74,9 +77,7 @@ impl Judge {
                 .due(known, number, room.is_off, at_us)
                 .contains(&*bell.sound)
         });
-        if !is_due
-            || !heard.is_misled && !(-SECOND..31 * SECOND).contains(&(heard.start_us - at_us))
-        {
+        if !is_due || !heard.is_misled && !IN_TIME_US.contains(&(heard.start_us - at_us)) {
             self.breach(Breach::NotDue, number, now_us, format!("{bell:?}"));
         }
         let Some(first) = self
