@@ -1,5 +1,7 @@
 //! The edits that people make to the timetable, and their translation into changes of the site's document.
 
+mod comparisons;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
@@ -10,12 +12,12 @@ use serde::Serialize;
 use crate::calendar::SpecialDay;
 use crate::days::{Days, parse_date};
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Action, Rule, RuleId, check_label};
-use crate::states::MAX_STATIONS;
+use crate::rule::{Rule, RuleId, check_label};
 use crate::table::{
     self, Alarm, DAYS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, RULES, SOUNDS,
     Sound, Timetable,
 };
+use comparisons::{check_stations, identity, successors};
 use lanradio_core::site::{Changes, Document};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Value};
@@ -27,7 +29,7 @@ pub enum Edit {
     AddRules {
         /// Their ids and `since` are ignored.
         rules: Vec<Rule>,
-        /// All other rules are removed.
+        /// All other rules are removed. One with the action, place and start of a new rule passes its id on to that.
         replaces: bool,
         /// Becomes the site's zone if that has none.
         zone: Option<TimeZone>,
@@ -187,15 +189,25 @@ impl<'a> Editor<'a> {
             true => check_stations([], rules)?,
             false => check_stations(&self.table.rules, rules)?,
         }
+        self.effect.added = new.len();
         let mut freed = Vec::new();
         if replaces {
-            let kept = BTreeSet::from_iter(ids.values().map(|id| id.0));
+            let mut kept = BTreeSet::from_iter(ids.values().map(|id| id.0));
+            self.effect.removed = self.table.rules.len() - kept.len();
+            let gone = self
+                .table
+                .rules
+                .iter()
+                .filter(|old| !kept.contains(&old.id.0));
+            for (old, rule) in successors(gone.collect(), &mut new) {
+                kept.insert(old.id.0);
+                ids.insert(identity(rule), old.id);
+                self.change_rule(old, rule.clone());
+            }
             let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
             freed.extend(rows.filter(|row| !kept.contains(row)));
             freed.iter().for_each(|row| self.remove(RULES.key(*row)));
-            self.effect.removed = self.table.rules.len() - kept.len();
         }
-        self.effect.added = new.len();
         let rows = RULES.take(self.document, new.len(), &freed, self.seed)?;
         for (rule, row) in new.into_iter().zip(rows) {
             ids.insert(identity(rule), RuleId(row));
@@ -420,31 +432,6 @@ impl<'a> Editor<'a> {
     fn remove(&mut self, key: Key) {
         self.changes.insert(key, None);
     }
-}
-
-/// Refuses new rules that play music on more stations than the nodes follow.
-fn check_stations<'a>(
-    staying: impl IntoIterator<Item = &'a Rule>,
-    new: impl IntoIterator<Item = &'a Rule>,
-) -> Result<(), Refusal> {
-    let station = |rule: &Rule| {
-        let name = rule.station.as_deref().unwrap_or_default();
-        matches!(rule.action, Action::Play { .. }).then(|| name.to_lowercase())
-    };
-    let mut stations = BTreeSet::from_iter(staying.into_iter().filter_map(station));
-    let allowed = stations.len().max(MAX_STATIONS);
-    stations.extend(new.into_iter().filter_map(station));
-    match stations.len() <= allowed {
-        true => Ok(()),
-        false => Err(Refusal::Full(format!(
-            "the timetable can play music on {MAX_STATIONS} stations; use one that has rules already"
-        ))),
-    }
-}
-
-/// What makes two rules the same one.
-fn identity(rule: &Rule) -> impl Ord {
-    (rule.meaning(), &rule.label)
 }
 
 fn json(value: &impl Serialize) -> String {

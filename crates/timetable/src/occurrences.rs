@@ -5,6 +5,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Range;
 
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::{AmbiguousOffset, TimeZone};
@@ -38,7 +39,7 @@ pub enum Edge {
 
 impl Timetable {
     /// The occurrences of the enabled rules that begin on this date, in order. An overnight span's end belongs to the date of its start.
-    /// A date without bells has none of those.
+    /// Bells that fall on a silent date are left out.
     pub fn day(&self, date: Date) -> Vec<Occurrence<'_>> {
         self.day_iter(date).collect()
     }
@@ -59,11 +60,8 @@ impl Timetable {
             .rules
             .iter()
             .filter(|rule| rule.is_enabled && self.zone.is_some());
-        let runs = self.runs_on(date);
-        (rules
-            .filter(|rule| runs(rule))
-            .map(|rule| steps(rule).1 as usize))
-        .sum()
+        let due = self.steps_on(date);
+        rules.filter_map(due).map(|steps| steps.len()).sum()
     }
 
     /// The occurrences with `after < at <= until` of the enabled rules that `keep` accepts, in order. It works lazily, day by day, and
@@ -83,10 +81,26 @@ impl Timetable {
         instant(self.zone.as_ref()?, local)
     }
 
-    fn runs_on(&self, date: Date) -> impl Fn(&Rule) -> bool + use<> {
+    /// Which of a rule's steps are due, if it runs on this date. A bell is silenced by the date on which it would ring.
+    fn steps_on(&self, date: Date) -> impl Fn(&Rule) -> Option<Range<u32>> + use<> {
         let (day_type, _) = self.calendar.day(date);
         let is_silent = self.calendar.is_silent(date);
-        move |rule| rule.when.runs_on(date, &day_type) && !(is_silent && rule.sound().is_some())
+        let is_next_silent = date
+            .tomorrow()
+            .is_ok_and(|next| self.calendar.is_silent(next));
+        move |rule| {
+            rule.when.runs_on(date, &day_type).then(|| {
+                let ((step_s, count), is_bell) = (steps(rule), rule.sound().is_some());
+                let left_s = DAY_S - second_of_day(rule.when.times().start());
+                let midnight = left_s.div_ceil(step_s.max(1)).min(count);
+                let first = if is_bell && is_silent { midnight } else { 0 };
+                first..if is_bell && is_next_silent {
+                    midnight
+                } else {
+                    count
+                }
+            })
+        }
     }
 }
 
@@ -116,6 +130,8 @@ struct Cursor {
     rule: usize,
     date: Date,
     step: u32,
+    /// The steps from here on are not due.
+    end: u32,
 }
 
 impl<'a> Search<'a> {
@@ -151,11 +167,14 @@ impl<'a> Search<'a> {
     }
 
     fn open(&mut self, date: Date) {
-        let runs = self.table.runs_on(date);
+        let due = self.table.steps_on(date);
         let mut is_empty = true;
-        for rule in (0..self.rules.len()).filter(|rule| runs(self.rules[*rule])) {
+        for (rule, steps) in (0..)
+            .zip(&self.rules)
+            .filter_map(|(index, rule)| Some((index, due(rule)?)))
+        {
             is_empty = false;
-            let cursor = self.seek(rule, date, 0, self.after);
+            let cursor = self.seek(rule, date, steps, self.after);
             self.heap.extend(cursor.map(Reverse));
         }
         self.empty_days = match is_empty && date > self.last_special {
@@ -165,10 +184,10 @@ impl<'a> Search<'a> {
         self.next_date = date.tomorrow().ok().filter(|_| self.empty_days < 7);
     }
 
-    /// The first occurrence of a rule on a date, from the step `from`, that is later than `after`.
-    fn seek(&self, rule: usize, date: Date, from: u32, after: Timestamp) -> Option<Cursor> {
+    /// The first occurrence of a rule on a date, among the `due` steps, that is later than `after`.
+    fn seek(&self, rule: usize, date: Date, due: Range<u32>, after: Timestamp) -> Option<Cursor> {
         let Rule { id, when, .. } = self.rules[rule];
-        let (step_s, count) = steps(self.rules[rule]);
+        let (step_s, _) = steps(self.rules[rule]);
         let start_s = second_of_day(when.times().start());
         let time_of = |step: u32| {
             let since_midnight = SignedDuration::from_secs((start_s + step * step_s).into());
@@ -179,7 +198,7 @@ impl<'a> Search<'a> {
             Some((local, instant(self.zone, local)?))
         };
         // The instants never decrease with the steps, so this is a binary search. The first step is the likeliest.
-        let (mut low, mut high, mut probe) = (from, count, from);
+        let (mut low, mut high, mut probe) = (due.start, due.end, due.start);
         let mut found = None;
         while low < high {
             match time_of(probe)? {
@@ -202,6 +221,7 @@ impl<'a> Search<'a> {
             rule,
             date,
             step,
+            end: due.end,
         })
     }
 }
@@ -227,9 +247,10 @@ impl<'a> Iterator for Search<'a> {
             rule,
             date,
             step,
+            end,
             ..
         }) = self.heap.pop()?;
-        let following = self.seek(rule, date, step + 1, at);
+        let following = self.seek(rule, date, step + 1..end, at);
         self.heap.extend(following.map(Reverse));
         Some(Occurrence {
             rule: self.rules[rule],

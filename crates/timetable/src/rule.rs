@@ -246,7 +246,7 @@ pub(crate) fn check_label(label: &str) -> Result<(), Refusal> {
     check_text("a label", label, MAX_LABEL_BYTES)
 }
 
-pub(crate) fn check_volume(percent: u16) -> Result<(), Refusal> {
+fn check_volume(percent: u16) -> Result<(), Refusal> {
     match percent <= MAX_VOLUME {
         true => Ok(()),
         false => Err(Refusal::Invalid(format!(

@@ -14,9 +14,10 @@ use crate::as_text::serde_as_text;
 use crate::calendar::{Calendar, SpecialDay};
 use crate::days::{BUILT_IN_DAY_TYPES, DayType, parse_date};
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Rule, RuleId, check_label, check_sound_name, check_volume};
+use crate::rule::{Rule, RuleId, check_label, check_sound_name};
 use lanradio_core::site::{Document, TIMETABLE_TABLES};
 use lanradio_wire::directory::is_same_name;
+use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{Key, Value};
 use rows::Rows;
 
@@ -231,7 +232,12 @@ impl Sound {
 
 impl Alarm {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
-        check_sound_name(&self.sound).and(check_volume(self.volume))
+        if !(1..=MAX_VOLUME).contains(&self.volume) {
+            return Err(Refusal::Invalid(format!(
+                "give the alarm a volume from 1 to {MAX_VOLUME}"
+            )));
+        }
+        check_sound_name(&self.sound)
     }
 }
 

@@ -4,7 +4,7 @@ use jiff::civil::date;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, ToSpan};
 
-use crate::site::{Site, at, bell, special};
+use crate::site::{Site, at, bell, special, volume};
 use lanradio_timetable::states::MAX_STATIONS;
 use lanradio_timetable::{
     Action, Alarm, Edit, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, Refusal, Rule,
@@ -12,9 +12,9 @@ use lanradio_timetable::{
 };
 use lanradio_wire::site::{Key, Value};
 
-fn labelled(name: &str, count: usize) -> Vec<Rule> {
+fn distinct(name: &str, count: usize) -> Vec<Rule> {
     let rule = |n| Rule {
-        label: format!("{name} {n}"),
+        rooms: vec![format!("{name} {n}")],
         ..bell("08:00")
     };
     (0..count).map(rule).collect()
@@ -84,6 +84,41 @@ fn import_keeps_the_rules_that_it_has_too() {
 }
 
 #[test]
+fn imported_rule_keeps_the_id_of_the_one_that_it_continues() {
+    let mut site = Site::new(
+        "UTC",
+        ["mon 08:00-23:00", "tue 08:00-23:00", "wed 08:00-23:00"].map(volume),
+    );
+    let old = site.table().rules;
+    site.now = Some(at("2027-04-01T00:00Z"));
+    let labelled = Rule {
+        label: "Open".into(),
+        ..volume("wed 08:00-23:00")
+    };
+    let rules = [
+        labelled,
+        volume("tue 08:00-12:00"),
+        volume("sat 08:00-12:00"),
+    ];
+    assert_eq!(
+        site.add(rules, true).unwrap().rules,
+        [2, 1, 0].map(|index| old[index].id)
+    );
+    let since = Vec::from_iter(site.table().rules.iter().map(|rule| rule.since));
+    assert_eq!(since, [site.now, site.now, old[2].since]);
+}
+
+#[test]
+fn alarm_that_nobody_would_hear_is_refused() {
+    let alarm = Alarm {
+        sound: "siren".into(),
+        volume: 0,
+        start_us: 0,
+    };
+    assert!(Site::empty().edit(Edit::Alarm(Some(alarm))).is_err());
+}
+
+#[test]
 fn since_changes_only_with_what_a_rule_does() {
     let rooms = vec!["Hall".into(), "Gym".into()];
     let mut site = Site::new(
@@ -121,24 +156,24 @@ fn since_changes_only_with_what_a_rule_does() {
 fn full_imports_never_wear_the_table_out() {
     let mut site = Site::new("UTC", []);
     for round in 0..6 {
-        site.add(labelled(&round.to_string(), MAX_RULES), true)
+        site.add(distinct(&round.to_string(), MAX_RULES), true)
             .unwrap();
         assert_eq!(site.table().rules.len(), MAX_RULES);
     }
     assert_eq!(site.document.keys("rules").count(), 2 * MAX_RULES);
     assert!(is_full(site.add([bell("09:00")], false)));
-    assert!(is_full(site.add(labelled("new", MAX_RULES + 1), true)));
+    assert!(is_full(site.add(distinct("new", MAX_RULES + 1), true)));
 }
 
 #[test]
 fn additions_on_both_sides_of_a_partition_survive() {
-    let mut worn = Site::new("UTC", labelled("first", MAX_RULES));
-    worn.add(labelled("second", MAX_RULES), true).unwrap();
+    let mut worn = Site::new("UTC", distinct("first", MAX_RULES));
+    worn.add(distinct("second", MAX_RULES), true).unwrap();
     worn.add([], true).unwrap();
     for mut left in [Site::new("UTC", []), worn] {
         let mut right = left.fork();
         for (side, name) in [(&mut left, "left"), (&mut right, "right")] {
-            side.add(labelled(name, 100), false).unwrap();
+            side.add(distinct(name, 100), false).unwrap();
             side.edit(sound(name, 1)).unwrap();
             side.edit(sound("both", 1)).unwrap();
             side.assign(name, "wed");
@@ -170,10 +205,10 @@ fn additions_on_both_sides_of_a_partition_survive() {
 fn site_beyond_its_limit_can_still_be_replaced() {
     let mut left = Site::new("UTC", []);
     let mut right = left.fork();
-    left.add(labelled("left", MAX_RULES), false).unwrap();
-    right.add(labelled("right", MAX_RULES), false).unwrap();
+    left.add(distinct("left", MAX_RULES), false).unwrap();
+    right.add(distinct("right", MAX_RULES), false).unwrap();
     left.merge(&right);
-    left.add(labelled("new", 10), true).unwrap();
+    left.add(distinct("new", 10), true).unwrap();
     assert_eq!(left.table().rules.len(), 10);
 }
 

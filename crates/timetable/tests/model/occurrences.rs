@@ -122,6 +122,15 @@ fn special_day_has_its_own_rules_and_a_silent_one_no_bells() {
 }
 
 #[test]
+fn silent_date_lasts_from_midnight_to_midnight() {
+    let mut site = Site::new("UTC", [bell("22:00-02:00 every 2h")]);
+    site.edit(Edit::Silence(date(2027, 3, 2), true)).unwrap();
+    assert_eq!(day(&site, "2027-03-01"), ["01 22:00+0000"]);
+    assert_eq!(day(&site, "2027-03-02"), ["03 00:00+0000", "03 02:00+0000"]);
+    assert_eq!(site.table().day_count(date(2027, 3, 2)), 2);
+}
+
+#[test]
 fn search_lists_no_more_than_it_is_asked_for() {
     let dense = (0..MAX_RULES).map(|n| Rule {
         label: n.to_string(),

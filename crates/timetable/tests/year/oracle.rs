@@ -129,13 +129,14 @@ impl Oracle {
         is_off: bool,
         at_us: i64,
     ) -> BTreeSet<&'static str> {
+        let is_silent = |wall: i64| known.silent.contains(&date_of(wall / 1_440));
         let rings = |plan: &BellPlan, wall: i64| {
             let mut starts = plan.minutes.iter().map(|minute| wall - minute);
             starts.any(|midnight| midnight % 1_440 == 0 && self.runs(known, plan, midnight / 1_440))
         };
         (known.bells.iter().map(|plan| &self.bells[*plan]))
             .filter(|plan| plan.rooms.contains(&room) || plan.rooms.is_empty() && !is_off)
-            .filter(|plan| wall_minutes(at_us).any(|wall| rings(plan, wall)))
+            .filter(|plan| wall_minutes(at_us).any(|wall| rings(plan, wall) && !is_silent(wall)))
             .map(|plan| plan.sound)
             .collect()
     }
@@ -151,9 +152,7 @@ impl Oracle {
             }
         });
         let day_type = covering.min().map_or("normal", |(.., name)| name);
-        weekday < plan.weekdays as i64
-            && ["any", day_type].contains(&plan.day_type)
-            && !known.silent.contains(&date_of(day))
+        weekday < plan.weekdays as i64 && ["any", day_type].contains(&plan.day_type)
     }
 }
 

@@ -292,7 +292,7 @@ impl School {
             }
             4 => Edit::RemoveRules(vec![rule.id]),
             5 | 6 => Edit::EnableRules(vec![rule.id], !rule.is_enabled),
-            // All rules get new ids.
+            // The spreadsheet is imported again.
             7 | 8 => Edit::AddRules {
                 rules: self.rules(),
                 replaces: true,
