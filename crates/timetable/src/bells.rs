@@ -7,6 +7,7 @@
 //! * [`Entry`] is a line of its record, and [`Contents`] reads the record's file.
 //! * [`merge`] joins the records of all rooms into the site's log.
 
+mod entries;
 mod entry;
 mod file;
 mod log;
@@ -20,9 +21,10 @@ mod search;
 mod tests;
 mod view;
 
+pub use entries::MAX_ENTRIES;
 pub use entry::{Bell, Entry, Outcome, Reason};
 pub use file::{Contents, MAX_FILE_BYTES};
 pub use log::{Line, RoomLog, merge};
 pub use machine::{Bells, MAX_BACKLOG};
-pub use record::{Disk, MAX_ENTRIES};
+pub use record::Disk;
 pub use view::{MAX_LATE, Output, Room, View};

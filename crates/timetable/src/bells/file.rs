@@ -4,9 +4,8 @@
 //! journal, so a torn or damaged one costs nothing but itself.
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 
-use super::entry::{Bell, Entry};
+use super::entries::{Change, Entries};
 
 /// The largest file that is read: several times a full record of the longest entries.
 pub const MAX_FILE_BYTES: u64 = 8 << 20;
@@ -21,25 +20,14 @@ pub struct Contents {
     pub is_damaged: bool,
     /// The file exists, and nothing of it is lost.
     pub(super) is_intact: bool,
-    pub(super) changes: Vec<Change>,
+    pub(super) entries: Entries,
     /// At the last write, the room had dealt with all bells up to this time.
     pub(super) written_at: Option<Timestamp>,
     pub(super) bytes: usize,
 }
 
-/// A change of the record.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Change {
-    /// Adds an entry, in place of any for the same bell.
-    Put(Entry),
-    /// Removes the claim on a bell that has not rung after all.
-    Withdraw(Bell),
-    /// Removes the bells after this time that nobody has heard. They were logged while the clock was ahead.
-    Rewind(Timestamp),
-}
-
 impl Contents {
-    /// Reads a file.
+    /// Reads a file. A full one takes a while, so do not call this on the node's thread.
     pub fn parse(bytes: &[u8]) -> Contents {
         let mut contents = Contents {
             bytes: bytes.len(),
@@ -52,7 +40,7 @@ impl Contents {
                 Some((time, changes)) => {
                     contents.is_damaged |= has_gap;
                     contents.written_at = Some(time);
-                    contents.changes.extend(changes);
+                    changes.iter().for_each(|one| contents.entries.apply(one));
                 }
                 None => has_gap = true,
             }

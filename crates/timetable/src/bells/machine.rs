@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::entries::Change;
 use super::entry::{Entry, Outcome, Reason};
-use super::file::{Change, Contents};
+use super::file::Contents;
 use super::ringer::{MAX_OFFSET, PREPARE, Ringer};
 use super::search;
 use super::view::{MAX_LATE, Output, Room, View, is_bell, micros, shifted};
@@ -39,8 +40,8 @@ pub struct Bells {
     time: Option<Timestamp>,
     downtime: Downtime,
     deadline: Option<Instant>,
-    /// When the first timetable with bells came, if that was while the time was trusted.
-    first_bells: Option<Instant>,
+    /// The room had a trusted time before it had any bells.
+    had_time_first: bool,
 }
 
 /// How far the room has followed the timetable.
@@ -78,7 +79,7 @@ impl Bells {
             time: None,
             downtime: Downtime::Probing(None),
             deadline: None,
-            first_bells: None,
+            had_time_first: false,
         }
     }
 
@@ -97,7 +98,7 @@ impl Bells {
             self.follow(view, time, now);
             self.log_downtime(view, time);
         } else if time.is_some() {
-            self.first_bells = Some(now);
+            self.had_time_first = true;
         }
         self.ringer.handle_timeout(view, time, now);
         let open = self.ringer.first().map(|at| shifted(at, -1));
@@ -144,7 +145,7 @@ impl Bells {
     /// The latest bells that have a result, newest first.
     pub fn log(&self, limit: usize) -> Vec<Entry> {
         let is_open = |one: &Entry| one.outcome == Outcome::Claimed && self.ringer.has(&one.bell);
-        let entries = self.ringer.record.entries().rev();
+        let entries = self.ringer.record.entries().iter().rev();
         let mut entries: Vec<_> = entries.filter(|one| !is_open(one)).collect();
         entries.sort_by_key(|one| std::cmp::Reverse(one.bell.at));
         entries.into_iter().take(limit).cloned().collect()
@@ -167,7 +168,7 @@ impl Bells {
         });
         let reason = match self.time {
             None => Reason::NoTime,
-            Some(_) if is_first && self.first_bells.is_some() => Reason::NoRule,
+            Some(_) if is_first && self.had_time_first => Reason::NoRule,
             Some(_) => Reason::Late,
         };
         let is_set_back = time < shifted(position.time, -micros(STEP));
@@ -291,7 +292,7 @@ impl Bells {
         reason: Reason,
         keep: impl Fn(&Rule) -> bool,
     ) {
-        let forgotten = self.ringer.record.forgotten_before();
+        let forgotten = self.ringer.record.entries().forgotten_before();
         let after = after.max(forgotten.filter(|at| *at <= until).unwrap_or(after));
         let keep = |rule: &Rule| keep(rule) && view.room.hears(rule);
         for bell in search::latest(view.table, (after, until), MAX_BACKLOG, keep) {

@@ -3,17 +3,15 @@
 //! The record is a set, not a high-water mark, so a clock that was once in the future does not silence the room. A claim is written at
 //! once. Everything else is written at a rate that spares an SD card, or together with the next claim.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::entry::{Bell, Entry, Outcome};
-use super::file::{Change, Contents, encode};
+use super::entries::{Change, Entries, MAX_ENTRIES};
+use super::entry::Outcome;
+use super::file::{Contents, encode};
 use lanradio_wire::time::Instant;
 
-/// The entries that a room keeps. Beyond that, the one that was added first is dropped.
-pub const MAX_ENTRIES: usize = 2_000;
 /// The file is rewritten once this much has been appended.
 const REWRITE_AFTER_BYTES: usize = 256 << 10;
 /// The sustained rate of the writes that are not claims.
@@ -37,7 +35,7 @@ pub enum Disk {
 /// The entries, and how far the disk has them.
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    entries: VecDeque<Entry>,
+    entries: Entries,
     state: State,
     /// What the file says about earlier processes; `None` until it has been read.
     past: Option<Past>,
@@ -112,31 +110,13 @@ impl Record {
         self.past
     }
 
-    /// In the order in which they were added.
-    pub(super) fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> {
-        self.entries.iter()
-    }
-
-    pub(super) fn has(&self, bell: &Bell) -> bool {
-        self.entries().rev().any(|entry| entry.bell.is_same(bell))
-    }
-
-    pub(super) fn may_have_rung(&self, bell: &Bell) -> bool {
-        (self.entries().rev())
-            .any(|entry| entry.outcome.may_have_rung() && entry.bell.is_same(bell))
-    }
-
-    /// Entries for bells before this time may have been dropped.
-    pub(super) fn forgotten_before(&self) -> Option<Timestamp> {
-        let oldest = self.entries().take(MAX_ENTRIES / 2).map(|one| one.bell.at);
-        oldest
-            .max()
-            .filter(|_| self.entries.len() >= MAX_ENTRIES / 10 * 9)
+    pub(super) fn entries(&self) -> &Entries {
+        &self.entries
     }
 
     /// Makes a change, and returns its version.
     pub(super) fn change(&mut self, change: Change) -> u64 {
-        self.apply(&change);
+        self.entries.apply(&change);
         self.has_claim |= matches!(&change, Change::Put(put) if put.outcome == Outcome::Claimed);
         if self.unwritten.len() == MAX_ENTRIES {
             self.appended = None;
@@ -167,13 +147,9 @@ impl Record {
         if !matches!(self.state, State::Reading(_)) {
             return;
         }
-        let own = std::mem::take(&mut self.entries);
-        contents
-            .changes
-            .iter()
-            .for_each(|change| self.apply(change));
-        for entry in own {
-            self.apply(&Change::Put(entry));
+        let own = std::mem::replace(&mut self.entries, contents.entries.clone());
+        for entry in own.iter() {
+            self.entries.apply(&Change::Put(entry.clone()));
         }
         self.state = State::Idle;
         let can_append = contents.is_intact && self.unwritten.len() < MAX_ENTRIES;
@@ -227,36 +203,9 @@ impl Record {
             }
             _ => {
                 self.appended = Some(0);
-                let all: Vec<_> = self.entries().cloned().map(Change::Put).collect();
+                let all: Vec<_> = self.entries.iter().cloned().map(Change::Put).collect();
                 Disk::Replace(encode(time, &all))
             }
         })
-    }
-
-    fn apply(&mut self, change: &Change) {
-        match change {
-            Change::Put(entry) => self.put(entry),
-            Change::Withdraw(bell) => {
-                (self.entries).retain(|one| one.outcome != Outcome::Claimed || one.bell != *bell);
-            }
-            Change::Rewind(time) => {
-                (self.entries).retain(|one| one.bell.at <= *time || one.outcome.may_have_rung());
-            }
-        }
-    }
-
-    fn put(&mut self, entry: &Entry) {
-        if !entry.outcome.may_have_rung() && self.may_have_rung(&entry.bell) {
-            return;
-        }
-        self.entries.retain(|one| !one.bell.is_same(&entry.bell));
-        if self.entries.len() == MAX_ENTRIES {
-            // A flood of missed bells must not push out those that keep a bell from ringing twice.
-            let is_unheard = |one: &Entry| !one.outcome.may_have_rung();
-            let is_flood = self.entries().filter(|one| is_unheard(one)).count() > MAX_ENTRIES / 2;
-            let oldest = self.entries().position(|one| !is_flood || is_unheard(one));
-            self.entries.remove(oldest.unwrap_or(0));
-        }
-        self.entries.push_back(entry.clone());
     }
 }

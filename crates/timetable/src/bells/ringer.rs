@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::entries::Change;
 use super::entry::{Bell, Entry, Outcome, Reason};
-use super::file::Change;
 use super::record::Record;
 use super::search::Found;
 use super::view::{MAX_LATE, Output, View, micros, shifted};
@@ -119,7 +119,7 @@ impl Ringer {
 
     /// Takes a bell, unless it has been dealt with. If it is too late already, it is missed for this reason.
     pub(super) fn add(&mut self, found: Found, obstacle: Reason) {
-        if self.has(&found.bell) || self.record.may_have_rung(&found.bell) {
+        if self.has(&found.bell) || self.record.entries().may_have_rung(&found.bell) {
             return;
         }
         if self.waiting.len() == MAX_WAITING || found.offset_us > micros(MAX_OFFSET) {
@@ -157,7 +157,7 @@ impl Ringer {
     /// Logs a bell as missed, unless the record has it.
     pub(super) fn miss(&mut self, bell: Bell, reason: Reason) {
         let outcome = Outcome::Missed(reason);
-        if !self.record.has(&bell) || outcome.may_have_rung() {
+        if !self.record.entries().has(&bell) || outcome.may_have_rung() {
             self.log(bell, outcome);
         }
     }
@@ -200,7 +200,7 @@ impl Ringer {
         time: SiteTime,
         now: Instant,
     ) -> Step {
-        if one.claim.is_none() && self.record.may_have_rung(&one.bell) {
+        if one.claim.is_none() && self.record.entries().may_have_rung(&one.bell) {
             return Step::Drop;
         }
         // An earlier process may have rung it, by this room's delay or by another.

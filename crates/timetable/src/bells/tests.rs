@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 
+use super::entries::MAX_ENTRIES;
 use super::entry::Outcome::{self, Missed, Rang};
 use super::entry::{Entry, Reason};
 use super::file::Contents;
 use super::log::{RoomLog, merge};
 use super::machine::MAX_BACKLOG;
-use super::record::MAX_ENTRIES;
 use super::rig::{Rig, SECOND, at, table};
 use super::view::{Output, Room, shifted};
 use crate::table::Alarm;
