@@ -49,10 +49,12 @@ pub(super) struct Keeper {
 }
 
 /// What a round has done to the time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Steered {
     Kept,
     Stepped,
+    /// Nothing, because none of these voters has answered.
+    Unreachable(Vec<NodeId>),
 }
 
 impl Keeper {
@@ -109,12 +111,12 @@ impl Keeper {
         now: Instant,
     ) -> Option<Steered> {
         let round = self.round.take_if(|round| round.is_over(now))?;
-        let is_complete = round.is_complete();
+        let (is_complete, unreachable) = (round.is_complete(), round.unreachable());
         let trusted = held.filter(|held| held.time.is_trusted());
         let current_us = trusted.map(|held| held.time.us(now));
         let median = median(round.into_votes(), current_us, now);
         let deferred_since = self.deferred_since.take();
-        let steered = median.map_or(Steered::Kept, |median| {
+        let steered = median.map_or(Steered::Unreachable(unreachable), |median| {
             self.steer(held, &median, bell, deferred_since.unwrap_or(now), now)
         });
         let wait = match median {

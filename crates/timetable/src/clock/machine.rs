@@ -297,17 +297,24 @@ impl SiteClock {
         }
     }
 
+    /// A round's result may change the voters, and the next round is then due at once.
     fn keep(&mut self, now: Instant) {
-        let Role::Keeping(keeper) = &mut self.role else {
-            return;
-        };
-        let probes = keeper.poll_probes(self.system.clock, now);
-        self.outputs.extend(probes.map(|to| (to, probe(now))));
-        let bell = self.held.and_then(|held| self.demand.bell(&held.time));
-        if let Some(steered) = keeper.poll_result(&mut self.held, bell, now) {
-            self.steps = self
-                .steps
-                .wrapping_add((steered == Steered::Stepped).into());
+        while let Role::Keeping(keeper) = &mut self.role {
+            let probes = keeper.poll_probes(self.system.clock, now);
+            self.outputs.extend(probes.map(|to| (to, probe(now))));
+            let bell = self.held.and_then(|held| self.demand.bell(&held.time));
+            match keeper.poll_result(&mut self.held, bell, now) {
+                None => return,
+                Some(Steered::Kept) => {}
+                Some(Steered::Stepped) => self.steps = self.steps.wrapping_add(1),
+                // Otherwise a time server behind a firewall would keep the next class from voting.
+                Some(Steered::Unreachable(voters)) => {
+                    let peers = self.peers.get_or_insert_default();
+                    for voter in voters {
+                        peers.ignore(voter, now);
+                    }
+                }
+            }
             self.hold_system_clock(now);
             self.review(now);
         }

@@ -133,15 +133,16 @@ impl Peers {
 
     /// The peer to follow for a node with this rank.
     pub(super) fn best_above(&self, own: Option<Rank>) -> Option<&Peer> {
-        let is_ignored = |process| self.ignored.iter().any(|(other, _)| *other == process);
-        (self.peers.iter())
-            .filter(|peer| peer.rank() > own && !is_ignored(peer.process))
+        (self.reachable())
+            .filter(|peer| peer.rank() > own)
             .max_by_key(|peer| peer.rank())
     }
 
     /// The trusted clocks, each as well as beacons tell it: to about a second.
     pub(super) fn clocks(&self) -> impl Iterator<Item = (Voter, ClockMap)> {
-        let trusted = (self.peers.iter()).filter(|peer| peer.offer.own != Source::Untrusted);
+        let trusted = self
+            .reachable()
+            .filter(|peer| peer.offer.own != Source::Untrusted);
         trusted.map(|peer| {
             let voter = Voter {
                 process: peer.process,
@@ -152,5 +153,10 @@ impl Peers {
             let shown_us = voter.started_ms as f64 * 1e3 + peer.age.as_micros() as f64;
             (voter, ClockMap::new(self.listed_at, shown_us, 0.0))
         })
+    }
+
+    fn reachable(&self) -> impl Iterator<Item = &Peer> {
+        let is_ignored = |process| self.ignored.iter().any(|(other, _)| *other == process);
+        (self.peers.iter()).filter(move |peer| !is_ignored(peer.process))
     }
 }

@@ -96,6 +96,12 @@ impl Round {
         self.is_complete() || self.tries >= MAX_TRIES && now >= self.due_at
     }
 
+    /// The voters, if none of them has answered.
+    pub(super) fn unreachable(&self) -> Vec<NodeId> {
+        let awaited = self.awaited.iter().filter(|_| self.votes.is_empty());
+        awaited.map(|voter| voter.process).collect()
+    }
+
     pub(super) fn into_votes(self) -> Vec<Vote> {
         self.votes
     }

@@ -147,6 +147,21 @@ fn node_that_booted_alone_does_not_spread_its_wrong_time() {
 }
 
 #[test]
+fn time_server_behind_a_firewall_leaves_the_vote_to_battery_clocks() {
+    let mut world = running(&[BOX]);
+    world.firewalled = Some(2);
+    world.boot(2, Ntp, 0);
+    world.run(MINUTE);
+    world.boot(3, Battery, 0);
+    world.run(10 * SECOND);
+    world.watch(10 * MINUTE, |world| {
+        for (error_us, source) in [1, 3].map(|id| world.time(id).unwrap()) {
+            assert!(source == Battery && error_us.abs() < 50_000);
+        }
+    });
+}
+
+#[test]
 fn wrong_clock_waits_while_the_right_ones_restart() {
     let mut world = running(&[(Battery, 0), (Battery, 0), (Battery, HOUR), BOX]);
     world.kill(1);

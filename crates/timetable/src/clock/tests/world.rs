@@ -29,6 +29,8 @@ pub(super) struct World {
     /// Each datagram takes 100 µs, and up to this much more.
     pub(super) jitter_us: u64,
     pub(super) loss_percent: u64,
+    /// A node whose beacons are heard, but which no probe or reply reaches.
+    pub(super) firewalled: Option<u16>,
     pub(super) datagrams: u64,
     pub(super) beacons: u64,
 }
@@ -74,6 +76,7 @@ impl World {
             random: 0x9e37_79b9_7f4a_7c15,
             jitter_us: 200,
             loss_percent: 0,
+            firewalled: None,
             datagrams: 0,
             beacons: 0,
         };
@@ -223,6 +226,7 @@ impl World {
 
     fn handle(&mut self, event: Event) {
         match event {
+            Event::Message(_, to, _) if self.firewalled == Some(to) => {}
             Event::Message(from, to, message) if self.nodes.contains_key(&to) => {
                 let process = NodeId(from.into());
                 self.turn(to, |clock, now| {
