@@ -17,8 +17,10 @@ use lanradio_wire::site::time::PLAUSIBLE_US;
 const MARKER: &str = "run/systemd/timesync/synchronized";
 /// It asks every 34 minutes. The kernel gives up on a daemon after about as long as this.
 const MARKER_LASTS_S: u64 = 9 * 3_600;
-/// A hardware clock may show local time, which is up to 14 hours from UTC.
-const HARDWARE_WITHIN_S: u64 = 15 * 3_600;
+/// A hardware clock that has set the system clock may show local time, which is up to 14 hours from UTC.
+const USED_WITHIN_S: u64 = 15 * 3_600;
+/// Any other has to agree with the system clock, which may otherwise have been restored from a file.
+const UNUSED_WITHIN_S: u64 = 120;
 /// The traces of chrony, ntpd, NTPsec, ntpd-rs and OpenNTPD.
 const DAEMONS: [&str; 6] = [
     "/run/chrony",
@@ -63,13 +65,22 @@ fn is_marked(root: &Path, wall_s: u64) -> bool {
 /// One without a battery starts from its zero after a power cut, while the system clock may be restored from a file.
 fn has_hardware_clock(root: &Path, wall_s: u64) -> bool {
     let clocks = fs::read_dir(root.join("sys/class/rtc")).into_iter();
-    (clocks.flatten().flatten())
-        .filter_map(|clock| fs::read_to_string(clock.path().join("since_epoch")).ok())
-        .filter_map(|text| text.trim().parse::<u64>().ok())
-        .any(|shown_s| {
-            shown_s >= PLAUSIBLE_US.start / 1_000_000
-                && shown_s.abs_diff(wall_s) <= HARDWARE_WITHIN_S
+    clocks.flatten().flatten().any(|clock| {
+        let read = |name: &str| {
+            fs::read_to_string(clock.path().join(name))
+                .ok()?
+                .trim()
+                .parse::<u64>()
+                .ok()
+        };
+        let within_s = match read("hctosys") {
+            Some(1) => USED_WITHIN_S,
+            _ => UNUSED_WITHIN_S,
+        };
+        read("since_epoch").is_some_and(|shown_s| {
+            shown_s >= PLAUSIBLE_US.start / 1_000_000 && shown_s.abs_diff(wall_s) <= within_s
         })
+    })
 }
 
 fn is_virtual(root: &Path) -> bool {
@@ -136,14 +147,19 @@ mod tests {
 
     #[test]
     fn hardware_clock_counts_only_if_it_shows_the_time() {
-        let counts = |shown: &str| {
+        let counts = |shown: &str, is_used: &str| {
             let root = Root::with("sys/class/rtc/rtc1/since_epoch", shown);
+            fs::write(root.0.join("sys/class/rtc/rtc1/hctosys"), is_used).unwrap();
             has_hardware_clock(&root.0, NOW_S)
         };
-        assert!(counts("1800000002\n"));
-        assert!(counts("1800007200\n"), "it may show local time");
-        assert!(!counts("14\n"), "it has no battery");
-        assert!(!counts("1790000000\n") && !counts(""));
+        assert!(counts("1800000002\n", "0\n"));
+        assert!(counts("1800007200\n", "1\n"), "it may show local time");
+        assert!(
+            !counts("1800007200\n", "0\n"),
+            "the system clock was restored"
+        );
+        assert!(!counts("14\n", "1\n"), "it has no battery");
+        assert!(!counts("1790000000\n", "1\n") && !counts("", "1\n"));
     }
 
     #[test]
