@@ -6,15 +6,13 @@
 use std::net::IpAddr;
 
 use super::Driver;
+use super::site_requests::NO_TICKET;
 use crate::control::error::RequestError;
 use crate::control::neighbours::is_neighbour;
 use crate::control::remotes::Control;
 use crate::control::request::{Request, RequestKind, SiteRequest};
 use crate::library::request::{Choice, Enqueue, Role, When};
 use lanradio_core::site::{Edit, SavedEdit};
-
-/// The ticket of an edit that no client waits for.
-const NO_TICKET: u64 = 0;
 
 impl Driver<'_> {
     /// Checks that the client may make this request, and turns a guest's choice into a wish.

@@ -20,6 +20,8 @@ use lanradio_core::site::{Confirmation, Edit};
 
 /// The numbers of edits that are remembered, so that a repeated request is carried out once.
 const REMEMBERED: usize = 64;
+/// The ticket of an edit that no client waits for.
+pub(super) const NO_TICKET: u64 = 0;
 
 /// The requests that wait for other nodes.
 #[derive(Default)]

@@ -44,10 +44,10 @@ impl Timekeeping {
         Ok(Timekeeping {
             table: Arc::default(),
             digest: 0,
-            clock: clock::Clock::start(session, config)?,
-            sounds: sounds::Sounds::start(session, storage)?,
+            clock: clock::Clock::start(session, config),
+            sounds: sounds::Sounds::start(storage)?,
             alarm: alarm::Alarm::default(),
-            bells: bells::Bells::start(session, storage)?,
+            bells: bells::Bells::start(session, storage),
             log: log::Log::default(),
             states: states::States::default(),
             requests: requests::Requests::default(),

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use super::super::Driver;
 use super::super::clips::WRITE_AHEAD;
-use crate::error::AppError;
 use crate::monitor::metrics::BellCounts;
 use crate::node::session::Session;
 use crate::notice::{Notice, TimetableNotice};
@@ -36,14 +35,14 @@ pub(super) struct Bells {
 }
 
 impl Bells {
-    pub(super) fn start(session: &Session, storage: Option<&Storage>) -> Result<Bells, AppError> {
-        Ok(Bells {
+    pub(super) fn start(session: &Session, storage: Option<&Storage>) -> Bells {
+        Bells {
             machine: bells::Bells::new(storage.is_some(), session.started).into(),
             file: storage.map(BellFile::new),
             counts: BellCounts::default(),
             trials: trial::Trials::default(),
             clock: session.clock,
-        })
+        }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {

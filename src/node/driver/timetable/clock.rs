@@ -11,7 +11,6 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::super::{Driver, NodeConfig};
 use crate::control::error::RequestError;
-use crate::error::AppError;
 use crate::node::session::Session;
 use crate::notice::{Notice, TimetableNotice};
 use lanradio_core::site::Destination;
@@ -65,9 +64,9 @@ struct NextBell {
 }
 
 impl Clock {
-    pub(super) fn start(session: &Session, config: &NodeConfig) -> Result<Clock, AppError> {
+    pub(super) fn start(session: &Session, config: &NodeConfig) -> Clock {
         let now = session.clock.now();
-        Ok(Clock {
+        Clock {
             machine: None,
             system: (config.site.clock).map_or(System::Detected(Trust::new(now)), System::Flag),
             hears_others_at: None,
@@ -78,7 +77,7 @@ impl Clock {
             offer: ClockOffer::default(),
             reported_source: None,
             reported_problems: Vec::new(),
-        })
+        }
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
@@ -126,6 +125,14 @@ impl Driver<'_> {
     /// The site's time, which may be untrusted; `None` while this node is still finding out.
     pub(super) fn site_time(&self) -> Option<SiteTime> {
         self.timetable.clock.machine.as_ref()?.time()
+    }
+
+    /// Where the site's time comes from. While this node is finding that out anew, it is the last answer.
+    pub(super) fn time_source(&self) -> Source {
+        let source = self.site_time().map(|time| time.source);
+        source
+            .or(self.timetable.clock.reported_source)
+            .unwrap_or_default()
     }
 
     /// Sentences about what is wrong with the site's time or its clocks, each with a remedy.

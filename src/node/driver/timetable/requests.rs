@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::super::Driver;
+use super::super::site_requests::NO_TICKET;
 use crate::control::answers::content;
 use crate::control::error::{ErrorClass, RequestError};
 use crate::control::request::{Answer, Request};
@@ -19,7 +20,6 @@ use crate::control::timetable::situation::{Edited, Situation};
 use lanradio_core::site;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, RuleId};
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::time::Source;
 use lanradio_wire::time::Instant;
 
 /// How long a request waits for a node that has just started to learn the site's time and rules.
@@ -28,8 +28,6 @@ const START_WITHIN: Duration = Duration::from_secs(2);
 const MAX_EARLY: usize = 32;
 /// The most kinds of music that one request looks up, because each may search the library.
 const MAX_MUSIC_CHECKS: usize = 8;
-/// The ticket of an edit that no client waits for.
-const NO_TICKET: u64 = 0;
 
 /// The requests that came before this node could answer them well, each with its deadline.
 #[derive(Default)]
@@ -246,10 +244,6 @@ impl Driver<'_> {
 
     fn knows_timetable(&self) -> bool {
         self.site.is_settled(self.now()) && self.site_time().is_some()
-    }
-
-    fn time_source(&self) -> Source {
-        self.site_time().map(|time| time.source).unwrap_or_default()
     }
 
     fn trusted_now(&self) -> Option<Timestamp> {

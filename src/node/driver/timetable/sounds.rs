@@ -51,7 +51,7 @@ pub(in super::super) struct Sounds {
 }
 
 impl Sounds {
-    pub(super) fn start(_session: &Session, storage: Option<&Storage>) -> Result<Sounds, AppError> {
+    pub(super) fn start(storage: Option<&Storage>) -> Result<Sounds, AppError> {
         Ok(Sounds {
             copies: Copies::new(storage.is_some(), random::seed()?),
             built_in: BuiltIn::default(),

@@ -8,6 +8,7 @@ use serde_json::json;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::super::Driver;
+use super::super::site_requests::NO_TICKET;
 use crate::control::answers::content;
 use crate::control::error::{ErrorClass, RequestError};
 use crate::control::request::{Answer, Request, RequestKind, SiteRequest};
@@ -31,8 +32,6 @@ use lanradio_wire::time::Instant;
 const POLLS_EVERY: Duration = Duration::from_millis(100);
 /// Longer than the requests' own timeouts, so it matters only if a host hangs.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(45);
-/// The ticket of an edit that no client waits for.
-const NO_TICKET: u64 = 0;
 
 /// The state machine, and its requests.
 #[derive(Default)]
