@@ -111,7 +111,9 @@ impl Driver<'_> {
         if node.is_resuming() {
             machine.handle_resumed();
         }
-        let is_known = self.site.is_settled(now) && !self.tuner.is_moving();
+        // A host starts with a copy of the document.
+        let has_document = self.config.site.is_host() || self.site.is_settled(now);
+        let is_known = has_document && !self.tuner.is_moving();
         let Some(station) = self.site.presence().station.as_deref().filter(|_| is_known) else {
             return;
         };
