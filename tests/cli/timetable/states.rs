@@ -90,7 +90,12 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
     let rule = json!({ "play": "jazz" });
     let id = add_open_span(&studio, rule.clone());
     wait_track(&bar, "alto");
-    post(&studio, "next", &json!({}));
+    wait_until("the end of the old queue", || {
+        titles(&json(&studio, "/api/v1/queue")) == ["alto", "bass"]
+    });
+    // Without an id, a skip this early may still mean the previous song.
+    let song = json(&studio, "/api/v1/queue")["songs"][0]["id"].take();
+    post(&studio, "next", &json!({ "song": song }));
     wait_track(&bar, "bass");
 
     // A node that starts now, and the turns of the other nodes, leave the skip alone.
