@@ -153,10 +153,10 @@ impl States {
         station: &str,
         document: &Document,
     ) -> Option<(Key, Value)> {
-        if fate == self.fate
-            || self.has_resumed
-            || self.stations.iter().any(|station| station.has_resumed)
-        {
+        // A resumed queue plays without anybody having asked for it.
+        let has_resumed =
+            || self.has_resumed || self.stations.iter().any(|station| station.has_resumed);
+        if fate == self.fate || fate == Some(Fate::Playing) && has_resumed() {
             return None;
         }
         // A station that has had no songs was only an announcement.

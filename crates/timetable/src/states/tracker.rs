@@ -77,6 +77,9 @@ impl Tracker {
         {
             new = Some(old.cut_short(time));
         }
+        // A node that was cut off learns of a removal and an addition together.
+        let changed_at = new.as_ref().and_then(|new| table.rule(new.rule)?.since);
+        let is_replaced = |old: &State| changed_at > Some(old.at);
         let id = |state: &Option<State>| state.as_ref().map(|state| state.id);
         let has_changed = id(&old) != id(&new);
         if has_changed {
@@ -87,7 +90,9 @@ impl Tracker {
                     Cause::Harmless
                 }
                 (_, Some(new)) if is_edited && is_fresh(new, time) => Cause::Enabling,
-                (Some(old), _) if is_edited && !is_in_force(old) => Cause::Harmless,
+                (Some(old), _) if is_edited && !is_in_force(old) && !is_replaced(old) => {
+                    Cause::Harmless
+                }
                 (_, Some(new)) if is_edited && is_shift(old.as_ref(), new) => Cause::Shift,
                 _ => Cause::Time,
             };

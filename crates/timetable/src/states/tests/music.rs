@@ -190,6 +190,15 @@ fn a_queue_that_is_resumed_at_night_is_paused() {
 }
 
 #[test]
+fn a_stop_counts_although_the_resumed_node_has_no_time_yet() {
+    let mut site = cafe();
+    site.cut_power();
+    resume(&mut site);
+    site.by_hand(Fate::Stopped);
+    site.expect("1 13:00", &[]);
+}
+
+#[test]
 fn music_that_was_started_at_night_continues() {
     let mut site = cafe();
     site.expect("1 23:30", &["1 23:00:00 0 pauses"]);

@@ -96,3 +96,13 @@ fn a_time_that_the_clocks_skip_applies_at_the_change() {
     let mut site = Site::new(1, "28 00:00", &rules);
     site.expect("28 12:00", &["28 03:00:00 0 volume 10"]);
 }
+
+#[test]
+fn a_room_that_learns_late_of_a_replaced_rule_applies_the_new_one() {
+    let mut site = Site::new(1, "1 07:00", &[("08:00-23:00", Volume(40))]);
+    site.expect("1 12:00", &["1 08:00:00 0 volume 40"]);
+    site.add("08:00-23:00", Volume(70));
+    site.edit(|table| drop(table.rules.remove(0)));
+    site.set_clock("1 12:01");
+    site.expect("1 13:00", &["1 12:01:00 0 volume 70"]);
+}
