@@ -2,6 +2,7 @@
 
 mod choice;
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use serde_json::json;
@@ -40,6 +41,7 @@ pub(super) struct States {
     /// At most one for each station.
     asked: Vec<Asked>,
     due_at: Option<Instant>,
+    checks: RefCell<choice::Checks>,
 }
 
 struct Asked {
@@ -129,7 +131,8 @@ impl Driver<'_> {
 
     /// Checks that the site has the music that a rule names.
     pub(super) fn check_music(&self, music: &str) -> Result<(), RequestError> {
-        choice::find(music, &self.library.handle().catalog(), &self.site.saved()).map(drop)
+        let mut checks = self.timetable.states.checks.borrow_mut();
+        checks.check(music, &self.library.handle(), self.site.saved())
     }
 
     /// Applies a rule's music or volume now, as a change by hand would, and answers the request.

@@ -1,11 +1,47 @@
 //! The music that the words of a rule mean.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 use crate::control::error::RequestError;
 use crate::library::request::Choice;
+use crate::library::service::SiteLibrary;
 use lanradio_catalog::{Catalog, fold};
 use lanradio_core::site::Saved;
+
+/// The most names whose checks are remembered.
+const MAX_CHECKS: usize = 256;
+
+/// Which names mean some music. Every listing of the timetable asks that, and the answer takes a search of the library.
+#[derive(Default)]
+pub(super) struct Checks {
+    /// The library's revision and the saved music for which the results hold.
+    source: (u64, Arc<Saved>),
+    results: BTreeMap<String, Result<(), RequestError>>,
+}
+
+impl Checks {
+    /// As [`find`], without the choice.
+    pub(super) fn check(
+        &mut self,
+        music: &str,
+        library: &SiteLibrary,
+        saved: Arc<Saved>,
+    ) -> Result<(), RequestError> {
+        let revision = library.revision();
+        if self.source.0 != revision
+            || !Arc::ptr_eq(&self.source.1, &saved)
+            || self.results.len() >= MAX_CHECKS
+        {
+            (self.source, self.results) = ((revision, saved), BTreeMap::new());
+        }
+        let search = || find(music, &library.catalog(), &self.source.1).map(drop);
+        self.results
+            .entry(music.into())
+            .or_insert_with(search)
+            .clone()
+    }
+}
 
 /// A saved playlist, or else a saved radio, or else a folder of the library, or else the best match in the library.
 ///
