@@ -30,7 +30,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(4);
 /// The HTTP addresses of some running nodes of the site, the best first.
 pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
     let own = session.sockets.local_addr().ip();
-    let mut found = BTreeMap::new();
+    let (mut found, mut has_enough) = (BTreeMap::new(), false);
     for _ in 0..QUERIES {
         // A node on this computer can answer before the call that sends the query has returned.
         let asked_at = session.clock.now();
@@ -48,17 +48,21 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
                     let (presence, at) = (beacon.presence, message.from);
                     // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
                     let rank = (
+                        !presence.is_host,
                         beacon.age_ms >= SETTLED_MS,
                         at.ip() == own,
                         presence.speaker.is_some(),
                         beacon.age_ms,
                     );
                     found.insert(at_port(at, presence.http_port), rank);
-                    until = until.min(message.arrived + OTHERS_WITHIN);
+                    // A host cannot answer everything, and the node that started it is about to reply too.
+                    if !presence.is_host {
+                        (has_enough, until) = (true, until.min(message.arrived + OTHERS_WITHIN));
+                    }
                 }
             }
         }
-        if !found.is_empty() || session.signals.stop_asked() {
+        if has_enough || session.signals.stop_asked() {
             break;
         }
     }
