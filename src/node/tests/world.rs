@@ -298,7 +298,14 @@ impl World {
                 participant.set_radios(&self.offers.saved, Reach::default());
             }
             participant.handle_sources(now);
-            participant.watch_listeners(|| false, now);
+            let others = self
+                .hosts
+                .iter()
+                .filter_map(|host| host.participant.as_ref());
+            let has_room = others
+                .chain([&participant])
+                .any(|one| one.speaker.is_some());
+            participant.watch_listeners(|| has_room, now);
             participant.handle_timeout(now);
         }
         self.flush(id, &mut participant);
