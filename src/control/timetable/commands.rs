@@ -140,7 +140,8 @@ pub(crate) fn run(
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {
-            let done = client.post("alarm/clear", nothing)?;
+            let done = client.post("alarm/clear", nothing);
+            let done = done.map_err(|error| refusal(format!("cannot end the alarm: {error}")))?;
             client.note("the alarm is off");
             client.warn_of_edit(&done);
         }
@@ -403,7 +404,8 @@ fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(),
         volume,
         ..Arguments::default()
     };
-    let done = client.post("alarm", arguments)?;
+    let done = client.post("alarm", arguments);
+    let done = done.map_err(|error| refusal(format!("cannot start the alarm: {error}")))?;
     client.note("the alarm is on; end it with lanradio alarm --clear");
     client.warn_of_edit(&done);
     Ok(())

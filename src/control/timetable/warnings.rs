@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use jiff::{SignedDuration, Timestamp};
+
 use super::situation::Situation;
 use lanradio_core::site::{Member, View};
-use lanradio_timetable::{DayType, Rule, Timetable};
+use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, SpecialDay, Times, Timetable};
 
 /// Why nothing is due.
 pub(crate) const NO_CLOCK: &str = "no clock can be trusted, so nothing rings; set the time with lanradio schedule time now, or give one computer NTP or a battery clock";
@@ -53,7 +55,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
         list(rooms.filter(|room| view.find_rooms(room).is_err())).map(|unknown| {
             let known = list(view.rooms.iter().map(|room| room.name()));
             let known = known.map(|names| format!(" (the rooms are: {names})"));
-            format!("there is no room named {unknown} yet{}; name one with lanradio rooms rename", known.unwrap_or_default())
+            format!("there is no room named {unknown} yet{}; check the spelling, or give a room that name", known.unwrap_or_default())
         }),
         list(stations.filter(|station| !station.is_empty() && !is_tuned(station))).map(|names| {
             format!("no room is tuned to the station {names} yet; see lanradio tune")
@@ -93,11 +95,60 @@ pub(crate) fn of_alarm(view: &View) -> Vec<String> {
     silent.chain(nowhere).collect()
 }
 
-/// Says so if days of this type have no rules of their own.
+/// What may surprise the author of a new rule.
+pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
+    let hours = match rule.when.times() {
+        Times::At(at) => [at.hour(); 2],
+        Times::Span(start, end) | Times::Every(start, end, _) => [start.hour(), end.hour()],
+    };
+    // `1:15` and `9:00-5:00`, but not `22:00-02:00`.
+    if hours[0] <= 12 && (1..=5).contains(&hours[1]) {
+        return Some(format!(
+            "'{}' is at night; for the afternoon, add 12 hours or write PM",
+            rule.when
+        ));
+    }
+    let (now, zone) = situation
+        .trusted_time()
+        .zip(situation.table.zone.as_ref())?;
+    let today = situation.table.day(zone.to_datetime(now).date());
+    let has_passed = today
+        .iter()
+        .any(|one| one.rule.id == rule.id && one.at <= now);
+    let is_state = rule.sound().is_none() && matches!(rule.when.times(), Times::At(_));
+    (is_state && has_passed).then(|| {
+        "its time has passed today, so it applies at once unless a later rule holds".into()
+    })
+}
+
+/// Says so if one of these rules is playing music, which nothing will stop once the rule is gone.
+pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) -> Option<String> {
+    let plays = |rule: &Rule| ids.contains(&rule.id) && matches!(rule.action, Action::Play { .. });
+    let until = now.checked_add(SignedDuration::from_hours(24)).ok()?;
+    let mut seen = BTreeSet::new();
+    let mut firsts = table
+        .between(now, until, plays)
+        .filter(|one| seen.insert(one.rule.id));
+    (firsts.any(|one| one.edge == Edge::End)).then(|| {
+        "the rule's music continues, and no longer ends by itself; stop it with lanradio pause"
+            .into()
+    })
+}
+
+/// Names the days of a calendar file that keep the type that they have.
+pub(crate) fn of_kept_days(kept: &[SpecialDay]) -> Option<String> {
+    let days = Vec::from_iter(kept.iter().map(|day| day.days.to_string()));
+    list(days.iter().map(String::as_str)).map(|days| {
+        format!("these days already have another type, and keep it: {days}; lanradio schedule day changes that")
+    })
+}
+
+/// Says so if days of this type have no rules of their own, unless they are holidays.
 pub(crate) fn of_day_type(table: &Timetable, day_type: &DayType) -> Option<String> {
     let is_its = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
-    let has_rules = *day_type == DayType::normal() || table.rules.iter().any(is_its);
-    (!has_rules).then(|| {
+    let is_intended =
+        day_type.is_normal() || *day_type == DayType::holiday() || table.rules.iter().any(is_its);
+    (!is_intended).then(|| {
         format!("nothing rings on {day_type} days, except rules with a date or the type any; a rule for such days looks like '{day_type} 08:00'")
     })
 }

@@ -186,3 +186,21 @@ fn a_volume_by_hand_outlasts_a_restart_and_the_span_ends_with_the_earlier_one() 
     assert_eq!(hall.wait_event("scheduled")["edge"], "end");
     assert_eq!(volume(), (Some(70), false));
 }
+
+#[test]
+fn commands_pass_over_a_host_and_say_that_a_disabled_rule_plays_on() {
+    let studio = studio();
+    let _hall = main_room(&studio, "--library music");
+    wait_until("the scan", || {
+        json(&studio, "/api/v1/library")["songs"] == 3
+    });
+    let id = add_open_span(&studio, json!({ "play": "Jazz", "station": "bar" }));
+    wait_until("the host", || {
+        json(&studio, "/api/v1/site")["stations"][1]["on_air"] == true
+    });
+    for _ in 0..20 {
+        studio.run("alarm --clear").exits(0);
+    }
+    let line = format!("schedule disable {}", id.as_str().unwrap());
+    studio.run(&line).exits(0).says(&["lanradio pause"]);
+}

@@ -12,6 +12,7 @@ use super::work;
 use crate::control::error::RequestError;
 use crate::control::timetable::arguments::{Arguments, Words, first_zone, invalid, zone};
 use crate::control::timetable::request::TimetableRequest;
+use crate::control::timetable::warnings;
 use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
 
 /// The longest body: enough for the ids of all rules.
@@ -92,15 +93,29 @@ async fn carry_out(
         }
         _ => {
             let edit = edit(command, &given)?;
-            // Only an import may introduce a day type. Here, an unknown one is a typo.
-            if let Edit::AddRules { rules, .. } = &edit {
-                let (table, _) = work::table(client).await?;
-                (rules.iter()).try_for_each(|rule| table.check_day_type(rule))?;
-            }
-            return work::edit(client, given.id.as_deref(), edit, Vec::new()).await;
+            let notes = review(client, &edit).await?;
+            return work::edit(client, given.id.as_deref(), edit, notes).await;
         }
     };
     Ok(client.content(RequestKind::Timetable(request)).await)
+}
+
+/// Holds an edit against the timetable as it is before it, and returns the warnings.
+async fn review(client: &Client, edit: &Edit) -> Result<Vec<String>, RequestError> {
+    match edit {
+        // Only an import may introduce a day type. Here, an unknown one is a typo.
+        Edit::AddRules { rules, .. } => {
+            let (table, _) = work::table(client).await?;
+            (rules.iter()).try_for_each(|rule| table.check_day_type(rule))?;
+            Ok(Vec::new())
+        }
+        Edit::RemoveRules(ids) | Edit::EnableRules(ids, false) => {
+            let (table, now) = work::table_at(client).await?;
+            let warning = now.and_then(|now| warnings::of_ended_rules(&table, now, ids));
+            Ok(Vec::from_iter(warning))
+        }
+        _ => Ok(Vec::new()),
+    }
 }
 
 fn edit(command: &str, given: &Arguments) -> Result<Edit, RequestError> {

@@ -13,9 +13,10 @@ use super::super::{Client, content, refused};
 use super::work::{self, off_thread};
 use crate::control::error::RequestError;
 use crate::control::timetable::arguments::{first_zone, invalid};
+use crate::control::timetable::warnings;
 use lanradio_media::text::as_text;
 use lanradio_timetable::spreadsheet::{self, Defaults};
-use lanradio_timetable::{DayType, Edit, ics};
+use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 
 /// The header by which a page says that it is no form.
 const NO_FORM: &str = "x-lanradio";
@@ -90,8 +91,15 @@ async fn assign_days(
     given: &Parameters,
 ) -> Result<Response, RequestError> {
     let day_type: DayType = given.get("type").unwrap_or("holiday").parse()?;
-    let (_, today) = work::table(client).await?;
-    let read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
+    let (table, today) = work::table(client).await?;
+    let mut read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
+    // Somebody may have corrected these days since the last import.
+    let has_other_type = |new: &mut SpecialDay| {
+        (table.calendar.special.iter())
+            .any(|old| old.days == new.days && old.day_type != new.day_type)
+    };
+    let kept = Vec::from_iter(read.days.extract_if(.., has_other_type));
+    read.warnings.extend(warnings::of_kept_days(&kept));
     let edit = Edit::AssignDays(read.days);
     work::edit(client, given.get("id"), edit, read.warnings).await
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::response::Response;
+use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::Serialize;
 use tokio::sync::Semaphore;
@@ -41,11 +42,19 @@ pub(super) async fn ask(
     }
 }
 
-/// The timetable, and today's date if the time is trusted.
+/// The timetable, and the time if that is trusted.
+pub(super) async fn table_at(
+    client: &Client,
+) -> Result<(Arc<Timetable>, Option<Timestamp>), RequestError> {
+    match ask(client, TimetableRequest::Table).await? {
+        Answer::Timetable(table, now) => Ok((table, now)),
+        _ => Err(RequestError::Internal("expected the timetable")),
+    }
+}
+
+/// The same with today's date.
 pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
-    let Answer::Timetable(table, now) = ask(client, TimetableRequest::Table).await? else {
-        return Err(RequestError::Internal("expected the timetable"));
-    };
+    let (table, now) = table_at(client).await?;
     let today = now.map(|now| zone_of(&table).to_datetime(now).date());
     Ok((table, today))
 }
@@ -138,6 +147,9 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
             let open = (!situation.has_passphrase).then(|| {
                 "the site has no passphrase, so anybody on this network can change the timetable; create one with lanradio key".into()
             });
+            if let [rule] | [rule, _] = rules[..] {
+                done.warnings.extend(warnings::of_new_rule(situation, rule));
+            }
             done.warnings.extend(warnings::of_rules(situation, &rules));
             done.warnings
                 .extend([never, unstored, open].into_iter().flatten());

@@ -215,6 +215,23 @@ days                    type      label
 2090-09-01              no bells
 ";
     assert_eq!(text(&studio, "schedule day"), expected);
+
+    let corrected = "schedule day normal 2090-04-10..2090-04-14";
+    studio.run(corrected).exits(0);
+    (studio.run("schedule holidays term.ics").exits(0)).says(&["keep it: 2090-04-10..2090-04-14"]);
+    assert!(!text(&studio, "schedule day").contains("holiday"));
+}
+
+#[test]
+fn rule_that_may_surprise_gets_a_warning() {
+    let studio = Studio::new();
+    let _hall = hall(&studio, "");
+    let add = |rule: &str| studio.run(&format!("schedule add {rule}")).exits(0);
+    add("9:00-5:00 --volume 50").says(&["is at night"]);
+    add("1:15 --announce bell").says(&["is at night"]);
+    add("22:00-02:00 --volume 20").says_not(&["is at night"]);
+    add("00:00 --volume 60").says(&["applies at once"]);
+    add("00:00 --announce bell").says_not(&["applies at once"]);
 }
 
 #[test]
