@@ -85,4 +85,3 @@ pub enum RepeatWhat {
     /// The current song.
     One,
 }
-

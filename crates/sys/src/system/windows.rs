@@ -20,8 +20,8 @@ use windows_sys::Win32::System::Power::{
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
 pub(crate) use super::portable::Bundle;
-pub(crate) use super::portable::{memory_bytes, time};
 pub use super::portable::{is_sound_muted, return_freed_memory, trim_heap};
+pub(crate) use super::portable::{memory_bytes, time};
 
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
 pub const SOUND_BUFFER_IS_LIMITED: bool = false;

@@ -112,4 +112,3 @@ pub(super) fn not_a_time(cell: &str) -> String {
         ),
     }
 }
-
