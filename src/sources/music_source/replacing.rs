@@ -12,7 +12,7 @@ use lanradio_core::station::random::Random;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::time::Instant;
 
-/// See the module.
+/// One request that is replacing the queue.
 pub(super) struct Replacing {
     /// The request's number.
     number: u64,

@@ -35,7 +35,7 @@ pub(super) struct Recurrence {
 #[derive(Debug, Default)]
 pub(super) struct Repeated {
     pub(super) dates: Vec<Date>,
-    /// Whether the rule goes on beyond the horizon.
+    /// Whether the rule continues beyond the horizon.
     pub(super) continues: bool,
 }
 

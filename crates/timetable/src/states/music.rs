@@ -32,7 +32,7 @@ const WAITS_FOR_SCAN: u32 = 5;
 /// The attempt whose failure is reported. Earlier ones may fail only because the site is starting.
 const WARNS_AT: u32 = 3;
 
-/// See the module.
+/// The scheduled music of one station, and this node's part in applying it.
 #[derive(Debug)]
 pub(super) struct Station {
     name: String,

@@ -16,7 +16,7 @@ const FRESH_FOR: SignedDuration = SignedDuration::from_secs(5);
 /// Puts a mark after a state that has the same time.
 const JUST_AFTER: SignedDuration = SignedDuration::from_micros(1);
 
-/// See the module.
+/// The state that holds, and the mark of the one that was applied last.
 #[derive(Debug, Default)]
 pub(super) struct Tracker {
     state: Option<State>,

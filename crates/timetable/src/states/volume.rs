@@ -12,7 +12,7 @@ use crate::{Action, Rule, Timetable};
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::SpeakerId;
 
-/// See the module.
+/// The volume rules that address this room, and which of them has been applied.
 #[derive(Debug, Default)]
 pub(super) struct RoomVolume {
     tracker: Tracker,
