@@ -248,8 +248,18 @@ fn private_radio_is_saved_but_not_fetched() {
 #[test]
 fn clear_of_another_station_is_undone_after_its_music_has_ended() {
     let studio = studio_with_library();
+    // Without a listener, the station would pause at some moment, and then stay on air.
+    let bar = room(&studio, "--station bar");
     let room = room(&studio, "--library music");
     wait_for_songs(&studio, 3);
+    wait_until("both rooms to know the library and each other", || {
+        [&room, &bar]
+            .map(|node| api(node, "site", None).1)
+            .iter()
+            .all(|site| {
+                site["library"]["songs"] == 3 && site["rooms"].as_array().unwrap().len() == 2
+            })
+    });
     let post = |command: &str, body: Value| {
         let (status, answer) = api(&room, &format!("stations/bar/{command}"), Some(body));
         assert_eq!(status, 200, "{command}: {answer}");
@@ -257,10 +267,10 @@ fn clear_of_another_station_is_undone_after_its_music_has_ended() {
     let total = || api(&room, "stations/bar/queue", None).1["total"].as_u64();
     post("enqueue", json!({ "folder": "" }));
     wait_until("the songs to be queued", || total() == Some(3));
+    bar.wait_event("track");
     post("clear", json!({}));
     post("next", json!({}));
-    // Without listeners the station is paused, and would stay on air.
-    post("resume", json!({}));
+    bar.wait_event("off_air");
     wait_until("the music to end", || {
         let site = api(&room, "site", None).1;
         let mut stations = site["stations"].as_array().unwrap().iter();
