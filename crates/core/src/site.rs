@@ -6,12 +6,13 @@
 //! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `saved`, `records`: playlists and radios, and how they are spread over fields
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
-//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`: the copy on disk
+//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`, [`framing`]: the copy on disk
 
 mod beacons;
 mod document;
 mod edits;
 mod exchange;
+pub mod framing;
 mod gossip;
 mod interface;
 mod journal;
@@ -33,7 +34,7 @@ use std::time::Duration;
 use crate::station::budget::Budget;
 use crate::station::random::Random;
 use beacons::Beacons;
-pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, TIMETABLE_TABLES};
+pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, TIMETABLE_TABLES, hash};
 pub use edits::{Edit, backup};
 use exchange::Exchange;
 pub use interface::{Activity, Config, Destination, Output};

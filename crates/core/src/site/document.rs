@@ -221,7 +221,8 @@ pub(super) fn is_kept(table: &str) -> bool {
     ESSENTIAL.contains(&table) || TIMETABLE_TABLES.contains(&table)
 }
 
-pub(super) fn hash(value: &impl Serialize) -> u64 {
+/// A hash that is the same on every node.
+pub fn hash(value: &impl Serialize) -> u64 {
     let hash = blake3::hash(&postcard::to_stdvec(value).unwrap_or_default());
     u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }

@@ -1,12 +1,13 @@
 //! The document on a resident node's disk: a journal of fields.
 //!
-//! An edit appends one record, so it costs one block however large the document is. Reading merges all records, in which order does not
-//! matter. Each record has a checksum and is framed by zero bytes (COBS), so a torn or damaged one costs nothing but itself.
+//! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their
+//! order does not matter.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::document::Document;
+use super::framing::{frame, records};
 use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
@@ -14,7 +15,6 @@ use lanradio_wire::time::Instant;
 pub const MAX_JOURNAL_BYTES: u64 = 48 << 20;
 /// Fields in each record of a rewritten file.
 const RECORD_FIELDS: usize = 16;
-const CHECKSUM_BYTES: usize = 8;
 /// The file is rewritten once its appended records are longer than this, and longer than the rest.
 const REWRITE_AFTER_BYTES: usize = 64 << 10;
 const BLOCK_BYTES: usize = 4_096;
@@ -55,13 +55,10 @@ impl Contents {
         };
         let mut has_gap = false;
         // The first record is written atomically.
-        let first = bytes.split(|byte| *byte == 0).next();
-        contents.is_damaged = !bytes.is_empty() && first.and_then(parse_record).is_none();
-        for frame in bytes
-            .split(|byte| *byte == 0)
-            .filter(|frame| !frame.is_empty())
-        {
-            let Some(fields) = parse_record(frame) else {
+        contents.is_damaged = bytes.first() == Some(&0);
+        for (number, fields) in records::<Vec<(Key, Field)>>(bytes).enumerate() {
+            let Some(fields) = fields else {
+                contents.is_damaged |= number == 0;
                 (has_gap, contents.is_intact) = (true, false);
                 continue;
             };
@@ -175,7 +172,7 @@ impl Journal {
         let changed = keys
             .iter()
             .filter_map(|key| Some((key, document.field(key)?)));
-        let appended = record(&changed.collect::<Vec<_>>());
+        let appended = frame(&changed.collect::<Vec<_>>());
         let Some(before) = self.bytes else {
             return self.rewrite(snapshot(document));
         };
@@ -199,23 +196,7 @@ impl Journal {
 
 fn snapshot(document: &Document) -> Vec<u8> {
     let fields: Vec<_> = document.fields().collect();
-    fields.chunks(RECORD_FIELDS).flat_map(record).collect()
-}
-
-fn record(fields: &[(&Key, &Field)]) -> Vec<u8> {
-    let body = postcard::to_stdvec(fields).unwrap_or_default();
-    postcard::to_stdvec_cobs(&(checksum(&body), body)).unwrap_or_default()
-}
-
-fn parse_record(frame: &[u8]) -> Option<Vec<(Key, Field)>> {
-    let (sum, body): ([u8; CHECKSUM_BYTES], Vec<u8>) =
-        postcard::from_bytes_cobs(&mut frame.to_vec()).ok()?;
-    (sum == checksum(&body)).then(|| postcard::from_bytes(&body).ok())?
-}
-
-fn checksum(body: &[u8]) -> [u8; CHECKSUM_BYTES] {
-    let hash = blake3::hash(body);
-    std::array::from_fn(|at| hash.as_bytes()[at])
+    fields.chunks(RECORD_FIELDS).flat_map(frame).collect()
 }
 
 #[cfg(test)]

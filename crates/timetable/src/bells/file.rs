@@ -1,17 +1,16 @@
 //! The format of a room's record on the disk.
 //!
-//! The file is a sequence of batches, which are applied in order. Each has a checksum and is framed by zero bytes (COBS), as in the site's
-//! journal, so a torn or damaged one costs nothing but itself.
+//! The file is a sequence of batches, which are applied in order. They are framed as the records of the site's journal are.
 
 use jiff::Timestamp;
 
 use super::entries::{Change, Entries};
+use lanradio_core::site::framing::{frame, records};
 
 /// The largest file that is read: several times a full record of the longest entries.
 pub const MAX_FILE_BYTES: u64 = 8 << 20;
 /// Changes in one batch.
 const BATCH_CHANGES: usize = 32;
-const CHECKSUM_BYTES: usize = 8;
 
 /// What a file held. The default is that of a missing or unreadable file.
 #[derive(Debug, Default)]
@@ -34,9 +33,8 @@ impl Contents {
             ..Contents::default()
         };
         let mut has_gap = false;
-        let frames = bytes.split(|byte| *byte == 0);
-        for frame in frames.filter(|frame| !frame.is_empty()) {
-            match parse_batch(frame) {
+        for batch in records::<(Timestamp, Vec<Change>)>(bytes) {
+            match batch {
                 Some((time, changes)) => {
                     contents.is_damaged |= has_gap;
                     contents.written_at = Some(time);
@@ -59,20 +57,7 @@ pub(super) fn encode(time: Timestamp, changes: &[Change]) -> Vec<u8> {
     let batches = changes
         .chunks(BATCH_CHANGES)
         .chain(changes.is_empty().then_some(changes));
-    let frames = batches.flat_map(|changes| {
-        let body = postcard::to_stdvec(&(time, changes)).unwrap_or_default();
-        postcard::to_stdvec_cobs(&(checksum(&body), body)).unwrap_or_default()
-    });
-    frames.collect()
-}
-
-fn parse_batch(frame: &[u8]) -> Option<(Timestamp, Vec<Change>)> {
-    let (sum, body): ([u8; CHECKSUM_BYTES], Vec<u8>) =
-        postcard::from_bytes_cobs(&mut frame.to_vec()).ok()?;
-    (sum == checksum(&body)).then(|| postcard::from_bytes(&body).ok())?
-}
-
-fn checksum(body: &[u8]) -> [u8; CHECKSUM_BYTES] {
-    let hash = blake3::hash(body);
-    std::array::from_fn(|at| hash.as_bytes()[at])
+    batches
+        .flat_map(|changes| frame(&(time, changes)))
+        .collect()
 }

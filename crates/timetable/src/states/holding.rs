@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
-use serde::Serialize;
 
 use crate::{Action, Edge, Occurrence, Rule, RuleId, Times, Timetable};
+use lanradio_core::site::hash;
 
 /// A time that is further ahead than this comes from a clock that was wrong, and counts for nothing.
 pub(super) const MAX_AHEAD: SignedDuration = SignedDuration::from_mins(5);
@@ -89,12 +89,6 @@ pub(super) fn next_boundary(
 /// Whether `at` is too far ahead of `time` for a correction of the clock to explain it.
 pub(super) fn is_far_ahead(at: Timestamp, time: Timestamp) -> bool {
     at.duration_since(time) > MAX_AHEAD
-}
-
-/// A hash that is the same on every node.
-pub(super) fn hash(value: &impl Serialize) -> u64 {
-    let hash = blake3::hash(&postcard::to_stdvec(value).unwrap_or_default());
-    u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
 /// Leaves out the spans that were over when their rule was last changed, and the single times before that day.

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::holding::{State, hash};
+use super::holding::State;
 use super::interface::{Failure, Output, Surroundings};
 use super::records::{Fate, Mark};
 use super::tracker::{Tracker, is_fresh};
 use crate::{Action, Rule, Timetable};
+use lanradio_core::site::hash;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Presence};
