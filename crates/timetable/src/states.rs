@@ -29,6 +29,7 @@ use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
 use music::{Station, station_of};
 pub use records::Fate;
+use tracker::Snapshot;
 use volume::RoomVolume;
 
 /// The most stations whose music is scheduled. The rules of further ones, in the order of their names, do nothing.
@@ -60,7 +61,7 @@ struct Rest {
 }
 
 impl States {
-    /// Whether to call [`States::advance`]. `revision` changes with the site's document and presence. It takes constant time.
+    /// Whether to call [`States::advance`]. `revision` is that of the [`Surroundings`]. It takes constant time.
     pub fn is_due(
         &self,
         table: &Arc<Timetable>,
@@ -80,7 +81,7 @@ impl States {
     pub fn advance(
         &mut self,
         table: &Arc<Timetable>,
-        (around, revision): (&Surroundings<'_>, u64),
+        around: &Surroundings<'_>,
         time: &SiteTime,
         now: Instant,
     ) {
@@ -92,18 +93,22 @@ impl States {
             let mut actions = table.rules.iter().map(|rule| &rule.action);
             has_rules = actions.any(|action| !matches!(action, Action::Announce(_)));
         }
-        let (table, outputs) = ((&**table, is_edited), &mut self.outputs);
-        self.volume.advance(table, around, time, outputs);
+        let rules = Snapshot {
+            table,
+            is_edited,
+            time,
+        };
+        self.volume.advance(rules, around, &mut self.outputs);
         for station in &mut self.stations {
             let is_own = station.is(around.own.1.station.as_deref());
             station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
-            station.advance(table, around, (time, now), outputs);
+            station.advance(rules, around, now, &mut self.outputs);
         }
         (self.has_news, self.has_resumed) = (false, false);
         let known = self.stations.iter().map(Station::known_for);
         let ends = (known.chain([self.volume.known_for()]).flatten()).map(|known| known.end);
         self.rest = has_rules.then(|| Rest {
-            revision,
+            revision: around.revision,
             times: time..ends.fold(Timestamp::MAX, Timestamp::min),
             until: self.stations.iter().filter_map(Station::poll_timeout).min(),
         });
@@ -135,7 +140,7 @@ impl States {
         now: Instant,
     ) {
         if let Some(station) = (self.stations.iter_mut()).find(|known| known.is(Some(station))) {
-            station.handle_result(result, (time.at(now), now), &mut self.outputs);
+            station.handle_result(result, time.at(now), now, &mut self.outputs);
             self.has_news = true;
         }
     }

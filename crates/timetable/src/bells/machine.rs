@@ -187,7 +187,7 @@ impl Bells {
         let before = std::mem::replace(&mut position.table, Arc::clone(view.table));
         let is_edited = !Arc::ptr_eq(&before, view.table);
         if is_edited {
-            self.log_new_rules(view, &before, &position, (site, oldest));
+            self.log_new_rules(view, &before, &position, site, oldest);
         }
         position.time = time;
         if is_first || is_set_back || has_moved || is_edited {
@@ -197,13 +197,13 @@ impl Bells {
             let after = after.max(shifted(oldest, -micros(MAX_OFFSET)));
             let found = search::ahead(view, (after, horizon.max(after)), time);
             self.ringer.retain(after, &found);
-            self.take(view, &mut position, (found, horizon), (site, reason));
+            self.take(view, &mut position, found, horizon, site, reason);
             if self.has_bells {
                 self.ringer.record.touch();
             }
         } else if position.next <= horizon {
             let found = search::ahead(view, (position.taken.max(oldest), horizon), time);
-            self.take(view, &mut position, (found, horizon), (site, reason));
+            self.take(view, &mut position, found, horizon, site, reason);
         }
         self.deadline = (self.has_bells).then(|| site.local(shifted(position.next, -ahead_us)));
         self.position = Some(position);
@@ -214,8 +214,10 @@ impl Bells {
         &mut self,
         view: &View<'_>,
         position: &mut Position,
-        (found, horizon): (Vec<search::Found>, Timestamp),
-        (site, reason): (SiteTime, Reason),
+        found: Vec<search::Found>,
+        horizon: Timestamp,
+        site: SiteTime,
+        reason: Reason,
     ) {
         let oldest = shifted(position.time, -micros(MAX_LATE));
         let oldest = oldest.max(position.moved.map_or(oldest, |moved| site.at(moved)));
@@ -245,7 +247,8 @@ impl Bells {
         view: &View<'_>,
         before: &Timetable,
         position: &Position,
-        (site, oldest): (SiteTime, Timestamp),
+        site: SiteTime,
+        oldest: Timestamp,
     ) {
         let known: BTreeSet<_> = before.rules.iter().map(|it| (it.id, it.since)).collect();
         let is_new = |rule: &Rule| {

@@ -19,7 +19,8 @@ const MAX_EXTENSION_BYTES: usize = 6;
 /// If a built-in sound is to be replaced.
 pub fn entry_for(
     upload: &Recording,
-    (name, replaces): (&str, bool),
+    name: &str,
+    replaces: bool,
     table: &Timetable,
     copies: &Copies,
 ) -> Result<Sound, Refusal> {

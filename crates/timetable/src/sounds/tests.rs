@@ -260,7 +260,7 @@ fn other_contents_get_a_number_and_the_same_file_gets_the_same_name() {
     };
     let copies = holding(&table.sounds, &[1, 2]);
     let entry =
-        |upload: &Recording, name, replaces| entry_for(upload, (name, replaces), &table, &copies);
+        |upload: &Recording, name, replaces| entry_for(upload, name, replaces, &table, &copies);
     let long = "ü".repeat(100) + ".flac";
     let shortened = "ü".repeat(29) + ".flac";
     for (number, name, replaces, expected) in [

@@ -9,6 +9,8 @@ use lanradio_wire::site::{Key, Presence, Value};
 pub struct Surroundings<'a> {
     /// Its copy of the document.
     pub document: &'a Document,
+    /// Changes with the document and with any node's presence.
+    pub revision: u64,
     /// The playlists and radios.
     pub saved: &'a Saved,
     /// Its process, and what it says about itself.

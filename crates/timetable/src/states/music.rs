@@ -12,8 +12,8 @@ use jiff::Timestamp;
 use super::holding::State;
 use super::interface::{Failure, Output, Surroundings};
 use super::records::{Fate, Mark};
-use super::tracker::{Tracker, is_fresh};
-use crate::{Action, Rule, Timetable};
+use super::tracker::{Snapshot, Tracker, is_fresh};
+use crate::{Action, Rule};
 use lanradio_core::site::hash;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
@@ -114,15 +114,15 @@ impl Station {
 
     pub(super) fn advance(
         &mut self,
-        table: (&Timetable, bool),
+        rules: Snapshot<'_>,
         around: &Surroundings<'_>,
-        (time, now): (Timestamp, Instant),
+        now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
-        let was_running = self.tracker.known_for().is_some();
+        let (time, was_running) = (rules.time, self.tracker.known_for().is_some());
         let keep =
             |rule: &Rule| station_of(rule).is_some_and(|name| is_same_name(name, &self.name));
-        if self.tracker.follow(table, keep, time) {
+        if self.tracker.follow(rules, keep) {
             let is_fresh = (self.tracker.state()).is_some_and(|state| is_fresh(state, time));
             self.progress = Progress {
                 is_unconfirmed: was_running && is_fresh && self.is_member(around),
@@ -144,7 +144,7 @@ impl Station {
             outputs.push_back(Output::Write(key, mark.value()));
         }
         match need {
-            Some(need) => self.await_turn(need, around, (time, now), outputs),
+            Some(need) => self.await_turn(need, around, time, now, outputs),
             None => self.progress.need = None,
         }
     }
@@ -152,7 +152,8 @@ impl Station {
     pub(super) fn handle_result(
         &mut self,
         result: Result<(), Failure>,
-        (time, now): (Timestamp, Instant),
+        time: Timestamp,
+        now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
         let Some(Command {
@@ -229,7 +230,8 @@ impl Station {
         &mut self,
         need: Need,
         around: &Surroundings<'_>,
-        (time, now): (Timestamp, Instant),
+        time: Timestamp,
+        now: Instant,
         outputs: &mut VecDeque<Output>,
     ) {
         let (mark, Some(state)) = (self.tracker.mark(), self.tracker.state().cloned()) else {

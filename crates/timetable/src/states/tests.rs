@@ -273,6 +273,7 @@ impl Site {
             .filter(|(_, other)| is_seen(other));
         let around = Surroundings {
             document: &node.document,
+            revision: self.revision,
             saved: &self.saved,
             own: (NodeId(n as u64), &node.presence),
             others: &Vec::from_iter(others.map(|(n, other)| (NodeId(n as u64), &other.presence))),
@@ -282,7 +283,7 @@ impl Site {
             is_resuming: false,
             lacks: &|number| air.is_some_and(|air| !air.numbers.contains(&number)),
         };
-        states.advance(&self.table, (&around, self.revision), &self.time, self.now);
+        states.advance(&self.table, &around, &self.time, self.now);
         while let Some(output) = states.poll_output() {
             self.carry_out(n, output, &mut states);
         }

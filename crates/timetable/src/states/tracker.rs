@@ -16,6 +16,15 @@ const FRESH_FOR: SignedDuration = SignedDuration::from_secs(5);
 /// Puts a mark after a state that has the same time.
 const JUST_AFTER: SignedDuration = SignedDuration::from_micros(1);
 
+/// The rules at one moment.
+#[derive(Clone, Copy)]
+pub(super) struct Snapshot<'a> {
+    pub(super) table: &'a Timetable,
+    /// The rules, or those that apply here, are not the same as in the previous snapshot.
+    pub(super) is_edited: bool,
+    pub(super) time: Timestamp,
+}
+
 /// The state that holds, and the mark of the one that was applied last.
 #[derive(Debug, Default)]
 pub(super) struct Tracker {
@@ -51,50 +60,39 @@ impl Tracker {
         self.mark
     }
 
-    /// Until it is called at a time outside this range, [`Tracker::follow`] does nothing unless `is_edited`.
+    /// Within this range, [`Tracker::follow`] does nothing unless the rules are edited.
     pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
         self.known_for.as_ref()
     }
 
-    /// Works out the state of the rules that `keep` accepts. Returns whether it is another one.
-    pub(super) fn follow(
-        &mut self,
-        (table, is_edited): (&Timetable, bool),
-        keep: impl Fn(&Rule) -> bool,
-        time: Timestamp,
-    ) -> bool {
-        if !is_edited && (self.known_for.as_ref()).is_some_and(|known| known.contains(&time)) {
+    /// Works out the state of the rules that `keep` accepts. Returns whether it has changed.
+    pub(super) fn follow(&mut self, rules: Snapshot<'_>, keep: impl Fn(&Rule) -> bool) -> bool {
+        let Snapshot { table, time, .. } = rules;
+        let is_known = (self.known_for.as_ref()).is_some_and(|known| known.contains(&time));
+        if is_known && !rules.is_edited {
             return false;
         }
-        let known_for = time..next_boundary(table, time, &keep);
-        let is_edited = self.known_for.replace(known_for).is_some() && is_edited;
+        // The first rules that a process sees are no edit.
+        let is_edited = rules.is_edited && self.known_for.is_some();
+        self.known_for = Some(time..next_boundary(table, time, &keep));
         let (old, mut new) = (self.state.take(), holding(table, time, &keep));
-        let is_in_force = |old: &State| table.rule(old.rule).is_some_and(|rule| rule.is_enabled);
         // Without this, a span whose day has become a holiday would never end.
-        if let Some(old) = old.as_ref().filter(|old| old.is_span && is_in_force(old))
+        if let Some(old) = &old
             && is_edited
+            && old.is_span
+            && is_in_force(old, table)
             && new.as_ref().is_none_or(|new| new.action.is_none())
         {
             new = Some(old.cut_short(time));
         }
-        // A node that was cut off learns of a removal and an addition together.
-        let changed_at = new.as_ref().and_then(|new| table.rule(new.rule)?.since);
-        let is_replaced = |old: &State| changed_at > Some(old.at);
         let id = |state: &Option<State>| state.as_ref().map(|state| state.id);
         let has_changed = id(&old) != id(&new);
         if has_changed {
-            let was_applied =
-                std::mem::take(&mut self.is_done) || self.mark.map(|mark| mark.id) == id(&old);
-            self.cause = match (&old, &new) {
-                (Some(old), Some(new)) if is_edited && was_applied && is_alike(old, new) => {
-                    Cause::Harmless
-                }
-                (_, Some(new)) if is_edited && is_fresh(new, time) => Cause::Enabling,
-                (Some(old), _) if is_edited && !is_in_force(old) && !is_replaced(old) => {
-                    Cause::Harmless
-                }
-                (_, Some(new)) if is_edited && is_shift(old.as_ref(), new) => Cause::Shift,
-                _ => Cause::Time,
+            let was_applied = self.is_done || self.mark.map(|mark| mark.id) == id(&old);
+            self.is_done = false;
+            self.cause = match is_edited {
+                true => Cause::of_edit(old.as_ref(), new.as_ref(), was_applied, rules),
+                false => Cause::Time,
             };
         }
         self.state = new;
@@ -158,9 +156,34 @@ impl Tracker {
     }
 }
 
+impl Cause {
+    /// The kind of edit that has replaced the state `old` with `new`.
+    fn of_edit(
+        old: Option<&State>,
+        new: Option<&State>,
+        was_applied: bool,
+        Snapshot { table, time, .. }: Snapshot<'_>,
+    ) -> Cause {
+        // A node that was cut off learns of a removal and an addition together.
+        let changed_at = new.and_then(|new| table.rule(new.rule)?.since);
+        let is_replaced = |old: &State| changed_at > Some(old.at);
+        match (old, new) {
+            (Some(old), Some(new)) if was_applied && is_alike(old, new) => Cause::Harmless,
+            (_, Some(new)) if is_fresh(new, time) => Cause::Enabling,
+            (Some(old), _) if !is_in_force(old, table) && !is_replaced(old) => Cause::Harmless,
+            (_, Some(new)) if is_shift(old, new) => Cause::Shift,
+            _ => Cause::Time,
+        }
+    }
+}
+
 /// Whether a state has only just begun.
 pub(super) fn is_fresh(state: &State, time: Timestamp) -> bool {
     time.duration_since(state.at) < FRESH_FOR
+}
+
+fn is_in_force(state: &State, table: &Timetable) -> bool {
+    table.rule(state.rule).is_some_and(|rule| rule.is_enabled)
 }
 
 fn is_shift(old: Option<&State>, new: &State) -> bool {

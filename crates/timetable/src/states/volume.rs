@@ -7,8 +7,8 @@ use jiff::Timestamp;
 
 use super::interface::{Output, Surroundings};
 use super::records::Mark;
-use super::tracker::Tracker;
-use crate::{Action, Rule, Timetable};
+use super::tracker::{Snapshot, Tracker};
+use crate::{Action, Rule};
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::SpeakerId;
 
@@ -27,12 +27,11 @@ impl RoomVolume {
 
     pub(super) fn advance(
         &mut self,
-        (table, is_edited): (&Timetable, bool),
+        mut rules: Snapshot<'_>,
         around: &Surroundings<'_>,
-        time: Timestamp,
         outputs: &mut VecDeque<Output>,
     ) {
-        let (_, own) = around.own;
+        let ((_, own), time) = (around.own, rules.time);
         let Some(speaker) = own.speaker else {
             return;
         };
@@ -42,7 +41,8 @@ impl RoomVolume {
             matches!(rule.action, Action::Volume(_))
                 && rule.addresses(&own.name, speaker.id, own.station.as_deref())
         };
-        (self.tracker).follow((table, is_edited || has_moved), keep, time);
+        rules.is_edited |= has_moved;
+        self.tracker.follow(rules, keep);
         let key = Mark::volume_key(speaker.id);
         if around.keeps_volume && self.tracker.mark().is_none() {
             (self.tracker).handle_mark(Mark::read(around.document, &key), time);

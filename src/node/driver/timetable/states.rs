@@ -140,7 +140,7 @@ impl Driver<'_> {
         let result = match &rule.action {
             Action::Play { music, shuffle } => {
                 let station = rule.station.as_deref().unwrap_or_default();
-                match self.replacement(station, (music, *shuffle), number) {
+                match self.replacement(station, music, *shuffle, number) {
                     Ok(kind) => {
                         request.kind = kind;
                         return self.dispatch_own(request);
@@ -160,6 +160,7 @@ impl Driver<'_> {
         let speaker = self.config.speaker.as_ref();
         let around = Surroundings {
             document: site.document(),
+            revision: site.revision(),
             saved: &site.saved(),
             own: (site.process(), site.presence()),
             others: &others.collect::<Vec<_>>(),
@@ -173,7 +174,7 @@ impl Driver<'_> {
             },
         };
         let (table, machine) = (&self.timetable.table, &mut self.timetable.states.machine);
-        machine.advance(table, (&around, site.revision()), time, now);
+        machine.advance(table, &around, time, now);
     }
 
     fn carry_out_state(&mut self, output: Output, time: &SiteTime) {
@@ -187,7 +188,7 @@ impl Driver<'_> {
             } => {
                 let machine = &self.timetable.states.machine;
                 let waits = self.library.handle().is_scanning() && machine.waits_for_scan(&station);
-                let failure = match self.replacement(&station, (&music, shuffle), number) {
+                let failure = match self.replacement(&station, &music, shuffle, number) {
                     Ok(kind) if !waits || choice::is_radio(&music, &self.site.saved()) => {
                         return self.ask_station(station, kind);
                     }
@@ -258,7 +259,8 @@ impl Driver<'_> {
     fn replacement(
         &self,
         station: &str,
-        (music, shuffle): (&str, bool),
+        music: &str,
+        shuffle: bool,
         number: u64,
     ) -> Result<RequestKind, RequestError> {
         let (catalog, saved) = (self.library.handle().catalog(), self.site.saved());

@@ -117,7 +117,7 @@ impl Driver<'_> {
             if now < *until && !self.knows_sound(&upload.name) {
                 return Ok(None);
             }
-            let sound = self.list_sound(recording, (&upload.name, upload.replaces))?;
+            let sound = self.list_sound(recording, &upload.name, upload.replaces)?;
             upload.stage = Stage::Listed(sound, now + OTHERS_WITHIN);
         }
         Ok(match &upload.stage {
@@ -141,10 +141,11 @@ impl Driver<'_> {
     fn list_sound(
         &mut self,
         recording: &Recording,
-        naming: (&str, bool),
+        name: &str,
+        replaces: bool,
     ) -> Result<Sound, RequestError> {
         let (table, copies) = (&self.timetable.table, &self.timetable.sounds.copies);
-        let sound = entry_for(recording, naming, table, copies)
+        let sound = entry_for(recording, name, replaces, table, copies)
             .map_err(|refusal| RequestError::Invalid(refusal.to_string()))?;
         if table.sound(&sound.name) != Some(&sound) {
             self.edit_timetable(Edit::PutSound(sound.clone()))?;
