@@ -57,7 +57,13 @@ pub fn read(
                 .into(),
         ));
     }
-    let rows = grid::rows(&decode(file))?;
+    let text = decode(file);
+    if text.trim_start().starts_with("BEGIN:VCALENDAR") {
+        return Err(Refusal::Invalid(
+            "this is a calendar, not a CSV file; import it as holidays, with lanradio schedule holidays FILE".into(),
+        ));
+    }
+    let rows = grid::rows(&text)?;
     let mut warnings = Vec::new();
     let table = columns::Table::find(&rows, &mut warnings)?;
     let rules = rules::read(&table, defaults, &mut warnings)?;

@@ -319,6 +319,7 @@ fn files_beyond_the_limits_or_of_another_kind_are_refused() {
         ("8:00,".repeat(60), "columns"),
         (" ".repeat(MAX_BYTES + 1), "4 MiB"),
         ("PK\x03\x04".into(), "Save As"),
+        ("BEGIN:VCALENDAR\nVERSION:2.0\n".into(), "schedule holidays"),
         (String::new(), "no times"),
         ("time,label\n".into(), "no times"),
     ] {
