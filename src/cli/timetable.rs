@@ -8,7 +8,8 @@ use jiff::civil::DateTime;
 use super::args::{AlarmArgs, ScheduleArgs, ScheduleWhat};
 use super::settings::Source;
 use crate::control::timetable::arguments::Arguments;
-use crate::control::timetable::commands::{Day, Part, Task};
+use crate::control::timetable::commands::{Part, Task};
+use crate::control::timetable::days::Day;
 use lanradio_timetable::Days;
 use lanradio_timetable::spreadsheet::Defaults;
 
@@ -46,11 +47,8 @@ pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<
             label: args.label.clone(),
         },
         (What::Holidays, [_]) => Task::Holidays(file(0), args.day_type.clone()),
-        (What::NoBells, [] | ["today"]) => Task::Silence(Day::Today, !args.undo),
-        (What::NoBells, ["tomorrow"]) => Task::Silence(Day::Tomorrow, !args.undo),
-        (What::NoBells, [date]) => {
-            Task::Silence(Day::On(date.parse().map_err(|_| usage(what))?), !args.undo)
-        }
+        (What::NoBells, []) => Task::Silence(Day::Today, !args.undo),
+        (What::NoBells, [day]) => Task::Silence(day.parse().map_err(|_| usage(what))?, !args.undo),
         (What::Import, [_]) => Task::Import {
             file: file(0),
             defaults: Defaults {
@@ -163,7 +161,7 @@ fn check_flags(what: ScheduleWhat, source: Sources<'_>) -> Result<(), String> {
 }
 
 fn days(words: &[String]) -> Result<Vec<String>, String> {
-    for word in words {
+    for word in words.iter().filter(|word| word.parse::<Day>().is_err()) {
         word.parse::<Days>().map_err(|error| error.to_string())?;
     }
     Ok(words.to_vec())

@@ -3,6 +3,7 @@
 pub(crate) mod arguments;
 mod client;
 pub(crate) mod commands;
+pub(crate) mod days;
 pub mod report;
 pub mod request;
 pub mod situation;

@@ -67,6 +67,13 @@ impl<'a> Client<'a> {
         parse(&self.request(path, Some(body), ANSWER_WITHIN)?)
     }
 
+    /// Sends an edit to `/api/v1/schedule/{command}`, and shows its warnings.
+    pub(super) fn edit(&mut self, command: &str, arguments: Arguments) -> Result<(), AppError> {
+        let done = self.post(&format!("schedule/{command}"), arguments)?;
+        self.warn_of_edit(&done);
+        Ok(())
+    }
+
     /// Sends a file to `/api/v1/schedule/{command}`.
     pub(super) fn send_file<T: for<'de> Deserialize<'de>>(
         &mut self,

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use jiff::civil::{Date, DateTime};
+use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
-use super::arguments::{Arguments, Words, zone};
+use super::arguments::{Arguments, zone};
 use super::client::{Client, name_of, read, refusal};
+use super::days::{self, Day};
 use super::report::{Done, Report};
 use super::tables::{self, count};
 use crate::console::Console;
@@ -16,7 +17,6 @@ use crate::error::AppError;
 use crate::node::session::Session;
 use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
-use lanradio_timetable::ics;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_wire::directory::is_same_name;
 
@@ -71,14 +71,6 @@ pub(crate) enum Part {
     Alarm,
 }
 
-/// A day, by the site's clock.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Day {
-    Today,
-    Tomorrow,
-    On(Date),
-}
-
 /// Carries out a task, and returns what it prints.
 ///
 /// # Errors
@@ -95,15 +87,16 @@ pub(crate) fn run(
         Task::Log(as_json) => return log(client, as_json),
         Task::Export(file) => return export(client, file.as_deref()),
         Task::Add(arguments) => add(client, *arguments)?,
-        Task::Rules(command, rules) => edit(client, command, Arguments { rules, ..nothing })?,
-        Task::Try(rule) => {
-            let rule = Some(rule);
+        Task::Rules(command, rules) => client.edit(command, Arguments { rules, ..nothing })?,
+        Task::Try(id) => {
+            let rule = Some(id.clone());
             let done = client.post("schedule/try", Arguments { rule, ..nothing })?;
+            client.note(&format!("carried out rule {id}"));
             client.warn_of(&done.warnings);
         }
         Task::Zone(name) => {
             let zone = Some(name);
-            edit(client, "zone", Arguments { zone, ..nothing })?;
+            client.edit("zone", Arguments { zone, ..nothing })?;
             return show(client, Part::Time, false);
         }
         Task::SetTime(time) => return set_time(client, time),
@@ -111,23 +104,10 @@ pub(crate) fn run(
             day_type,
             days,
             label,
-        } => {
-            let arguments = Arguments {
-                r#type: Some(day_type),
-                days: Some(Words::Many(days)),
-                label,
-                ..nothing
-            };
-            edit(client, "day", arguments)?;
-        }
-        Task::UnassignDays(all) => {
-            for days in all {
-                let (days, nothing) = (Some(Words::One(days)), Arguments::default());
-                edit(client, "remove-day", Arguments { days, ..nothing })?;
-            }
-        }
-        Task::Holidays(file, day_type) => holidays(client, &file, day_type.as_deref())?,
-        Task::Silence(day, is_on) => silence(client, day, is_on)?,
+        } => days::assign(client, day_type, days, label)?,
+        Task::UnassignDays(all) => days::unassign(client, all)?,
+        Task::Holidays(file, day_type) => days::holidays(client, &file, day_type.as_deref())?,
+        Task::Silence(day, is_on) => days::silence(client, day, is_on)?,
         Task::Import {
             file,
             defaults,
@@ -136,7 +116,7 @@ pub(crate) fn run(
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
             let name = Some(name);
-            edit(client, "remove-sound", Arguments { name, ..nothing })?;
+            client.edit("remove-sound", Arguments { name, ..nothing })?;
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {
@@ -179,12 +159,6 @@ fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
     }
     client.warn_of(&log.warnings);
     Ok(tables::log(&log))
-}
-
-fn edit(client: &mut Client<'_>, command: &str, arguments: Arguments) -> Result<(), AppError> {
-    let done = client.post(&format!("schedule/{command}"), arguments)?;
-    client.warn_of_edit(&done);
-    Ok(())
 }
 
 fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError> {
@@ -316,40 +290,6 @@ fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppErr
         refusal(format!("cannot write {file}: {error}; choose another file"))
     })?;
     Ok(String::new())
-}
-
-fn holidays(client: &mut Client<'_>, file: &Path, day_type: Option<&str>) -> Result<(), AppError> {
-    let query = Vec::from_iter(day_type.map(|name| ("type", name)));
-    let done = client.send_file::<Done>("holidays", &query, read(file, ics::MAX_BYTES)?);
-    let done =
-        done.map_err(|error| refusal(format!("cannot import {}: {error}", file.display())))?;
-    let days = count(done.added, "special day");
-    client.note(&format!("added {days}; lanradio schedule day lists them"));
-    client.warn_of_edit(&done);
-    Ok(())
-}
-
-fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<(), AppError> {
-    let date = match day {
-        Day::Today => client.report()?.today,
-        Day::Tomorrow => client.report()?.today.and_then(|date| date.tomorrow().ok()),
-        Day::On(date) => Some(date),
-    };
-    let date = date.ok_or_else(|| {
-        refusal("no clock can be trusted, so the site does not know today's date; give a date, or see lanradio schedule time")
-    })?;
-    let arguments = Arguments {
-        date: Some(date),
-        on: Some(is_on),
-        ..Arguments::default()
-    };
-    edit(client, "silence", arguments)?;
-    let date = tables::date(date);
-    client.note(&match is_on {
-        true => format!("no bells ring on {date}; --undo restores them"),
-        false => format!("the bells ring as usual on {date}"),
-    });
-    Ok(())
 }
 
 fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, AppError> {

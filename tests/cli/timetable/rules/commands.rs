@@ -223,6 +223,25 @@ days                    type      label
 }
 
 #[test]
+fn day_type_can_be_assigned_to_tomorrow() {
+    let studio = Studio::new();
+    let _hall = hall(&studio, "");
+    studio.run("schedule zone UTC").exits(0);
+    let tomorrow = || {
+        let now = jiff::tz::TimeZone::UTC.to_datetime(jiff::Timestamp::now());
+        now.date().tomorrow().unwrap().to_string()
+    };
+    // Midnight may pass meanwhile.
+    let before = tomorrow();
+    (studio.run("schedule day holiday tomorrow").exits(0)).says(&["assigned the day type holiday"]);
+    let listed = text(&studio, "schedule day");
+    assert!(
+        listed.contains(&before) || listed.contains(&tomorrow()),
+        "{listed}"
+    );
+}
+
+#[test]
 fn rule_that_may_surprise_gets_a_warning() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
