@@ -111,7 +111,10 @@ impl World {
             skew_ppm
         };
         let mut process = Process::new(id, room.is_resident, skew_ppm, now_us);
-        process.document = room.stored.clone();
+        // The rules are on the same disk as the record of the bells.
+        if room.disk != Health::Hangs {
+            process.document = room.stored.clone();
+        }
         process.read_timetable(self.flaw, now_us);
         room.process = Some(Box::new(process));
         if boots && room.hardware != Source::Battery {
@@ -169,8 +172,10 @@ impl World {
     }
 
     pub(crate) fn set_disk(&mut self, room: usize, health: Health) {
-        if std::mem::replace(&mut self.rooms[room].disk, health) == Health::Hangs {
+        let has_hung = std::mem::replace(&mut self.rooms[room].disk, health) == Health::Hangs;
+        if has_hung && health != Health::Hangs && self.rooms[room].process.is_some() {
             self.schedule(room, 0..1, Event::DiskDone);
+            self.merge(room, Rc::clone(&self.rooms[room].stored));
         }
     }
 
@@ -330,7 +335,14 @@ impl World {
                 document = self.join(document, &theirs);
             }
         }
-        if document.digest() != self.process(room).document.digest() {
+        self.merge(room, document);
+    }
+
+    /// Merges a document into that of a running room.
+    fn merge(&mut self, room: usize, other: Rc<Document>) {
+        let own = Rc::clone(&self.process(room).document);
+        let (digest, document) = (own.digest(), self.join(own, &other));
+        if document.digest() != digest {
             self.process(room).document = document;
             self.handle_document(room);
         }
