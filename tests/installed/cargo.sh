@@ -15,7 +15,7 @@ cd "$work"
 for crate in package/lanradio-*.crate; do tar -xf "$crate"; done
 # The packaged program asks the registry for our other crates. These are the ones that were packaged with it.
 patches=()
-for part in wire core media sys; do patches+=(--config "patch.crates-io.lanradio-$part.path='$(echo "$work"/lanradio-$part-*/)'"); done
+for part in $(ls "$project/crates" | grep -vx testkit); do patches+=(--config "patch.crates-io.lanradio-$part.path='$(echo "$work"/lanradio-$part-*/)'"); done
 ffmpeg -v error -nostdin -i "$project/assets/demo.ogg" -t 4 -ar 48000 song.wav
 # Without --locked, as people type it: with the newest dependencies that Cargo.toml allows.
 cargo install --root from-git --git "file://$project"
