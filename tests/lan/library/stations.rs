@@ -41,6 +41,13 @@ fn json_of(lan: &Lan, host: usize, line: &str) -> Value {
     serde_json::from_slice(&lan.run(host, line).stdout).unwrap_or_default()
 }
 
+/// Waits until this very node has the library. The command `library` would ask an older node instead.
+fn wait_for_library(lan: &Lan, host: usize, node: &Process) {
+    wait_until("the library to spread", || {
+        request(lan, host, (node, "library"), None).1["songs"] == 3
+    });
+}
+
 /// A phone's request: a POST if it has a body.
 fn request(
     lan: &Lan,
@@ -113,9 +120,7 @@ fn station_sends_media_only_while_a_room_listens() {
 fn station_with_several_hosts_pauses_and_is_not_borrowed() {
     let (lan, server) = with_library(2, "");
     let room = start(&lan, 1, "bar", "listen --output null");
-    wait_until("the library to spread", || {
-        json_of(&lan, 1, "library --json")["songs"] == 3
-    });
+    wait_for_library(&lan, 1, &room);
     let pages = [&server, &room].map(Process::page);
     std::thread::scope(|scope| {
         for (host, page) in lan.hosts.iter().zip(&pages) {
@@ -193,9 +198,7 @@ fn guests_flag_on_one_node_holds_on_all_and_wishes_are_counted_across_them() {
     let room = start(&lan, 1, "bar", "listen --output null --control everyone");
     let role = || request(&lan, phone, (&room, "me"), None).1["role"].clone();
     wait_until("the setting to spread", || role() == "guest");
-    wait_until("the library to spread", || {
-        json_of(&lan, 1, "library --json")["songs"] == 3
-    });
+    wait_for_library(&lan, 1, &room);
     lan.run(1, "site wish-limit 1").exits(0);
     lan.run(1, "add --find cleo").exits(0);
     room.wait_event("track");
