@@ -11,7 +11,7 @@ bound=120 # seconds for half a minute of music: longer means that something hang
 pids=()
 
 main() {
-    echo "Building lanradio (the first time this takes a minute or two) ..."
+    echo "Building lanradio (the first time this takes several minutes) ..."
     cargo build --release --locked --bin lanradio </dev/null
     lanradio=${CARGO_TARGET_DIR:-target}/release/lanradio
     trap stop EXIT
