@@ -652,7 +652,11 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
 
 #[test]
 fn only_the_stream_may_load_media() {
-    let server = serve(Limits::default(), |_| says("fine"));
+    // Any other answer ends the stream, and a range that is cut short may be closed before its headers are sent.
+    let server = serve(Limits::default(), |kind| match kind {
+        RequestKind::OnAir(_) => Some(Answer::OnAir(None)),
+        _ => says("fine"),
+    });
     let policy = |request: &str| {
         let stream = begin(&server, request, b"");
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
