@@ -25,7 +25,8 @@ fn titles(queue: &Value) -> Vec<String> {
 fn the_queue_is_changed_by_commands_and_all_hear_it() {
     let studio = studio_with(&[("a", 440), ("b", 660), ("c", 880), ("d", 990)]);
     let listener = studio.listener("listen --output file:out.wav --events -");
-    let sender = studio.start("send a.wav b.wav c.wav d.wav --events -");
+    // All four songs must be encoded while the first one plays, also on a busy machine.
+    let sender = studio.start("send a.wav b.wav c.wav d.wav --complexity 0 --events -");
     sender.wait_event_that("safe", |event| event["title"] == "d");
     studio.run("next").exits(0);
     listener.wait_events("track", 2);
