@@ -188,6 +188,8 @@ fn play_beside_linux(lan: &Lan) -> Vec<f64> {
     let linux = lan.start_with(1, "linux", &listen, |command| bus.play_as(1, command));
     linux.wait_joined();
     let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
+    // The song is longer than the timeout of one wait. There is a `stats` event every second.
+    windows.wait_events("stats", 40);
     windows.wait_for_code(0);
     linux.wait_for_code(0);
     assert!(
