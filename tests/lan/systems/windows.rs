@@ -4,13 +4,14 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::Command;
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use testkit::capture::{self, Capture};
 use testkit::figure::{Figure, Goal, Topic};
 use testkit::measure::percentile;
 use testkit::reference::deviations_ms;
-use testkit::{Lan, music, reference, run, wait_until, wav};
+use testkit::{Lan, TIMEOUT, music, reference, run, wait_until, wav};
 
 use super::{program, start, wait_sound};
 use crate::insync::bus::Bus;
@@ -172,13 +173,14 @@ fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
 
 /// How far the two are apart in each window of a minute.
 fn play_beside_linux(lan: &Lan) -> Vec<f64> {
-    let programme = programme::of(78);
+    const SONG_SECONDS: usize = 78;
+    let programme = programme::of(SONG_SECONDS);
     programme.save(&lan.dir.join("song.wav"), &[]);
     let (bus, capture) = (Bus::start(), Capture::start(lan));
     // wine counts its position from the start of a stream, which the sink hears up to a block later.
     let recorder = bus.record_in_blocks(5);
     let listen = ["listen", "--once", "--no-standby"];
-    let windows = start(lan, WINDOWS, &listen, |command| {
+    let mut windows = start(lan, WINDOWS, &listen, |command| {
         bus.play_as(0, command);
         command
             .env("WINEDEBUG", "-all,warn+pulse")
@@ -188,8 +190,7 @@ fn play_beside_linux(lan: &Lan) -> Vec<f64> {
     let linux = lan.start_with(1, "linux", &listen, |command| bus.play_as(1, command));
     linux.wait_joined();
     let _sender = lan.start(2, "sender", &["send", &lan.path("song.wav")]);
-    // The song is longer than the timeout of one wait. There is a `stats` event every second.
-    windows.wait_events("stats", 40);
+    windows.set_timeout(Duration::from_secs(SONG_SECONDS as u64) + TIMEOUT);
     windows.wait_for_code(0);
     linux.wait_for_code(0);
     assert!(
