@@ -1,6 +1,7 @@
 //! Queue commands and keys, as the listeners hear them.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use super::{Flags, World, flags, looped, no_standby};
 use crate::control::error::RequestError;
@@ -160,6 +161,22 @@ fn space_pauses_and_the_live_lines_say_so() {
         for id in [room, sender] {
             assert_eq!(world[id].status.0, title);
             assert_eq!(world[id].events("paused").last().unwrap()["paused"], paused);
+        }
+    }
+}
+
+#[test]
+fn paused_song_keeps_its_length_and_is_not_shown_as_the_next_one() {
+    let mut world = World::with(&["a", "b"]);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &["a", "b"], &flags());
+    world.run(3.0);
+    for (change, next) in [(Change::Pause, ""), (Change::Resume, "b")] {
+        world.change(sender, change);
+        world.run(3.0);
+        assert_eq!(world[sender].outlook.0, Some(Duration::from_secs(60)));
+        for id in [sender, room] {
+            assert_eq!(world[id].outlook.1, next, "{change:?}");
         }
     }
 }

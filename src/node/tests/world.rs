@@ -54,6 +54,8 @@ pub(super) struct Host {
     pub(super) lines: Vec<String>,
     /// The last live line: title and leader.
     pub(super) status: (String, String),
+    /// The same line's song length and next title.
+    pub(super) outlook: (Option<Duration>, String),
     /// The frames that it has played; `None` is silence, concealment or a mix.
     pub(super) heard: Vec<Option<Frame>>,
     pub(super) is_stopping: bool,
@@ -161,6 +163,7 @@ impl World {
             events: Vec::new(),
             lines: Vec::new(),
             status: Default::default(),
+            outlook: Default::default(),
             heard: Vec::new(),
             is_stopping: false,
             residence,
@@ -399,6 +402,7 @@ impl World {
                 }
                 Output::Tick => participant.show_status(|status| {
                     self[id].status = (status.title.into(), status.leader.into());
+                    self[id].outlook = (status.length, status.next.into());
                 }),
                 _ => {}
             }

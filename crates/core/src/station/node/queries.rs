@@ -140,7 +140,8 @@ impl Node {
             title: song.title.to_owned(),
             artist: song.artist.to_owned(),
             position: duration(played),
-            duration: song.frames.or_else(expected).map(duration),
+            // A pause or a skip cuts the span short, but not the song.
+            duration: expected().or(song.frames).map(duration),
         })
     }
 
@@ -148,7 +149,9 @@ impl Node {
     pub fn next_title(&self) -> Option<&str> {
         let plan = &self.session.plan;
         let scheduled = plan.songs_from(self.play_position().minus(1)).nth(1);
-        let queued = || plan.queue().next().or_else(|| plan.queue().next_fallback());
+        // In a pause, the queue stands at the paused song itself.
+        let queue = Some(plan.queue()).filter(|queue| !queue.is_paused());
+        let queued = || queue.and_then(|queue| queue.next().or_else(|| queue.next_fallback()));
         scheduled
             .map(|song| song.title)
             .or_else(|| queued().map(|(entry, _)| &*entry.label.title))
