@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::news::Rooms;
 use super::queue::get;
+use super::site::client::find_nodes;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::node::http_client::Job;
@@ -15,12 +16,12 @@ use lanradio_wire::at_port;
 use lanradio_wire::keys::Password;
 
 const ROOMS: &str = "/api/v1/rooms";
-/// How long a node on this computer may take to answer.
-const LOCAL_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a node may take to answer before the next one is asked.
+const NODE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The longest answer: a thousand rooms.
 const MAX_BYTES: usize = 512 << 10;
 
-/// The page of this computer, if it takes part in the station, also while nothing is on air; else that of the one that leads. None if
+/// The page of this computer if it runs a node, or else the leader's. With nothing on air, the page of any node of the site. None if
 /// Ctrl-C came first.
 ///
 /// # Errors
@@ -42,8 +43,13 @@ pub fn find(
     if let Some(page) = of_this_computer(&session) {
         return Ok(Some(page + &key));
     }
-    let Some(rooms) = get(&mut session, ROOMS, console)? else {
-        return Ok(None);
+    let rooms = match get(&mut session, ROOMS, console) {
+        Ok(Some(rooms)) => rooms,
+        Ok(None) => return Ok(None),
+        Err(error @ AppError::NoStation { .. }) => {
+            return Ok(Some(of_any_node(&mut session).ok_or(error)? + &key));
+        }
+        Err(error) => return Err(error),
     };
     let none =
         "the sender has no web page that other devices can open (see lanradio help send, --page)";
@@ -54,23 +60,25 @@ pub fn find(
 /// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.
 fn of_this_computer(session: &Session) -> Option<String> {
     let own = session.sockets.local_addr();
-    ports::of_nodes(session.group.port()).find_map(|port| {
-        let rooms = rooms_at(at_port(own, port), session)?;
-        page_of(&rooms)
-    })
+    ports::of_nodes(session.group.port()).find_map(|port| page_at(at_port(own, port), session))
 }
 
-fn rooms_at(addr: SocketAddr, session: &Session) -> Option<Rooms> {
+fn of_any_node(session: &mut Session) -> Option<String> {
+    let mut nodes = find_nodes(session).into_iter();
+    nodes.find_map(|addr| page_at(addr, session))
+}
+
+fn page_at(addr: SocketAddr, session: &Session) -> Option<String> {
     let job = Job {
         key: 0,
         addr,
         path: ROOMS.into(),
         body: None,
         limit_bytes: MAX_BYTES,
-        patience: LOCAL_TIMEOUT,
+        patience: NODE_TIMEOUT,
     };
     let answer = session.fetch(&job);
-    serde_json::from_slice(&answer.ok()?).ok()
+    page_of(&serde_json::from_slice(&answer.ok()?).ok()?)
 }
 
 /// The page of the one that answers.

@@ -4,7 +4,7 @@ use std::fs;
 
 use testkit::{Host, Lan, Process, inside, ip_inside, wait_until};
 
-use super::{MULTICAST, filter, json, listener, sender};
+use super::{MULTICAST, filter, json, listener, sender, text};
 
 fn without_multicast(count: usize) -> Lan {
     let lan = Lan::new(count);
@@ -56,6 +56,18 @@ fn names_and_the_passphrase_work_without_multicast() {
         .exits(1)
         .says(&["has a passphrase"]);
     lan.run(2, "stop --station bar").exits(0);
+}
+
+#[test]
+fn qr_finds_the_page_of_another_computer_while_nothing_is_on_air() {
+    let lan = without_multicast(2);
+    lan.lock();
+    lan.run(1, "qr").exits(3);
+    let room = listener(&lan, 0, "room", "");
+    room.wait_stderr("http://");
+    let printed = text(lan.run(1, "qr").exits(0));
+    let expected = format!("http://{}:7777/#key=", lan.hosts[0].ip);
+    assert!(printed.starts_with(&expected), "{printed}");
 }
 
 #[test]
