@@ -91,7 +91,10 @@ pub(crate) fn run(
         Task::Try(id) => {
             let rule = Some(id.clone());
             let done = client.post("schedule/try", Arguments { rule, ..nothing })?;
-            client.note(&format!("carried out rule {id}"));
+            client.note(&match done.rooms.join(", ") {
+                rooms if rooms.is_empty() => format!("carried out rule {id}"),
+                rooms => format!("rang rule {id} in {rooms}"),
+            });
             client.warn_of(&done.warnings);
         }
         Task::Zone(name) => {

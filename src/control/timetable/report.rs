@@ -152,6 +152,9 @@ pub(crate) struct Done {
     pub(crate) zone: Option<String>,
     /// When one of `rules` next begins.
     pub(crate) next: Option<Event>,
+    /// The rooms that the trial of a bell has reached.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) rooms: Vec<String>,
 }
 
 impl Report {

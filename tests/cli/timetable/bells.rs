@@ -130,7 +130,8 @@ fn a_bell_continues_while_its_room_moves_and_a_trial_is_not_logged() {
         blocks.filter(|it| strength(it, BELL_HZ) > 3_300.0).count() > 190
     });
 
-    studio.run(&format!("schedule try {rule}")).exits(0);
+    let trial = studio.run(&format!("schedule try {rule}"));
+    trial.exits(0).says(&["in hall"]);
     hall.wait_event_that("clip", |event| event["state"] == "played");
     let log = json_of(&studio, "schedule log --json");
     assert_eq!(log["bells"].as_array().unwrap().len(), 1, "{log}");

@@ -132,7 +132,7 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
         removed: edited.removed,
         others: table.rules.len() - rules.len(),
         zone: table.zone_name.clone(),
-        next: None,
+        ..Done::default()
     };
     let unstored = (!done.stored).then(|| {
         "no resident computer stores the timetable, so it lasts only while lanradio is running somewhere; start one with --resident".into()
