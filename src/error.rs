@@ -91,8 +91,8 @@ pub enum AppError {
     Refused(String),
     /// No station within `--timeout`.
     #[error(
-        "nothing is on air on {interface} (waited {timeout:?}). Is a sender running on the same network and group? This \
-         computer uses the group {group} (see --group, --interface)"
+        "nothing is on air on this station (waited {timeout:?}). If music should be playing, check that the sender uses the same \
+         network and group as this computer: {interface} and {group} (see --interface, --group)"
     )]
     NoStation {
         /// How long was waited.

@@ -73,7 +73,7 @@ pub enum Command {
     /// arrived too late to play; a longer --buffer helps. Lost: never arrived; check Wi-Fi, cables and switches. Gaps: heard as silence.
     #[command(before_help = examples::STATUS_EXAMPLES)]
     Status(StatusArgs),
-    /// Stop the music for everybody.
+    /// Stop a station's music in all its rooms.
     Stop(PlainArgs),
     /// List the current and upcoming songs, with their numbers.
     Queue(ListArgs),

@@ -207,7 +207,7 @@ fn action(rule: &Rule, edge: Edge) -> String {
         (Some(sound), ..) => format!("announce {sound}"),
         (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}"),
         (_, Some(music), Edge::Start) => format!("play {music}"),
-        (_, Some(music), Edge::End) => format!("stop {music}"),
+        (_, Some(music), Edge::End) => format!("end of {music}"),
         (.., Edge::Start) => format!("volume {} %", rule.volume.unwrap_or_default()),
         (.., Edge::End) => format!("end of volume {} %", rule.volume.unwrap_or_default()),
     }

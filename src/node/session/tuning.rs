@@ -66,7 +66,7 @@ impl Session {
     pub fn other_stations(&self) -> Option<String> {
         let names = self.directory.choices();
         let text = format!(
-            "stations on air: {}; choose one with --station NAME",
+            "named stations are on air: {}; choose one with --station NAME",
             names.join(", ")
         );
         (!names.is_empty()).then(|| sanitize(&text))
