@@ -70,7 +70,7 @@ impl Stranger {
         match self.mismatch {
             Mismatch::HasKey => "set the passphrase with lanradio key enter",
             Mismatch::HasNoKey => {
-                "to let that computer join, run lanradio key enter on it if it has no passphrase yet, and restart lanradio there; \
+                "to let that computer join, run lanradio key enter on it unless its key is set already, and restart lanradio there; \
                  to join an open station, use --no-key here"
             }
             Mismatch::HasOtherKey => {
