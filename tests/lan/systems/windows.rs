@@ -164,8 +164,8 @@ fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
         unit: "µs",
         values: vec![percentile(&apart_us, 100.0)],
         goal: Some(Goal::AtMost(5_000.0)),
-        method: "WASAPI under wine and ALSA play into one PulseAudio null sink with blocks of 5 ms. A minute of its recording, from \
-                 20 s into the song, is compared with the song and must have no gap."
+        method: "WASAPI under wine and ALSA play into one PulseAudio null sink with blocks of 5 ms. A minute of its recording, which \
+                 must have no gap, is compared with the song."
             .into(),
     }
     .record();
@@ -173,9 +173,7 @@ fn it_sounds_for_a_minute_without_a_gap_in_step_with_linux() {
 
 /// How far the two are apart in each window of a minute.
 fn play_beside_linux(lan: &Lan) -> Vec<f64> {
-    const SONG_SECONDS: usize = 83;
-    // A new device may be corrected with a cut 15 s after it was opened. `docs/sound.md` promises sync from 20 s on.
-    const SETTLED_SECONDS: usize = 20;
+    const SONG_SECONDS: usize = 78;
     let programme = programme::of(SONG_SECONDS);
     programme.save(&lan.dir.join("song.wav"), &[]);
     let (bus, capture) = (Bus::start(), Capture::start(lan));
@@ -202,7 +200,7 @@ fn play_beside_linux(lan: &Lan) -> Vec<f64> {
 
     let recording = recorder.stop();
     let begins = recording.position(capture::media(&capture.stop())[0].at_ns + 500_000_000);
-    let settled = (begins as usize + SETTLED_SECONDS * 48_000) / WINDOW;
+    let settled = (begins as usize + 15 * 48_000) / WINDOW;
     let [windows_us, linux_us] = [0, 1].map(|player| {
         let heard = follow::follow(
             &programme.channels[NOISE],
