@@ -1,0 +1,207 @@
+//! Routing, room volumes, announcements and the event stream.
+
+use super::*;
+
+#[test]
+fn each_path_asks_its_question() {
+    let server = serve(Limits::default(), |kind| says(&format!("{kind:?}")));
+    let id = "000102030405060708090a0b0c0d0e0f";
+    let track = TrackId(std::array::from_fn(|n| n as u8));
+    let plan = |queue| RequestKind::Plan(PlanRequest::parse(PlanDigest(0xabcd), queue).unwrap());
+    let table = [
+        (
+            "/status".to_string(),
+            None,
+            RequestKind::Status { limit: None },
+        ),
+        (
+            "/status?limit=5".into(),
+            None,
+            RequestKind::Status { limit: Some(5) },
+        ),
+        ("/programme".into(), None, RequestKind::Programme),
+        ("/plan/00abcd".into(), None, plan(None)),
+        ("/plan/00abcd?queue=7.9".into(), None, plan(Some("7.9"))),
+        (
+            "/queue".into(),
+            Some(&b"new"[..]),
+            RequestKind::Append(ProposalFormat::Current, b"new".to_vec()),
+        ),
+        (
+            format!("/tracks/{id}?from=7&once"),
+            None,
+            RequestKind::Frames {
+                track,
+                from: 7,
+                is_exact: true,
+            },
+        ),
+        ("/stop".into(), Some(&b""[..]), RequestKind::Stop),
+        (
+            "/programme".into(),
+            Some(&b"new"[..]),
+            RequestKind::Append(ProposalFormat::Released, b"new".to_vec()),
+        ),
+    ];
+    for (path, body, kind) in table {
+        let said = ask(&server, &path, body).unwrap();
+        assert_eq!(
+            String::from_utf8(said).unwrap(),
+            format!("{kind:?}"),
+            "{path}"
+        );
+    }
+}
+
+#[test]
+fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
+    use VolumeChange::To;
+    let (turned, rooms) = crossbeam_channel::unbounded();
+    let server = serve(Limits::default(), move |kind| match kind {
+        RequestKind::PlanVolumes {
+            number: 0xab,
+            change: To(40),
+        } => Some(Answer::Volumes(vec![
+            (NodeId(1), 7, To(40)),
+            (NodeId(2), 8, To(10)),
+        ])),
+        RequestKind::PlanVolumes { .. } => Some(Answer::Volumes(Vec::new())),
+        RequestKind::Volume { number, change, .. } => {
+            turned.send((*number, *change)).unwrap();
+            match number {
+                7 => says("done"),
+                _ => Some(Answer::Refused(RequestError::Timeout)),
+            }
+        }
+        _ => None,
+    });
+    let status = |body: &str| status_of(ask(&server, "/api/v1/volume", Some(body.as_bytes())));
+    assert_eq!(status(r#"{"all":true,"percent":40,"id":"ab"}"#), 503);
+    assert_eq!(Vec::from_iter(rooms.try_iter()), [(7, To(40)), (8, To(10))]);
+    assert_eq!(status(r#"{"all":true,"percent":0}"#), 409, "no rooms");
+    assert_eq!(status(r#"{"all":true,"room":"bar","percent":0}"#), 400);
+}
+
+/// A node with these announcements that responds to `Remove` with `outcome`, and the ids that it was asked to remove.
+fn announcing(
+    voices: &[u8],
+    outcome: Result<(), Refusal>,
+) -> (HttpServer, crossbeam_channel::Receiver<u8>) {
+    let voices: Vec<_> = voices.iter().map(|voice| TrackId([*voice; 16])).collect();
+    let (removed, ids) = crossbeam_channel::unbounded();
+    let server = serve(Limits::default(), move |kind| match kind {
+        RequestKind::Announcements => Some(Answer::Announcements(voices.clone())),
+        RequestKind::Change {
+            change: Change::Remove(id),
+            ..
+        } => {
+            removed.send(id.0[0]).unwrap();
+            outcome.map_or_else(
+                |refusal| Some(Answer::Refused(refusal.into())),
+                |()| says("{}"),
+            )
+        }
+        _ => says("{}"),
+    });
+    (server, ids)
+}
+
+fn cancel(server: &HttpServer, body: &str) -> Result<String, (u16, String)> {
+    match ask(server, "/api/v1/announce/cancel", Some(body.as_bytes())) {
+        Ok(body) => Ok(String::from_utf8(body).unwrap()),
+        Err(FetchError::Refused { status, why, .. }) => Err((status, why)),
+        Err(error) => panic!("{error}"),
+    }
+}
+
+#[test]
+fn cancel_removes_all_announcements_from_the_last_or_only_the_named_one() {
+    let (server, removed) = announcing(&[1, 2, 3], Ok(()));
+    let named = |byte: &str| format!(r#"{{"announcement":"{}"}}"#, byte.repeat(16));
+    assert_eq!(
+        cancel(&server, "").unwrap(),
+        r#"{"cancelled":3,"done":true}"#
+    );
+    assert_eq!(
+        cancel(&server, &named("02")).unwrap(),
+        r#"{"cancelled":1,"done":true}"#
+    );
+    assert_eq!(cancel(&server, &named("09")).unwrap_err().0, 409);
+    assert_eq!(cancel(&server, &named("x")).unwrap_err().0, 400);
+    assert_eq!(Vec::from_iter(removed.try_iter()), [3, 2, 1, 2]);
+}
+
+#[test]
+fn cancel_says_why_it_fails() {
+    let refusal = |error: RequestError| Err((error.http_status(), error.to_string()));
+    let (idle, _removed) = announcing(&[], Ok(()));
+    assert_eq!(cancel(&idle, ""), refusal(RequestError::NoAnnouncement));
+    let (released, _removed) = announcing(&[1], Err(Refusal::NoSuchSong));
+    assert_eq!(cancel(&released, ""), refusal(RequestError::CannotCancel));
+    let for_guests = serve(Limits::default(), |kind| match kind {
+        RequestKind::MayAnnounce => Some(Answer::Refused(RequestError::Forbidden("no"))),
+        _ => Some(Answer::Announcements(Vec::new())),
+    });
+    assert_eq!(cancel(&for_guests, ""), Err((403, "no".into())));
+}
+
+#[test]
+fn who_watches_is_told_what_changes() {
+    let waiter = Waiter::new().unwrap();
+    let (node, _questions) = NodeHandle::new(waiter.waker());
+    let any = SocketAddr::from(([127, 0, 0, 1], 0));
+    let server = HttpServer::start(
+        &EventLoop::start().unwrap(),
+        any,
+        node.clone(),
+        Limits::default(),
+    )
+    .unwrap();
+    let mut page = TcpStream::connect(server.local_addr()).unwrap();
+    page.set_read_timeout(Some(PATIENCE)).unwrap();
+    page.write_all(b"GET /api/v1/events HTTP/1.1\r\nhost: x\r\n\r\n")
+        .unwrap();
+    let mut said = String::new();
+    let mut read_until = |end: &str| {
+        while !said.contains(end) {
+            let mut buffer = [0; 4_096];
+            let count = page.read(&mut buffer).unwrap();
+            assert!(count > 0, "ended after {said}");
+            said += std::str::from_utf8(&buffer[..count]).unwrap();
+        }
+        std::mem::take(&mut said)
+    };
+    let begun = read_until("retry: 1000\n\n");
+    assert!(begun.contains("content-type: text/event-stream"), "{begun}");
+    let (queue, rooms) = (Arc::new(Queue::default()), Arc::new(Rooms::default()));
+    node.news.write(News {
+        site: Arc::default(),
+        queue: Arc::clone(&queue),
+        rooms,
+    });
+    let first = read_until("\"rooms\":[]}");
+    assert!(
+        first.contains("event: queue\n") && first.contains("event: rooms\n"),
+        "{first}"
+    );
+    let room = Room {
+        id: NodeId(7),
+        name: "kitchen".into(),
+        page: None,
+        is_here: true,
+        role: Role::Leader,
+        listens: false,
+        volume_percent: None,
+        muted: None,
+        suffers: false,
+        delivery: None,
+    };
+    let rooms = Rooms { rooms: vec![room] };
+    node.news.write(News {
+        site: Arc::default(),
+        queue,
+        rooms: Arc::new(rooms),
+    });
+    let second = read_until("kitchen");
+    assert!(!second.contains("event: queue"), "{second}");
+}
