@@ -8,6 +8,7 @@ use super::error::RequestError;
 use super::leader::Unanswered;
 use super::queue::{ask, get};
 use super::site;
+use super::site::report::{Report, Room};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};
@@ -37,20 +38,38 @@ pub fn volume(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let text = list_or_change(&mut session, room, change, console)?;
+    if let Some(VolumeChange::To(percent @ 1..)) = change
+        && let Some(report) = site::commands::try_fetch(&mut session)
+    {
+        let rooms = addressed(&report, room, session.target.station.name());
+        if let Some(warning) = limit_warning(&rooms, percent) {
+            console.warn(&warning);
+        }
+    }
+    Ok(text)
+}
+
+fn list_or_change(
+    session: &mut Session,
+    room: Option<&str>,
+    change: Option<VolumeChange>,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
     let began = session.clock.now();
     let rooms = loop {
-        let status = match get(&mut session, "/status?limit=0", console) {
+        let status = match get(session, "/status?limit=0", console) {
             Ok(Some(status)) => status,
             Ok(None) => return Ok(String::new()),
             Err(error @ AppError::NoStation { .. }) => {
-                return in_site(&mut session, room, change, console).unwrap_or(Err(error));
+                return in_site(session, room, change, console).unwrap_or(Err(error));
             }
             Err(error) => return Err(error),
         };
         let now = session.clock.now();
         match rooms(&status, room) {
             Ok(rooms) => break rooms,
-            Err(error) => match room.and_then(|_| in_site(&mut session, room, change, console)) {
+            Err(error) => match room.and_then(|_| in_site(session, room, change, console)) {
                 Some(outcome) => return outcome,
                 None if now.since(began) < TOLD_WITHIN => session.wait(now + ASK_AGAIN, false),
                 None => return Err(error),
@@ -63,7 +82,7 @@ pub fn volume(
     if room.is_none() {
         let mut about = to_json(change);
         about["all"] = json!(true);
-        match ask(&mut session, VOLUME, Some(about), console) {
+        match ask(session, VOLUME, Some(about), console) {
             // A released leader changes only one room per request.
             Err(Unanswered::NotUnderstood(_)) => {}
             asked => return Ok(asked.map(|_| String::new())?),
@@ -73,7 +92,7 @@ pub fn volume(
     for (id, mut about) in changes(&rooms, change) {
         about["room"] = json!(id);
         // One that does not answer keeps no other from being turned.
-        let asked = ask(&mut session, VOLUME, Some(about), console);
+        let asked = ask(session, VOLUME, Some(about), console);
         outcome = outcome.and(asked.map(|_| String::new()));
     }
     Ok(outcome?)
@@ -88,16 +107,9 @@ fn in_site(
 ) -> Option<Result<String, AppError>> {
     let report = site::commands::fetch(session).ok()??;
     let station = session.target.station.name().map(str::to_owned);
-    // In a silent building, a command without a station means every room.
-    let is_for_all = station.is_none() && report.stations.iter().all(|station| !station.on_air);
-    let rooms = report.rooms.iter().filter(|known| match room {
-        Some(room) => {
-            is_same_name(&known.name, room)
-                || known.speakers.iter().any(|one| has_id(&one.id, room))
-        }
-        None => known.online && (is_for_all || known.is_on(station.as_deref())),
-    });
-    let lines: Vec<_> = rooms
+    let is_for_all = is_for_all(&report, station.as_deref());
+    let lines: Vec<_> = addressed(&report, room, station.as_deref())
+        .iter()
         .map(|room| line(&room.name, room.volume_percent, room.muted))
         .collect();
     // The site names the rooms that exist.
@@ -116,6 +128,37 @@ fn in_site(
         None => arguments["station"] = json!(station.unwrap_or_default()),
     }
     Some(site::commands::edit(session, "volume", arguments, console).map(|()| String::new()))
+}
+
+/// In a silent building, a command without a station means every room.
+fn is_for_all(report: &Report, station: Option<&str>) -> bool {
+    station.is_none() && report.stations.iter().all(|station| !station.on_air)
+}
+
+/// The room with this name or id, or else the rooms of `station`.
+fn addressed<'a>(report: &'a Report, room: Option<&str>, station: Option<&str>) -> Vec<&'a Room> {
+    let is_for_all = is_for_all(report, station);
+    let rooms = report.rooms.iter().filter(|known| match room {
+        Some(room) => {
+            is_same_name(&known.name, room)
+                || known.speakers.iter().any(|one| has_id(&one.id, room))
+        }
+        None => known.online && (is_for_all || known.is_on(station)),
+    });
+    rooms.collect()
+}
+
+/// A warning if no speaker of `rooms` may play at `percent`. One limited room among others is not worth a warning with every change.
+fn limit_warning(rooms: &[&Room], percent: u16) -> Option<String> {
+    let speakers = rooms.iter().flat_map(|room| &room.speakers);
+    let limit = (speakers.filter(|speaker| speaker.online))
+        .map(|speaker| speaker.max_volume_percent)
+        .max()?;
+    (limit < percent).then(|| {
+        format!(
+            "the volume is limited to {limit} %; raise the limit with `lanradio site max-volume`, or with --max-volume if the room has its own"
+        )
+    })
 }
 
 fn name(room: &NodeStatus) -> String {

@@ -153,6 +153,8 @@ fn rooms_are_turned_down_from_elsewhere_and_stay_so() {
     studio.run("volume kitchen +100").exits(0);
     let listed = studio.run("volume").exits(0);
     assert_eq!(String::from_utf8(listed.stdout).unwrap(), "kitchen: 90 %\n");
+    let too_loud = studio.run("volume kitchen 95").exits(0);
+    too_loud.says(&["limited to 90 %"]);
     studio.run("volume mute").exits(0);
     assert_eq!(kitchen.wait_events("volume", 3)[2]["muted"], true);
     let refused = studio.run("volume cellar 10").exits(1);

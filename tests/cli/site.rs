@@ -66,10 +66,11 @@ fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     studio.run("rooms --expect 2").exits(0);
     studio.run("rooms --expect 3").exits(4);
 
-    studio.run("volume 50").exits(0);
+    studio.run("volume 50").exits(0).says_not(&["limited"]);
     bar.wait_event_that("volume", |event| event["percent"] == 50);
     studio.run("site max-volume 40").exits(0);
-    studio.run("volume hall 100").exits(0);
+    let too_loud = studio.run("volume hall 100").exits(0);
+    too_loud.says(&["limited to 60 %"]);
     for (line, reason) in [
         ("tune hall jazz", "--station"),
         ("rooms delay hall 9ms", "--delay"),
@@ -82,6 +83,9 @@ fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     let site = site_of(&studio, 2);
     let volumes = [0, 1].map(|index| &site["rooms"][index]["volume_percent"]);
     assert_eq!(volumes, [40, 60], "a room's own limit beats the site's");
+    let too_loud = studio.run("volume bar 41").exits(0);
+    too_loud.says(&["limited to 40 %", "site max-volume"]);
+    studio.run("volume 60").exits(0).says_not(&["limited"]);
 
     stop(&bar);
     stop(&hall);

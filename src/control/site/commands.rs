@@ -25,8 +25,8 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
 const SITE: &str = "/api/v1/site";
-/// How long a node may hold up `status`.
-const STATUS_WITHIN: Duration = Duration::from_millis(500);
+/// How long a node may hold up a command that can do without its answer.
+const OPTIONAL_WITHIN: Duration = Duration::from_millis(500);
 /// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
@@ -88,12 +88,7 @@ pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
 
 /// Adds the state of the timetable to a station's status, if the site uses one.
 pub(crate) fn with_timetable(session: &mut Session, status: String, as_json: bool) -> String {
-    let mut nodes = find_nodes(session);
-    let answer = ask_among(session, &mut nodes, SITE, None, STATUS_WITHIN)
-        .ok()
-        .flatten();
-    let report: Option<Report> = answer.and_then(|body| parse(&body).ok());
-    let Some(summary) = report
+    let Some(summary) = try_fetch(session)
         .map(|report| report.timetable)
         .filter(Summary::is_in_use)
     else {
@@ -185,6 +180,13 @@ pub(crate) fn fetch(session: &mut Session) -> Result<Option<Report>, AppError> {
     ask(session, SITE, None)?
         .map(|body| parse(&body))
         .transpose()
+}
+
+/// The site, if a node reports it promptly.
+pub(crate) fn try_fetch(session: &mut Session) -> Option<Report> {
+    let mut nodes = find_nodes(session);
+    let body = ask_among(session, &mut nodes, SITE, None, OPTIONAL_WITHIN).ok()??;
+    parse(&body).ok()
 }
 
 /// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.
