@@ -40,35 +40,45 @@ pub fn find(
     let key = password
         .map(|password| format!("/#key={password}"))
         .unwrap_or_default();
+    let url = |page: SocketAddr| format!("http://{page}{key}");
     if let Some(page) = of_this_computer(&session) {
-        return Ok(Some(page + &key));
+        return Ok(Some(url(page)));
     }
     let rooms = match get(&mut session, ROOMS, console) {
         Ok(Some(rooms)) => rooms,
         Ok(None) => return Ok(None),
         Err(error @ AppError::NoStation { .. }) => {
-            return Ok(Some(of_any_node(&mut session).ok_or(error)? + &key));
+            return match of_any_node(&mut session) {
+                Some(page) => Ok(Some(url(page))),
+                None if session.signals.stop_asked() => Ok(None),
+                None => Err(error),
+            };
         }
         Err(error) => return Err(error),
     };
     let none =
         "the sender has no web page that other devices can open (see lanradio help send, --page)";
     let page = page_of(&rooms).ok_or_else(|| AppError::Refused(none.into()));
-    page.map(|page| Some(page + &key))
+    page.map(|page| Some(url(page)))
 }
 
 /// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.
-fn of_this_computer(session: &Session) -> Option<String> {
+fn of_this_computer(session: &Session) -> Option<SocketAddr> {
     let own = session.sockets.local_addr();
     ports::of_nodes(session.group.port()).find_map(|port| page_at(at_port(own, port), session))
 }
 
-fn of_any_node(session: &mut Session) -> Option<String> {
+fn of_any_node(session: &mut Session) -> Option<SocketAddr> {
     let mut nodes = find_nodes(session).into_iter();
-    nodes.find_map(|addr| page_at(addr, session))
+    nodes.find_map(|node| page_at(node, session).filter(|page| is_reachable(*page, node)))
 }
 
-fn page_at(addr: SocketAddr, session: &Session) -> Option<String> {
+/// False if `node` is another computer, and serves its page on its loopback interface.
+fn is_reachable(page: SocketAddr, node: SocketAddr) -> bool {
+    !page.ip().is_loopback() || node.ip().is_loopback()
+}
+
+fn page_at(addr: SocketAddr, session: &Session) -> Option<SocketAddr> {
     let job = Job {
         key: 0,
         addr,
@@ -81,9 +91,35 @@ fn page_at(addr: SocketAddr, session: &Session) -> Option<String> {
     page_of(&serde_json::from_slice(&answer.ok()?).ok()?)
 }
 
-/// The page of the one that answers.
-fn page_of(rooms: &Rooms) -> Option<String> {
+/// The page of the node that answered.
+fn page_of(rooms: &Rooms) -> Option<SocketAddr> {
     let here = rooms.rooms.iter().find(|room| room.is_here)?;
-    let page = here.page.as_ref()?;
-    Some(page.trim_end_matches('/').to_owned())
+    address_in(here.page.as_ref()?)
+}
+
+/// The URL comes from the network and goes to a terminal, so only a socket address is accepted.
+fn address_in(url: &str) -> Option<SocketAddr> {
+    let address = url.strip_prefix("http://")?.trim_end_matches('/');
+    address.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn page_is_an_address_and_nothing_else() {
+        let parsed = |url| address_in(url).map(|address| address.to_string());
+        assert_eq!(parsed("http://10.0.0.7:80/").unwrap(), "10.0.0.7:80");
+        assert_eq!(parsed("http://[fd00::7]:80/").unwrap(), "[fd00::7]:80");
+        assert_eq!(parsed("http://10.0.0.7:80/\x1b[2J"), None);
+        assert_eq!(parsed("\x1b[2J"), None);
+    }
+
+    #[test]
+    fn loopback_page_of_another_computer_is_skipped() {
+        let [local, remote] = ["127.0.0.1:80", "10.0.0.7:80"].map(|addr| addr.parse().unwrap());
+        assert!(!is_reachable(local, remote));
+        assert!(is_reachable(local, local) && is_reachable(remote, remote));
+    }
 }
