@@ -82,7 +82,7 @@ pub enum Command {
     /// Go back to the previous song.
     #[command(visible_alias = "previous")]
     Prev(PlainArgs),
-    /// Pause the music for everybody.
+    /// Pause a station's music in all its rooms.
     Pause(PlainArgs),
     /// Resume after a pause, or play a song from the queue.
     Play(PlayArgs),

@@ -93,7 +93,7 @@ pub(crate) fn run(
             let done = client.post("schedule/try", Arguments { rule, ..nothing })?;
             client.note(&match done.rooms.join(", ") {
                 rooms if rooms.is_empty() => format!("carried out rule {id}"),
-                rooms => format!("rang rule {id} in {rooms}"),
+                rooms => format!("sent the bell of rule {id} to {rooms}"),
             });
             client.warn_of(&done.warnings);
         }

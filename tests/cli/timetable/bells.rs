@@ -131,7 +131,7 @@ fn a_bell_continues_while_its_room_moves_and_a_trial_is_not_logged() {
     });
 
     let trial = studio.run(&format!("schedule try {rule}"));
-    trial.exits(0).says(&["in hall"]);
+    trial.exits(0).says(&["sent the bell", "to hall"]);
     hall.wait_event_that("clip", |event| event["state"] == "played");
     let log = json_of(&studio, "schedule log --json");
     assert_eq!(log["bells"].as_array().unwrap().len(), 1, "{log}");
