@@ -1,7 +1,7 @@
 //! File locations, file names and special files on Windows.
 
 pub use std::env::temp_dir as spool_folder;
-use std::fs::{File, OpenOptions};
+use std::fs::{File, Metadata, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::os::windows::ffi::OsStrExt;
 use std::os::windows::fs::{MetadataExt, OpenOptionsExt};
@@ -49,9 +49,11 @@ pub fn change_time(file: &std::fs::Metadata) -> u64 {
 }
 
 /// Whether the Explorer hides it, as it does the recycle bin.
+///
+/// Samba and Wine mark every name that begins with a dot, such as "...And Justice for All". On those the mark means nothing.
 pub fn is_marked_hidden(entry: &DirEntry) -> bool {
-    let metadata = entry.metadata();
-    metadata.is_ok_and(|file| file.file_attributes() & FILE_ATTRIBUTE_HIDDEN != 0)
+    let is_marked = |file: Metadata| file.file_attributes() & FILE_ATTRIBUTE_HIDDEN != 0;
+    !entry.file_name().as_encoded_bytes().starts_with(b".") && entry.metadata().is_ok_and(is_marked)
 }
 
 /// A standard stream or a pipe as a file, past the standard library's buffers.
