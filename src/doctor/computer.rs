@@ -126,7 +126,7 @@ pub(super) fn sound(
     }
     if RoomMemory::of_user(name)
         .recall()
-        .is_some_and(|volume| volume.is_muted || volume.percent == 0)
+        .is_some_and(|volume| volume.is_silent())
     {
         findings.problem(
             CHECK,

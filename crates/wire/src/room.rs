@@ -12,8 +12,15 @@ pub const MAX_VOLUME: u16 = 200;
 pub struct Volume {
     /// 0 to [`MAX_VOLUME`].
     pub percent: u16,
-    /// It is silent, and as loud as before when it is not any more.
+    /// The room is muted. Unmuting returns it to `percent`.
     pub is_muted: bool,
+}
+
+impl Volume {
+    /// True if the room is muted or its volume is 0.
+    pub fn is_silent(self) -> bool {
+        self.is_muted || self.percent == 0
+    }
 }
 
 /// "Be so loud": to the node in that room.

@@ -106,6 +106,10 @@ fn a_bell_rings_once_with_or_without_music_and_is_logged() {
     assert!(in_hall.iter().all(|music| *music < 0.15), "{in_hall:.2?}");
     assert!((48..=52).contains(&under_bell(&studio, &yard, "yard").len()));
     assert!(office.events_named("bell").is_empty());
+
+    let rule = lab.wait_event("bell")["rule"].as_str().unwrap().to_owned();
+    let trial = studio.run(&format!("schedule try {rule}"));
+    trial.exits(0).says(&["lab is muted"]);
 }
 
 #[test]

@@ -81,7 +81,7 @@ impl Audience {
         peers.collect()
     }
 
-    /// A sentence for each speaker that is offline, runs an earlier release, or has failed according to `receipts`.
+    /// A sentence for each speaker that is offline, runs an earlier release, is muted, or has failed according to `receipts`.
     pub fn warnings(&self, receipts: &[Receipt]) -> Vec<String> {
         let speakers = self
             .rooms
@@ -140,7 +140,13 @@ fn trouble(member: &Member, receipts: &[Receipt]) -> Option<&'static str> {
     if !member.is_online() {
         return Some("is offline and misses the announcement");
     }
-    match receipt(member, receipts)?.outcome {
+    let is_silent = member.speaker.volume.is_silent();
+    (receipt(member, receipts).and_then(failure))
+        .or(is_silent.then_some("is muted or at volume 0; lanradio volume turns it up"))
+}
+
+fn failure(receipt: &Receipt) -> Option<&'static str> {
+    match receipt.outcome {
         None => Some("does not answer; check that it is running, or run lanradio doctor"),
         Some(Outcome::Incomplete) => {
             Some("did not receive the announcement in time; lanradio doctor checks the network")
@@ -261,6 +267,21 @@ mod tests {
         assert_eq!(warnings.len(), expected.len());
         for (warning, start) in warnings.iter().zip(expected) {
             assert!(warning.starts_with(start), "{warning}");
+        }
+    }
+
+    #[test]
+    fn a_muted_speaker_gets_a_warning_but_counts_as_having_played() {
+        for (percent, is_muted) in [(100, true), (0, false)] {
+            let mut audience = audience(&["Off"]).unwrap();
+            audience.rooms[0][0].speaker.volume = Volume { percent, is_muted };
+            for receipts in [&[][..], &[played(3)]] {
+                assert_eq!(
+                    audience.warnings(receipts),
+                    ["Off is muted or at volume 0; lanradio volume turns it up"]
+                );
+            }
+            assert!(audience.verdict(&[played(3)]).is_success);
         }
     }
 }

@@ -116,7 +116,7 @@ impl Driver<'_> {
             },
             delay_us: speaker.delay_us,
             lead: output.output_latency() + WRITE_AHEAD,
-            is_muted: speaker.volume.is_muted || speaker.volume.percent == 0,
+            is_muted: speaker.volume.is_silent(),
             has_device: !output.is_silent() && !output.is_opening(),
             frames: &|name| Some(self.sound(name)?.len() as u32),
         };
