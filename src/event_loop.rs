@@ -9,30 +9,30 @@ use tokio::task::{LocalSet, spawn_local};
 
 use lanradio_sys::thread;
 
-/// What a server does until it is stopped. It never leaves its thread, so that its connections may share state without a lock.
+/// A server's future. It stays on the event loop's thread, so its connections can share state without a lock.
 type Work = Pin<Box<dyn Future<Output = ()>>>;
 type Begin = Box<dyn FnOnce() -> Work + Send>;
 
-/// The thread. It ends when all clones and all servers are dropped.
+/// A handle to the thread, which ends when all handles and all servers are dropped.
 #[derive(Clone)]
 pub struct EventLoop {
     servers: mpsc::UnboundedSender<Begin>,
 }
 
-/// A server, which takes no more connections when this is dropped. Those that it has are served to their end.
+/// A running server. Dropping this stops it from accepting connections; open ones are served to their end.
 #[derive(Debug)]
 pub struct Running {
     _stop: oneshot::Sender<Infallible>,
     _event_loop: EventLoop,
 }
 
-/// The system gives no event loop.
+/// The event loop could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum EventLoopError {
-    /// Nothing to wait with.
+    /// The runtime could not be created.
     #[error("setting up the servers' event loop: {0}")]
     Runtime(std::io::Error),
-    /// No thread.
+    /// The thread could not be spawned.
     #[error(transparent)]
     Thread(#[from] thread::ThreadError),
 }
@@ -41,7 +41,7 @@ impl EventLoop {
     /// Starts the thread.
     ///
     /// # Errors
-    /// If the system refuses one.
+    /// If the runtime or the thread cannot be created.
     pub fn start() -> Result<EventLoop, EventLoopError> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_io()
@@ -60,7 +60,7 @@ impl EventLoop {
         Ok(EventLoop { servers })
     }
 
-    /// Runs a server there.
+    /// Runs a server on the event loop until the returned handle is dropped.
     pub fn run<F: Future<Output = ()> + 'static>(
         &self,
         server: impl FnOnce() -> F + Send + 'static,

@@ -44,7 +44,7 @@ pub(crate) use strangers::Mismatch;
 pub(crate) use strangers::Stranger;
 use strangers::Strangers;
 
-/// How soon the interfaces are looked at again where the system did not tell them.
+/// The delay before another attempt if listing the interfaces fails.
 const UNLISTED: Duration = Duration::from_secs(1);
 
 /// What users can set on every command.
@@ -66,7 +66,7 @@ pub struct CommonConfig {
     pub quorum: Option<u16>,
 }
 
-/// A command that has begun.
+/// The resources of a running command.
 #[doc(hidden)]
 pub struct Session {
     /// The only clock.
@@ -75,19 +75,19 @@ pub struct Session {
     pub started: Instant,
     /// Sleeps until a packet, a deadline or a signal.
     pub waiter: Waiter,
-    /// Ctrl-C and its kin.
+    /// Ctrl-C and the other signals.
     pub signals: Signals,
     /// The event file.
     pub events: Events,
     /// The station's sockets.
     pub sockets: StationSockets,
-    /// Says when to look at the interfaces.
+    /// Reports when the interfaces may have changed.
     watch: InterfaceWatch,
-    /// Which of them is to be used.
+    /// Chooses the interface.
     selection: Selection,
-    /// How that one was when it was looked at last.
+    /// The state of that interface at the last check.
     link: Link,
-    /// The interface was switched off at the start, and that was said.
+    /// The interface was down at the start, and the user was warned.
     pub began_down: bool,
     /// This process.
     pub node: NodeId,
@@ -95,13 +95,13 @@ pub struct Session {
     pub name: String,
     /// The group.
     pub group: SocketAddr,
-    /// Somebody has chosen the loopback interface: nobody else is to reach this node.
+    /// The user chose the loopback interface, so no other computer may reach this node.
     pub only_here: bool,
-    /// What the user said of the network.
+    /// The user's network settings.
     pub config: CommonConfig,
-    /// And of the station.
+    /// The user's choice of station.
     pub target: Target,
-    /// With a passphrase, all datagrams pass it.
+    /// Authenticates all datagrams if there is a passphrase.
     gate: Option<Gate>,
     /// Computers with another passphrase, or none.
     pub strangers: Strangers,
@@ -114,9 +114,9 @@ pub struct Session {
     /// Finds stations without multicast.
     pub(crate) search: Search,
     searching: Searching,
-    /// One was listed since somebody last looked.
+    /// A station's listing has arrived since this flag was last cleared.
     pub has_listings: bool,
-    /// Somebody waits for this one's listing.
+    /// Another node has asked for this station's listing.
     pub is_queried: bool,
     /// What was sent to the control port has come back, so this computer's firewall lets it in.
     pub hears_itself: bool,
@@ -130,11 +130,11 @@ pub struct Session {
 /// The groups were joined on another interface, or packets come from another address now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moved {
-    /// The interface was made anew.
+    /// The interface was recreated under the same name.
     pub remade: bool,
-    /// The address, and the one before.
+    /// The new address and the previous one.
     pub address: Option<(IpAddr, IpAddr)>,
-    /// It is one of another name, and leads elsewhere.
+    /// The previous interface, if the node has changed to a different one.
     pub left: Option<Left>,
 }
 
@@ -143,13 +143,13 @@ pub struct Moved {
 pub struct Left {
     /// Its name.
     pub name: String,
-    /// It was `lo`: nobody but this machine has heard this node.
+    /// It was the loopback interface, so no other computer has heard this node.
     pub was_loopback: bool,
-    /// How it is.
+    /// Its state.
     pub link: Link,
 }
 
-/// Why this computer reaches nobody else, with a group of IPv4 or IPv6.
+/// The warning for a computer that has no network for this group's IP version.
 fn why_alone(group: IpAddr) -> String {
     let text = "there is no network: lanradio reaches only this computer until one is available";
     let ipv6 = IpAddr::from([0xff15, 0, 0, 0, 0, 0, 0, 0x77]);
@@ -162,7 +162,7 @@ fn why_alone(group: IpAddr) -> String {
     }
 }
 
-/// The same on the group that is tried first.
+/// `config` with the group that is tried first for `target`.
 fn at_first(config: &CommonConfig, target: &Target) -> CommonConfig {
     let named = target
         .station
@@ -175,10 +175,10 @@ fn at_first(config: &CommonConfig, target: &Target) -> CommonConfig {
 }
 
 impl Session {
-    /// Opens everything, and says which interface is used.
+    /// Opens everything, and reports which interface is used.
     ///
     /// # Errors
-    /// If there is no interface to be used, or the sockets or the event file cannot be.
+    /// If there is no usable interface, or the sockets or the event file cannot be opened.
     pub fn begin(
         config: &CommonConfig,
         target: &Target,
@@ -190,11 +190,10 @@ impl Session {
         Session::on(start, network, config, target, peers::configured(), console)
     }
 
-    /// The same for a command that stays: it waits for a network that may still come, for `timeout` at most, and says so. None if it
-    /// was asked to stop meanwhile.
+    /// Like [`Session::begin`], but waits up to `timeout` for a network to appear. Returns `None` if the command is stopped meanwhile.
     ///
     /// # Errors
-    /// As above, and if no network came in time.
+    /// As for [`Session::begin`], and if no network appears in time.
     pub fn await_network(
         config: &CommonConfig,
         target: &Target,
@@ -240,7 +239,7 @@ impl Session {
             .as_ref()
             .map(|passphrase| passphrase.keys());
         let gate = keys.map(|keys| Gate::new(keys, nonce, own, group, start.clock.now()));
-        // It was looked for an interface that will do, not how that one is.
+        // The search found a usable interface, but did not check its link.
         start.watch.look_again(start.clock.now());
         let mut session = Session {
             clock: start.clock,
@@ -298,21 +297,21 @@ impl Session {
         Ok(session)
     }
 
-    /// Tells people and scripts.
+    /// Writes a warning to the console and to the event file.
     pub fn warn(&mut self, console: &mut dyn Console, text: &str) {
         console.warn(text);
         self.events.warning(text);
     }
 
-    /// Asks another node by HTTP, and waits for the answer.
+    /// Sends an HTTP request to another node, and waits for the response.
     ///
     /// # Errors
-    /// Says who did not answer what, and why.
+    /// If the request fails. The error names the node, the request and the cause.
     pub fn fetch(&self, job: &Job) -> Result<Vec<u8>, FetchError> {
         Client::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
     }
 
-    /// From where others are asked.
+    /// The local end of requests to other nodes.
     pub fn home(&self) -> Home {
         Home {
             addr: self.sockets.local_addr(),
@@ -340,8 +339,8 @@ impl Session {
         self.has_news = woken.by_waker || is_link_due;
     }
 
-    /// How the interface is, if it is time to look. If another one is right now, or it was made anew or has another address, that is
-    /// used from now on; where others are heard, this node does not leave them for another network.
+    /// Returns the link's state if a check is due. The sockets follow if another interface is now the right one, or the current one was
+    /// recreated or has a new address. A node that hears others does not leave them for another network.
     pub fn poll_link(
         &mut self,
         hears_others: bool,
@@ -354,7 +353,7 @@ impl Session {
         let interfaces = match interface::list() {
             Ok(interfaces) => interfaces,
             Err(error) => {
-                // The kernel says only once that something has changed.
+                // The kernel reports each change only once.
                 self.watch.look_at(now + UNLISTED);
                 console.detail(&error.to_string());
                 return None;
@@ -377,13 +376,13 @@ impl Session {
         Some((link, moved))
     }
 
-    /// Whether nothing can be sent, because the cable is out or the interface is off or gone. Who sends to a single node then makes the
-    /// kernel ask for that node's hardware address in vain, once a second, and wait for the answer when the cable is back.
+    /// True if nothing can be sent, because the cable is out or the interface is down or gone. Unicast would then make the kernel repeat
+    /// its ARP request once a second, and wait for the next reply after the cable is back.
     pub fn is_cut_off(&self) -> bool {
         matches!(self.link, Link::NoCarrier | Link::SwitchedOff | Link::Gone)
     }
 
-    /// Joins the groups again; whether that was on another interface or from another address than before.
+    /// Joins the groups again, and returns what has changed about the interface or the address.
     pub fn rejoin(&mut self, console: &mut dyn Console) -> Option<Moved> {
         let (before, from) = (self.sockets.interface().clone(), self.sockets.local_addr());
         if let Err(error) = self.sockets.rejoin(self.selection.current()) {
@@ -410,7 +409,8 @@ impl Session {
         }
     }
 
-    /// To be called about once a second: looks after keys and sockets, and tells of strangers and of trouble with the event file.
+    /// Periodic work, to be called about once a second. It reloads keys, checks the sockets, and warns of strangers and of errors in the
+    /// event file.
     pub fn look_after(&mut self, console: &mut dyn Console) {
         if let (Some(gate), Some(passphrase)) = (&mut self.gate, &self.target.passphrase)
             && std::mem::replace(&mut gate.keys, passphrase.keys()) != gate.keys

@@ -1,28 +1,26 @@
 //! The device clock: an estimate of when a sample written now will leave the sound device.
 //!
-//! With each callback the device tells how many samples it has taken and when the next one will leave (cpal's `playback`). A device
-//! is a straight line: so many samples a second, from some instant on. What it tells is not as straight. Measured on PulseAudio, against
-//! what was recorded: the first three callbacks are wrong by 25 ms; the next ones tell the truth to 0.1 ms; later ones do, too, to
-//! 30 µs, but whenever a stream begins or the machine is busy, what is told goes astray by 0.3 to 3 ms, and comes back within ten
-//! seconds, as the server's own smoothing has a memory of that length.
+//! Each callback gives the number of frames written so far, and a *timestamp*: when the next frame will leave (cpal's `playback`). A device
+//! plays at a constant rate, so the truth is a straight line, but the timestamps are noisy. On PulseAudio, compared with a recording, the
+//! first three are wrong by 25 ms, the next ones are right to 0.1 ms, and later ones to 30 µs. However, when a stream starts or the machine
+//! is busy, they wander off by 0.3 to 3 ms, and return within the ten seconds that the server's own smoothing remembers.
 //!
-//! What is astray moves. So a second of callbacks counts the less the more what is told changes within it, and from the second before;
-//! and what is far from the line then counts hardly at all (`line`). The first callbacks are an anchor that holds until others have had
-//! the time to stand still; what was placed wrongly is placed again then.
+//! A wandering timestamp keeps changing. So callbacks are grouped into windows of a second, and a window's weight falls with the change
+//! within it and since the previous one. The fit (`line`) then all but ignores outliers. The first good callbacks form an *anchor*, which
+//! holds the line until later timestamps have had time to settle. Sound that was misplaced until then is placed again.
 //!
-//! The anchor itself is early, by up to 30 ms, if the server was slow over its first answer, as when several streams begin at once.
-//! PulseAudio's library (since version 16) takes that for a matter of rate: what it tells rises, passes the truth after a good second,
-//! overshoots by three times the error and has settled after 20 s. No device drifts so fast, so the anchor is moved to where the curve
-//! passes the truth, and holds for longer. (What falls instead comes of a later answer that was slow.)
+//! The anchor itself is up to 30 ms early if the server's first reply was slow, as when several streams start at once. PulseAudio's library
+//! (since version 16) mistakes that for a rate error: its timestamps rise, cross the truth after just over a second, overshoot by three
+//! times the error, and settle after 20 s. No device drifts that fast, so the anchor is moved to the crossing and is kept for longer.
+//! Timestamps that fall instead come from a slow later reply.
 //!
-//! When callbacks come is another matter. They come as soon as there is room for a period, or later, or with the one before
-//! them if there is room for two; but for whole periods, the earliest ones of each second lie on a straight line to 0.1 ms, to 0.5 ms on
-//! a busy machine, whatever the server tells. So the slope is that of two parallel lines, through what is told and through the
-//! earliest callbacks. How well that works is measured in `tests/lan/insync`, by a recording of four devices.
+//! The times at which callbacks run are a second measurement. A callback runs once there is room for a period, or later, or together with
+//! the previous one if there is room for two. Apart from whole periods, the earliest callbacks of each second lie on a straight line to 0.1
+//! ms (0.5 ms on a busy machine), whatever the timestamps say. The slope therefore comes from two parallel lines, one through the
+//! timestamps and one through the earliest callbacks. `tests/lan/insync` measures the result in a recording of four devices.
 //!
-//! A stream that ran empty begins anew: its first callback says that nothing is queued. Until those after it are known it goes on where
-//! it was. If the device moves without saying so (another sink), callbacks and what is told are off by the same, or what is told stays at
-//! another place for longer than any disturbance does. After a pause of callbacks everything begins anew but for the slope.
+//! After an underrun the stream restarts, and its first callback reports an empty queue. The old line holds until there is a new anchor. An
+//! unreported jump, as to another sink, is recognised in `moving`. After a pause in the callbacks, only the slope is kept.
 
 mod line;
 mod moving;
@@ -32,66 +30,67 @@ use std::collections::VecDeque;
 use line::{Line, Window};
 use moving::{Elsewhere, MOVED_US};
 
-/// Callbacks after a beginning that are wrong, and those after them that the line begins with.
+/// Callbacks to ignore when a stream starts, and the number after those that form the anchor.
 const WRONG: u32 = 3;
 const FIRST: usize = 5;
-/// Callbacks are looked at by windows of so many seconds, of which so many are remembered.
+/// The length of a window, and the number of windows that are kept.
 const WINDOW_S: f64 = 1.0;
 const WINDOWS: usize = 100;
-/// When there are all, the line is drawn anew with each so many.
+/// Once the history is full, the line is fitted only every this many windows.
 const LATER_EVERY: u32 = 5;
-/// Standard deviation of what is told in a window while nothing disturbs it, in µs; how much of the range in which most of it lies
-/// comes on top, beside the change from the window before; and that of the first callbacks.
+/// The standard deviation of a quiet window's timestamps, the share of a window's spread that is added to it, and the standard deviation of
+/// the anchor.
 const TOLD_US: f64 = 25.0;
 const OF_RANGE: f64 = 0.5;
 const FIRST_US: f64 = 100.0;
-/// The first callbacks count until there are so many windows.
+/// The anchor is dropped after this many windows.
 const ANCHORED: u32 = 12;
-/// If they were early, what is told overshoots for so many: they count for so long, and it is not taken for a move.
+/// After an early anchor, the timestamps overshoot for this many windows. The anchor is kept that long, and the overshoot is not taken for
+/// a jump.
 const OVERSHOOTS: u32 = 19;
-/// So many seconds after them, what is told passes the truth if they were early. They were, if it has risen by more than any skew
-/// explains, in µs.
+/// The time after an early anchor at which the timestamps cross the truth. The anchor was early if they have by then risen by more than any
+/// skew can explain.
 const CAUGHT_UP_S: f64 = 1.25;
 const CAUGHT_UP_US: f64 = CAUGHT_UP_S * MAX_SKEW_PPM;
-/// That of what is told after the device has moved without a beginning.
+/// The standard deviation of an anchor that was set or moved because the timestamps jumped.
 const MOVED_SIGMA_US: f64 = 300.0;
-/// A callback that is more than this earlier than the line, in µs, is a period early.
+/// A callback that runs more than this before the line is a whole period early.
 const EARLY_US: f64 = 5_000.0;
-/// A stream that tells that less than this is queued, and usually much more, has begun anew, in µs.
+/// A stream has restarted if it reports less latency than `EMPTY_US`, although it usually has more than `QUEUED_US`.
 const EMPTY_US: f64 = 500.0;
 const QUEUED_US: f64 = 10.0 * EMPTY_US;
-/// Standard deviation of a device's skew if it was never heard, and at least if it was, in ppm: a quartz moves by 5, a server's timer by 50
-/// in a minute.
+/// The standard deviation of an unknown device's skew, and the least that is assumed for a known one. In a minute, a crystal changes by 5
+/// ppm and a sound server's timer by 50.
 const FIRST_SKEW_PPM: f64 = 60.0;
 const KNOWN_SKEW_PPM: f64 = 10.0;
-/// No device is farther from its nominal rate, in ppm.
+/// The largest plausible deviation from the nominal rate.
 pub const MAX_SKEW_PPM: f64 = 1_000.0;
-/// A device is new until there were so many windows; what is known then is worth remembering.
+/// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
-/// Callbacks that tell where the device is now.
+/// The number of callbacks that determine the current position.
 const RECENT: usize = 12;
-/// The device has moved, too, if the line of all windows leaps by more than this, in µs; and what was placed while the device was new is not where it should be
-/// if the line was off by more than this then: the rate has made up for less within 20 s of the beginning, unheard.
+/// A new fit counts as a jump if it moves the line by more than `LEAP_US`. So does finding that one of the first fits was off by more than
+/// `ELSEWHERE_US`; the servo corrects a smaller error inaudibly within 20 s of the start.
 const LEAP_US: f64 = 2_000.0;
 const ELSEWHERE_US: f64 = 1_800.0;
-/// It goes at another rate if the last windows, so many, are off by more than this, in µs, by both measures; only they count then.
+/// The rate has changed if the timestamps and the callback times of the last `LATELY` windows are both off by more than `BENT_US`. The
+/// earlier windows are then dropped.
 const LATELY: usize = 8;
 const BENT_US: f64 = 250.0;
-/// Without a callback for so long beside two periods and what is queued the device stood still, in µs: some devices take a second at a
-/// time.
+/// The device has stalled if no callback runs for this long plus two periods and the queued sound. Some devices take a second at a time.
 const PAUSE_US: f64 = 400_000.0;
 
-/// What is known of a device and holds the next time.
+/// An estimate of a device's skew, which carries over to the next run.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Learned {
     /// How much slower than nominal it is, in ppm.
     pub slow_ppm: f64,
-    /// Standard deviation of that.
+    /// The standard deviation of `slow_ppm`.
     pub sigma_ppm: f64,
 }
 
 impl Learned {
-    /// What is left of that for a new beginning.
+    /// The estimate as a prior for a new stream, with more uncertainty.
     fn some_time_ago(self) -> Learned {
         Learned {
             slow_ppm: clamped(self.slow_ppm),
@@ -99,7 +98,7 @@ impl Learned {
         }
     }
 
-    /// The same, known no better than this.
+    /// The estimate with a standard deviation of at least `sigma_ppm`.
     pub fn at_least(self, sigma_ppm: f64) -> Learned {
         Learned {
             sigma_ppm: self.sigma_ppm.max(sigma_ppm),
@@ -108,42 +107,42 @@ impl Learned {
     }
 }
 
-/// What a device says at a callback; instants in µs of the local clock.
+/// The timing of one callback. Instants are in µs of the local clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Tick {
-    /// Frames that it took before.
+    /// The frames written before this callback.
     pub frames: u64,
-    /// When it asked for more.
+    /// When the callback ran.
     pub called_us: f64,
-    /// When the next frame leaves.
+    /// The timestamp: when the next frame leaves.
     pub leaves_us: f64,
 }
 
-/// How one device takes its samples. See the module.
+/// The estimator for one device.
 #[derive(Clone, Debug)]
 pub struct DeviceClock {
     rate_hz: f64,
-    /// What is known of the skew without its callbacks.
+    /// The prior for the skew.
     skew: Learned,
-    /// The first callback: from there on all is counted.
+    /// The first usable callback, from which positions and times are counted.
     origin: Option<Tick>,
     last: Option<Tick>,
-    /// Callbacks since the beginning.
+    /// Callbacks since the stream started or restarted.
     ticks: u32,
     line: Option<Line>,
     windows: VecDeque<Window>,
-    /// Where the line lay as long as the device was new: at which instant, and when a frame left then.
+    /// The first fits, each as a position in seconds and the line's value there.
     lay: Vec<(f64, f64)>,
-    /// The stream has begun anew, and where is not known yet.
+    /// The stream has restarted, and has no new anchor yet.
     is_anew: bool,
-    /// When the first callbacks are to be checked, unless they have been, and whether they were early.
+    /// When to check whether the anchor was early (`None` once that is done), and the result.
     check_s: Option<f64>,
     was_early: bool,
-    /// Windows since the line began, and of the one that is not over: its beginning, and each callback: when it came, and what it told.
+    /// The number of windows since the anchor, the start of the open window, and the callback times and timestamps in it.
     seen: u32,
     from_s: f64,
     open: Vec<(f64, f64)>,
-    /// How far from the line the last callbacks were: what they told, and when they came.
+    /// The distances of the latest timestamps and callback times from their lines.
     recent: VecDeque<(f64, f64)>,
     elsewhere: Option<Elsewhere>,
     latency_us: Option<f64>,
@@ -151,7 +150,7 @@ pub struct DeviceClock {
 }
 
 impl DeviceClock {
-    /// A device with this nominal rate, and what was known of it when it was last heard.
+    /// Creates the clock for a device with this nominal rate, and with the skew from an earlier run if there is one.
     pub fn new(rate_hz: u32, learned: Option<Learned>) -> DeviceClock {
         let never = Learned {
             slow_ppm: 0.0,
@@ -180,16 +179,16 @@ impl DeviceClock {
         }
     }
 
-    /// One callback.
+    /// Updates the estimate with one callback.
     pub fn handle_tick(&mut self, tick: &Tick) {
         if self.last.is_some_and(|last| tick.frames == last.frames) {
-            return; // it took nothing
+            return; // no frames were written
         }
         let last = self.last.replace(*tick);
         let stood_still = last.is_some_and(|last| {
             let passed_us = tick.called_us - last.called_us;
             let period_us = tick.frames.saturating_sub(last.frames) as f64 / self.rate_hz * 1e6;
-            // A device that has much may wait until it needs more.
+            // A device with a long queue may wait until that runs low.
             let queued_us = (last.leaves_us - last.called_us).max(0.0);
             let longest_us = PAUSE_US + 2.0 * period_us + queued_us;
             !(0.0..=longest_us).contains(&passed_us) || tick.frames < last.frames
@@ -218,7 +217,7 @@ impl DeviceClock {
         self.follow(at_s, called_us, told_us, period_us);
     }
 
-    /// When frame number `frames` leaves, in µs of the local clock; none while that is not known.
+    /// When frame number `frames` leaves, in µs of the local clock; `None` until there is an anchor.
     pub fn leaves_us(&self, frames: u64) -> Option<f64> {
         let (line, origin) = (self.line?, self.origin?);
         let at_s = (frames as f64 - origin.frames as f64) / self.rate_hz;
@@ -226,23 +225,23 @@ impl DeviceClock {
         Some(nominal_us + line.leaves_us + line.drifted_us(at_s))
     }
 
-    /// How much slower than nominal the device is, in ppm: each sample lasts so much longer.
+    /// How much slower than nominal the device is. Each sample lasts that much longer.
     pub fn slow_ppm(&self) -> f64 {
         self.line.map_or(self.skew, |line| line.skew).slow_ppm
     }
 
-    /// What is known of the device and will hold the next time; none while that is not much.
+    /// The skew to store for the next run; `None` until it is known well enough.
     pub fn learned(&self) -> Option<Learned> {
         let line = self.line.filter(|_| self.seen >= KNOWN_AFTER)?;
         Some(line.skew)
     }
 
-    /// How long after a callback the first frame that it takes leaves, in µs; none while that is not known.
+    /// The time from a callback until its first frame leaves; `None` until there is an anchor.
     pub fn latency_us(&self) -> Option<f64> {
         self.latency_us.filter(|_| self.line.is_some())
     }
 
-    /// How often the device turned out to be elsewhere: what was placed before is at a wrong place.
+    /// The number of jumps in the estimate. Each one means that the sound queued before it is misplaced.
     pub fn moves(&self) -> u32 {
         self.moves
     }
@@ -286,7 +285,7 @@ impl DeviceClock {
             self.begin_elsewhere(at_s, line, moved_us);
         } else if at_s - self.from_s >= WINDOW_S {
             self.close(at_s, line);
-            // When there are all, the line hardly changes any more.
+            // With a full history, one more window hardly changes the line.
             if self.windows.len() < WINDOWS || self.seen.is_multiple_of(LATER_EVERY) {
                 let mut next = Line::through(&self.windows, line, self.skew);
                 if self.is_bent(&next) {
@@ -302,7 +301,7 @@ impl DeviceClock {
         }
     }
 
-    /// Whether the line turns out to have lain elsewhere while the device was new; asked once, when it no longer is.
+    /// True if one of the first fits is far from `line`. That is checked once, after [`KNOWN_AFTER`] windows.
     fn lay_elsewhere(&mut self, line: &Line) -> bool {
         if self.seen < KNOWN_AFTER {
             self.lay.push((line.at_s, line.leaves_us));
@@ -312,7 +311,7 @@ impl DeviceClock {
         lay.any(|(at_s, leaves_us)| (leaves_us - line.at(at_s).leaves_us).abs() > ELSEWHERE_US)
     }
 
-    /// The line begins with the first callbacks.
+    /// Anchors the line at the first usable callbacks.
     fn begin(&mut self, at_s: f64) {
         let line = Line {
             at_s,
@@ -323,14 +322,14 @@ impl DeviceClock {
         self.begin_with(line, FIRST_US);
     }
 
-    /// By how much the first callbacks were early, if they were: see the module. Answered once after each beginning.
+    /// How early the anchor was, if at all. That is checked once after each start of the stream.
     fn began_early(&mut self, at_s: f64) -> Option<f64> {
         self.check_s.take_if(|check_s| at_s >= *check_s)?;
         let last = self.recent.iter().rev().take(FIRST);
         Some(median(last.map(|(off_us, _)| *off_us))).filter(|us| *us > CAUGHT_UP_US)
     }
 
-    /// The line begins so much later.
+    /// Moves the anchor and the line later.
     fn move_anchor(&mut self, mut line: Line, later_us: f64) {
         line.leaves_us += later_us;
         self.line = Some(line);
@@ -340,11 +339,11 @@ impl DeviceClock {
         }
         self.was_early = true;
         self.lay.clear();
-        // For less, the rate makes up in time, unheard.
+        // The servo corrects a smaller error inaudibly and in time.
         self.moves += u32::from(later_us > MOVED_US);
     }
 
-    /// The device is elsewhere, by so much: what was told before does not count any more.
+    /// Sets a new anchor after a jump of `moved_us`.
     fn begin_elsewhere(&mut self, at_s: f64, line: Line, moved_us: f64) {
         let called = self.recent.iter().map(|(_, called_off_us)| *called_off_us);
         let mut line = line.at(at_s);
@@ -353,7 +352,7 @@ impl DeviceClock {
         self.begin_with(line, MOVED_SIGMA_US);
     }
 
-    /// All begins anew, but for the skew, if there was one.
+    /// Starts again with `line` as the anchor, and keeps only the skew.
     fn begin_with(&mut self, line: Line, told_sigma_us: f64) {
         if let Some(before) = self.line {
             self.skew = before.skew.some_time_ago();
@@ -376,7 +375,7 @@ impl DeviceClock {
         self.recent.clear();
     }
 
-    /// A second is over.
+    /// Closes the open window.
     fn close(&mut self, at_s: f64, line: Line) {
         if self.windows.len() == WINDOWS {
             self.windows.pop_front();
@@ -405,8 +404,8 @@ impl DeviceClock {
         self.open.clear();
     }
 
-    /// Whether the device goes at another rate than before (its clock, or ours, is corrected): lately what it tells and when it asks are off
-    /// the line in the same direction, both.
+    /// True if the rate has changed, as when NTP corrects the local clock. The latest timestamps and callback times are then both off the
+    /// line, in the same direction.
     fn is_bent(&self, line: &Line) -> bool {
         if self.windows.len() < 2 * LATELY {
             return false;
@@ -418,7 +417,7 @@ impl DeviceClock {
     }
 }
 
-/// The same callback, less the periods that it was early.
+/// Shifts a callback's time by whole periods, to the period that starts [`EARLY_US`] before `expected_us`.
 fn in_period(called_us: f64, expected_us: f64, period_us: f64) -> f64 {
     if period_us <= 0.0 {
         return called_us;

@@ -1,29 +1,30 @@
 //! The drift servo, which sets the playback rate so that each sample leaves the device on time.
 //!
-//! A sound device takes samples at its own pace, some hundred parts per million beside ours. When a sample that is written now will leave
-//! it, [`DeviceClock`](super::clock::DeviceClock) knows; when it should, the station clock says. The difference is the error, and a
-//! PI controller turns it into a rate for the resampler: the integral is the device's skew, which its clock has learned already, and
-//! the proportional part would be done with the error in `HORIZON_S`. Both are smooth, as what they come from is, and the rate
-//! changes so slowly that nobody hears it (9 ppm in 10 ms cost a sine 64 dB; this is a ninth of that).
+//! A sound device's clock differs from the computer's by up to a few hundred parts per million. [`DeviceClock`](super::clock::DeviceClock)
+//! estimates when a sample written now will leave, and the station clock says when it should. A PI controller turns the difference into a
+//! rate for the resampler. The integral term is the skew that the device clock has learned, and the proportional term would remove the
+//! error in `HORIZON_S`. Both inputs are smooth, and the rate changes too slowly to be heard: a step of 9 ppm every 10 ms leaves errors 64
+//! dB below a sine, and the servo's limit is a ninth of that.
 //!
-//! Above 30 ms of error no rate helps: silence is put in or a block is left out, once, with fades of 5 ms. So it is above 1.5 ms when the
-//! device turns out to be elsewhere: to be in step soon is worth a cut then. What begins after silence is placed exactly.
+//! An error above 30 ms is too large for the rate to correct. The servo then makes one cut, by inserting silence or dropping a block, with
+//! fades of 5 ms. After a jump of the device clock the limit is 1.5 ms, because getting back in step quickly is worth a cut. Sound that
+//! follows silence is placed exactly.
 
 use std::time::Duration;
 
 use lanradio_core::playout::adaptive::JUMP;
 
-/// The error would be gone after this time, in s, if it is not that large.
+/// The time constant of the proportional term.
 const HORIZON_S: f64 = 3.0;
-/// The rate that an error makes, at most, in ppm.
+/// The limit of the proportional term.
 const MAX_SLEW_PPM: f64 = 300.0;
-/// From one block to the next the rate changes by no more than this, in ppm.
+/// The largest change of the rate from one block to the next.
 const MAX_STEP_PPM: f64 = 2.0;
-/// Blocks that the error is averaged over for people: a second.
+/// The reported error is averaged over this many blocks, which is a second.
 const TOLD_BLOCKS: f64 = 50.0;
-/// If the device has moved, what follows is placed exactly from this error on.
+/// The error that causes a cut after a jump of the device clock.
 const MOVED_US: f64 = 1_500.0;
-/// The same if the blocks' times were changed on purpose.
+/// The error that causes a cut after a deliberate change of the blocks' times.
 const REALIGNED_US: f64 = 200.0;
 /// What is played of a block that is cut off: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
@@ -57,7 +58,7 @@ pub struct Servo {
     /// The smoothed error in µs; none while nothing plays.
     told_us: Option<f64>,
     state: State,
-    /// The error from which the next block is placed exactly, if that is less than usual.
+    /// The error that causes a cut at the next block, if that is less than usual.
     tolerance_us: Option<f64>,
 }
 
@@ -72,14 +73,13 @@ enum State {
 }
 
 impl Servo {
-    /// A block of one frame is to be written; its first sample would leave `error_us` after it should (positive: the sound is behind), on
-    /// a device that is slower than nominal by `slow_ppm`.
+    /// Places a block of one frame whose first sample would leave `error_us` late, on a device that is slower than nominal by `slow_ppm`.
     pub fn handle_block(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
         if self.state == State::Playing {
             if error_us.abs() <= self.tolerance_us.take().unwrap_or(micros(JUMP)) {
                 return self.track(error_us, slow_ppm);
             }
-            // What fades out takes its time: if there is not as much, the next block is the first at its place.
+            // The fade-out takes `TAIL`. If the gap is shorter than that, this block is dropped and the next one is placed exactly.
             if error_us > -micros(TAIL) {
                 self.state = State::Cutting;
                 return Placement::Skip { fade_out: true };
@@ -103,7 +103,7 @@ impl Servo {
         self.state = State::Silent;
     }
 
-    /// The device has moved: what was placed is at a wrong place.
+    /// The device clock has jumped, so the queued sound is misplaced.
     pub fn handle_move(&mut self) {
         self.tolerance_us.get_or_insert(MOVED_US);
     }

@@ -1,52 +1,52 @@
 //! Line fit through a device's timestamps and callback times.
 //!
-//! Two lines of one slope: one through what was told, one through the earliest callbacks. What is far from them counts hardly at all
-//! (Geman and McClure, "Bayesian Image Analysis", 1985), so each look begins with the line of the one before, and the first one with
-//! a slope that asks for none: the median of all slopes (Theil and Sen).
+//! Two lines share one slope: one runs through the timestamps, and one through the earliest callbacks. The fit is iteratively reweighted
+//! least squares, in which outliers get almost no weight (Geman and McClure, "Bayesian Image Analysis", 1985). That needs a good first
+//! guess. Each fit starts from the previous one, and the first fits from the median of the pairwise slopes (the Theil-Sen estimator).
 
 use std::collections::VecDeque;
 
 use super::{Learned, clamped, median};
 
-/// Of the windows, so many tell the place: the farther back, the more a slope that is not quite right moves it.
+/// Only this many of the latest windows determine the position, because an error in the slope grows with a window's age.
 const TOLD_WINDOWS: usize = 30;
-/// A slope is measured over no less than this, and is tracked from here on.
+/// The slope is estimated once the windows span `LEAST_SPAN_S`. From `TRACKED_SPAN_S` on, each fit starts from the previous one.
 const LEAST_SPAN_S: f64 = 4.0;
 const TRACKED_SPAN_S: f64 = 12.0;
-/// What is told farther from the line than this is astray, and so are callbacks, in µs.
+/// The distances from the line beyond which a timestamp or a callback time is an outlier.
 const ASTRAY_US: f64 = 500.0;
 const CALLED_ASTRAY_US: f64 = 1_000.0;
-/// Each round judges by the line of the one before.
+/// The rounds of reweighting in one fit.
 const ROUNDS: u32 = 3;
-/// The earliest callbacks lie on a line to this standard deviation, in µs, at best; a standard deviation is so many medians of sizes.
+/// The least standard deviation of the earliest callbacks, and the factor from a median absolute deviation to a standard deviation.
 const CALLED_US: f64 = 200.0;
 const SIGMA_OF_MEDIAN: f64 = 1.4826;
 
-/// A second of callbacks. Instants are less what the frames before would have lasted at the nominal rate, in µs since the beginning.
+/// One second of callbacks. Instants are in µs since the origin, less the nominal duration of the frames before them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Window {
     /// Its middle, in seconds of frames.
     pub(super) at_s: f64,
     /// The earliest callback.
     pub(super) called_us: f64,
-    /// The median of what was told, and the standard deviation of that.
+    /// The median timestamp, and its standard deviation.
     pub(super) told_us: f64,
     pub(super) told_sigma_us: f64,
 }
 
-/// Where frames leave: a straight line. Instants as in a window.
+/// The fitted lines. Instants are as in a [`Window`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Line {
     pub(super) at_s: f64,
     pub(super) leaves_us: f64,
-    /// When the earliest callbacks come.
+    /// The time of the earliest callbacks at `at_s`.
     pub(super) called_us: f64,
-    /// How steep it is.
+    /// The slope.
     pub(super) skew: Learned,
 }
 
 impl Line {
-    /// The line through all windows, which were on `before`, of a device whose skew was `known`.
+    /// Fits the windows, with `before` as the first guess and `known` as the prior for the skew.
     pub(super) fn through(windows: &VecDeque<Window>, before: Line, known: Learned) -> Line {
         let (Some(first), Some(last)) = (windows.front(), windows.back()) else {
             return before;
@@ -64,7 +64,7 @@ impl Line {
         let told_from = windows.len().saturating_sub(TOLD_WINDOWS);
         let known_weight = known.sigma_ppm.powi(-2);
         for _ in 0..ROUNDS {
-            // If what stands still is all elsewhere, it is the line that is astray.
+            // If the steady timestamps are all far from the line, then the line is wrong, and they are not outliers.
             let told = windows.iter().skip(told_from);
             let told =
                 told.map(|window| (line.off_us(window).0.abs(), window.told_sigma_us.powi(-2)));
@@ -99,7 +99,7 @@ impl Line {
         line
     }
 
-    /// What a line begins with whose slope is not known: through the first callbacks, as steep as the earliest ones of all windows.
+    /// A first guess while the slope is unknown. It runs through the anchor, with the slope of the earliest callbacks.
     fn begun(windows: &VecDeque<Window>, first: &Window, span_s: f64) -> Line {
         let slow_ppm = slope_ppm(windows, span_s / 2.0);
         let called = windows
@@ -116,7 +116,7 @@ impl Line {
         }
     }
 
-    /// The same line, told at `at_s`.
+    /// The same line, with its reference point at `at_s`.
     pub(super) fn at(self, at_s: f64) -> Line {
         let drifted_us = self.drifted_us(at_s);
         Line {
@@ -127,12 +127,12 @@ impl Line {
         }
     }
 
-    /// How much later than at the nominal rate it is at `at_s`, in µs.
+    /// The drift between the reference point and `at_s`.
     pub(super) fn drifted_us(&self, at_s: f64) -> f64 {
         (at_s - self.at_s) * self.skew.slow_ppm
     }
 
-    /// How far from it a window is: what was told, and the earliest callback.
+    /// The residuals of a window's timestamp and of its earliest callback.
     pub(super) fn off_us(&self, window: &Window) -> (f64, f64) {
         let drifted_us = self.drifted_us(window.at_s);
         (
@@ -142,7 +142,7 @@ impl Line {
     }
 }
 
-/// The median of the slopes between earliest callbacks that are so far apart, in ppm.
+/// The median slope between the earliest callbacks of windows that are at least `apart_s` apart.
 fn slope_ppm(windows: &VecDeque<Window>, apart_s: f64) -> f64 {
     let slopes = windows.iter().enumerate().flat_map(|(n, later)| {
         let before = windows.iter().take(n);
@@ -152,7 +152,7 @@ fn slope_ppm(windows: &VecDeque<Window>, apart_s: f64) -> f64 {
     clamped(median(slopes))
 }
 
-/// Half of the weight lies at smaller values; 0 of none.
+/// The weighted median of pairs of value and weight; 0 if there are none.
 fn weighted_median(values: impl Iterator<Item = (f64, f64)>) -> f64 {
     let mut values: Vec<(f64, f64)> = values.collect();
     values.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -165,13 +165,13 @@ fn weighted_median(values: impl Iterator<Item = (f64, f64)>) -> f64 {
     reached.map_or(0.0, |(value, _)| *value)
 }
 
-/// What a point counts that is so far from the line, of this standard deviation, if what is farther than `astray_us` is astray.
+/// The Geman-McClure weight of a point with the residual `off_us`. It falls steeply beyond `astray_us`.
 fn weight(off_us: f64, sigma_us: f64, astray_us: f64) -> f64 {
     let far = 1.0 + (off_us / astray_us).powi(2);
     (sigma_us * far).powi(-2)
 }
 
-/// Weighted sums of points: what a straight line is made of.
+/// The weighted sums for a linear regression.
 #[derive(Clone, Copy, Debug, Default)]
 struct Moments {
     weight: f64,
@@ -190,17 +190,17 @@ impl Moments {
         self.s_us += weight * after_s * us;
     }
 
-    /// The square of times, about their mean.
+    /// The sum of squares of the times, about their mean.
     fn square(&self) -> f64 {
         self.s_s - self.s * self.s / self.weight
     }
 
-    /// The product of times and values, about their means.
+    /// The sum of products of times and values, about their means.
     fn co(&self) -> f64 {
         self.s_us - self.s * self.us / self.weight
     }
 
-    /// Where the line of this slope through them is at 0 s.
+    /// The intercept of the best line with this slope.
     fn at_us(&self, slope: f64) -> f64 {
         (self.us - slope * self.s) / self.weight
     }

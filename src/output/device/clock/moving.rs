@@ -2,32 +2,33 @@
 
 use super::{DeviceClock, OVERSHOOTS, RECENT, earliest, median};
 
-/// It has moved if what it tells is off by more than this, in µs, and its callbacks by the same. (When they come is known after so many
-/// windows: the first ones may all have been late.)
+/// The device has jumped if its timestamps are off by more than `MOVED_US`, and its callback times by the same amount to within `SAME_US`.
+/// That test starts after `ASKS_AFTER` windows, because the first callbacks may all have been late.
 const ASKS_AFTER: u32 = 7;
 pub(super) const MOVED_US: f64 = 5_000.0;
 const SAME_US: f64 = 1_500.0;
-/// Or if it tells so for so many seconds, by more than this, in µs, and at each look by as much as at the first one, to this part: a
-/// disturbance dies away. (Less than half of what tells the place: the line must not bend towards two places.)
+/// It has also jumped if its timestamps are off by more than `STAYS_US` for `STAYS_S`, and the offset stays within the fraction `SAME` of
+/// its first value. A disturbance would decay instead. `STAYS_S` is less than half the span that determines the position, so that the line
+/// does not settle between the two positions.
 const STAYS_S: f64 = 14.0;
 const LOOK_EVERY_S: f64 = 2.0;
 const STAYS_US: f64 = 250.0;
 const SAME: f64 = 0.2;
 
-/// The device tells that it is elsewhere.
+/// A run of timestamps on one side of the line.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Elsewhere {
     /// Later or earlier: 1 or −1.
     side: f64,
     since_s: f64,
-    /// When to look again whether it is the same place.
+    /// When to check again whether the offset is the same.
     look_s: f64,
-    /// Where, at the first look.
+    /// The offset at the first check.
     first_us: Option<f64>,
 }
 
 impl DeviceClock {
-    /// By how much the device has moved, if it has: see the module above.
+    /// The size of the jump, if the device has jumped.
     pub(super) fn moved(&mut self, at_s: f64, off_us: f64, period_us: f64) -> Option<f64> {
         let asks_after = if self.was_early {
             OVERSHOOTS
@@ -36,7 +37,7 @@ impl DeviceClock {
         };
         if self.seen >= asks_after && self.recent.len() == RECENT && off_us.abs() > MOVED_US {
             let told_us = self.told_off_us();
-            // But for whole periods, which the callbacks do not show.
+            // Callback times do not show whole periods.
             let rest_us = told_us - (told_us / period_us.max(1.0)).round() * period_us;
             let called_us = earliest(self.recent.iter().map(|(_, called_us)| *called_us));
             let with_callbacks = [0.0, period_us]
@@ -49,12 +50,12 @@ impl DeviceClock {
         self.stays(at_s, off_us)
     }
 
-    /// How far what the device tells is from the line, lately.
+    /// The median distance of the latest timestamps from the line.
     fn told_off_us(&self) -> f64 {
         median(self.recent.iter().map(|(off_us, _)| *off_us))
     }
 
-    /// By how much the device tells that it is elsewhere, if it does so for so long that this is true.
+    /// The offset of the timestamps, if it has been steady for long enough to be real.
     fn stays(&mut self, at_s: f64, off_us: f64) -> Option<f64> {
         if off_us.abs() < STAYS_US {
             self.elsewhere = None;
