@@ -33,13 +33,7 @@ impl Calendar {
     /// The type of a date, and the assignment that decides it. A shorter range beats a longer one, and any date beats a weekday.
     pub fn day(&self, date: Date) -> (DayType, Option<&SpecialDay>) {
         let covering = self.special.iter().filter(|day| day.days.contains(date));
-        let decisive = covering.min_by_key(|day| {
-            let breadth = match day.days {
-                Days::Dates(first, last) => (0, first.duration_until(last).as_hours()),
-                Days::Weekdays(weekdays) => (1, weekdays.count().into()),
-            };
-            (breadth, Reverse(day.days))
-        });
+        let decisive = covering.min_by_key(|day| (day.days.breadth(), Reverse(day.days)));
         let day_type = decisive.map_or_else(DayType::normal, |day| day.day_type.clone());
         (day_type, decisive)
     }

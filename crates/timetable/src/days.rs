@@ -140,6 +140,14 @@ impl Days {
             Days::Dates(_, last) => Some(last),
         }
     }
+
+    /// A sort key that puts fewer days before more, and any dates before weekdays.
+    pub(crate) fn breadth(self) -> (bool, i64) {
+        match self {
+            Days::Dates(first, last) => (false, first.duration_until(last).as_hours()),
+            Days::Weekdays(weekdays) => (true, weekdays.count().into()),
+        }
+    }
 }
 
 impl FromStr for Days {

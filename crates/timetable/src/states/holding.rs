@@ -1,8 +1,10 @@
 //! The state that holds at a given time, which follows from the rules alone.
 //!
-//! The latest start wins. When its span ends, an earlier span that is still open holds again, and so does an earlier volume with a single
-//! time. Music with a single time never returns, or last night's would follow every closing time.
+//! The latest start wins, and among simultaneous starts the most specific rule. When its span ends, an earlier span that is still open holds
+//! again, and so does an earlier volume with a single time. Music with a single time never returns, or last night's would follow every
+//! closing time.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
@@ -66,7 +68,8 @@ pub(super) fn holding(
     let mut state = None;
     for days in LOOKS_BACK_DAYS {
         let after = time.checked_sub(SignedDuration::from_hours(24 * days));
-        let occurrences = table.between(after.ok()?, time, keep).collect();
+        let mut occurrences = Vec::from_iter(table.between(after.ok()?, time, keep));
+        occurrences.sort_by_key(|one| (one.at, one.edge, one.local, precedence(one.rule)));
         state = replay(in_force(table, occurrences, time), time);
         if (state.as_ref()).is_some_and(|state| state.action.is_some() || !has_lasting) {
             break;
@@ -89,6 +92,18 @@ pub(super) fn next_boundary(
 /// Whether `at` is too far ahead of `time` for a correction of the clock to explain it.
 pub(super) fn is_far_ahead(at: Timestamp, time: Timestamp) -> bool {
     at.duration_since(time) > MAX_AHEAD
+}
+
+/// Of the rules that start at the same time, the one with the greatest key wins.
+fn precedence(rule: &Rule) -> impl Ord + use<> {
+    let place = match (rule.rooms.len(), &rule.station, &rule.action) {
+        (rooms @ 1.., ..) => (0, rooms),
+        (0, Some(_), Action::Volume(_)) => (1, 0),
+        _ => (2, 0),
+    };
+    let days = (rule.when.days().breadth(), rule.when.day_type().is_none());
+    let length = (!is_span(rule), rule.when.times().length_s());
+    (Reverse((place, days, length)), rule.since)
 }
 
 /// Leaves out the spans that were over when their rule was last changed, and the single times before that day.

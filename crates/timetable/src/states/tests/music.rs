@@ -56,6 +56,21 @@ fn the_latest_start_wins_and_an_open_span_returns() {
 }
 
 #[test]
+fn music_for_a_date_beats_daily_music_that_starts_with_it() {
+    let mut rules = [
+        ("2027-03-01 08:00-14:00", play("carols")),
+        ("08:00-23:00", play("jazz")),
+    ];
+    for _ in 0..2 {
+        rules.reverse();
+        Site::new(1, "1 07:00", &rules).expect(
+            "1 15:00",
+            &["1 08:00:00 0 plays carols", "1 14:00:00 0 plays jazz"],
+        );
+    }
+}
+
+#[test]
 fn a_single_time_holds_until_the_next_boundary() {
     let mut site = cafe();
     site.add("18:00", play("lounge"));

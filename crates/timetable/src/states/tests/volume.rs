@@ -106,3 +106,49 @@ fn a_room_that_learns_late_of_a_replaced_rule_applies_the_new_one() {
     site.set_clock("1 12:01");
     site.expect("1 13:00", &["1 12:01:00 0 volume 70"]);
 }
+
+#[test]
+fn the_more_specific_of_two_simultaneous_starts_wins_whatever_their_ids() {
+    let (all, station, room, rooms) = (
+        (None, &[][..]),
+        (Some(""), &[][..]),
+        (None, &["room0"][..]),
+        (None, &["room0", "attic"][..]),
+    );
+    let losers_and_winners = [
+        [("08:00", all), ("08:00", station)],
+        [("mon 08:00", station), ("08:00", rooms)],
+        [("08:00", rooms), ("08:00", room)],
+        [("08:00-09:00", all), ("mon 08:00", all)],
+        [("mon 08:00", all), ("2027-03-01..2027-03-20 08:00", all)],
+        [("any 08:00", all), ("08:00", all)],
+        [("08:00", all), ("08:00-23:00", all)],
+        [("08:00-23:00", all), ("08:00-12:00", all)],
+    ];
+    for [loser, winner] in losers_and_winners {
+        for rules in [[(loser, 10), (winner, 20)], [(winner, 20), (loser, 10)]] {
+            let mut site = Site::new(1, "1 07:00", &[]);
+            for ((when, (station, rooms)), percent) in rules {
+                let rule = site.add(when, Volume(percent));
+                site.change(rule, |rule| {
+                    rule.station = station.map(Into::into);
+                    rule.rooms = rooms.iter().map(|room| (*room).into()).collect();
+                });
+            }
+            site.run("1 08:30");
+            assert_eq!(site.log, ["1 08:00:00 0 volume 20"], "{rules:?}");
+        }
+    }
+}
+
+#[test]
+fn the_newer_of_two_equally_specific_rules_wins() {
+    let mut site = Site::new(
+        1,
+        "1 07:00",
+        &[("08:00", Volume(10)), ("08:00", Volume(20))],
+    );
+    site.expect("1 07:30", &[]);
+    site.change(0, |rule| rule.action = Volume(30));
+    site.expect("1 09:00", &["1 08:00:00 0 volume 30"]);
+}
