@@ -147,10 +147,13 @@ impl<'a> Reader<'a> {
             }
             entry.end = Some(end.start);
         }
-        if let Some(end) = entry.end
-            && let Some(other) = end.alternative_end(entry.start, self.dial)
-        {
-            return Err(ambiguous(end_cell, end.time, other));
+        if let Some(end) = entry.end {
+            if let Some(other) = entry.start.alternative_start(end, self.dial) {
+                return Err(ambiguous(cell, entry.start.time, other));
+            }
+            if let Some(other) = end.alternative_end(entry.start, self.dial) {
+                return Err(ambiguous(end_cell, end.time, other));
+            }
         }
         let every = self.table.cell(row, &Column::Every);
         entry.every = entry.every.or((!is_blank(every)).then(|| every.to_owned()));

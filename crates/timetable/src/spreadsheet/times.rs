@@ -93,6 +93,15 @@ impl Clock {
         is_doubtful.then_some(later)
     }
 
+    /// Like [`Clock::alternative`], for the start of a span whose end has AM or PM. It is in doubt if the span would be shorter from PM.
+    pub(super) fn alternative_start(self, end: Clock, dial: Dial) -> Option<Time> {
+        let later = self.time.wrapping_add(HALF_DAY);
+        let is_bare = !self.has_am_pm && !self.has_leading_zero && dial != Dial::Declared;
+        let is_shorter = end.time > later || end.time <= self.time;
+        let is_doubtful = is_bare && (1..12).contains(&self.time.hour()) && is_shorter;
+        (is_doubtful && end.has_am_pm).then_some(later)
+    }
+
     /// Like [`Clock::alternative`], for the end of a span.
     pub(super) fn alternative_end(self, start: Clock, dial: Dial) -> Option<Time> {
         let later = self.time.wrapping_add(HALF_DAY);
