@@ -20,6 +20,8 @@ pub const MAX_LABEL_BYTES: usize = 100;
 /// The longest name of a sound.
 pub const MAX_SOUND_NAME_BYTES: usize = 64;
 const MAX_MUSIC_BYTES: usize = 300;
+/// The digits of an id that `lanradio rooms` shows. With fewer, a rule for the room `B204` or `Cafe` could match another speaker's id.
+const MIN_ID_DIGITS: usize = 8;
 
 /// Names a rule for as long as it exists. Its text is six hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -120,18 +122,20 @@ impl Rule {
     /// Whether it addresses a speaker in the room `name`, which is tuned to `station`, or is off.
     pub fn addresses(&self, name: &str, id: SpeakerId, station: Option<&str>) -> bool {
         let is_tuned_to = |wanted: &str| station.is_some_and(|own| is_same_name(own, wanted));
-        let has_own_id = |room: &str| {
-            room.bytes().all(|byte| byte.is_ascii_hexdigit()) && has_id(&id.to_string(), room)
-        };
         match (&self.rooms[..], &self.station, &self.action) {
-            ([_, ..], ..) => {
-                (self.rooms.iter()).any(|room| is_same_name(room, name) || has_own_id(room))
-            }
+            ([_, ..], ..) => self.rooms.iter().any(|room| Rule::names(room, name, id)),
             ([], Some(wanted), _) => is_tuned_to(wanted),
             ([], None, Action::Announce(_)) => station.is_some(),
             ([], None, Action::Play { .. }) => is_tuned_to(""),
             ([], None, Action::Volume(_)) => true,
         }
+    }
+
+    /// Whether `room`, which is one of a rule's rooms, means the speaker with this name and id.
+    pub fn names(room: &str, name: &str, id: SpeakerId) -> bool {
+        let may_be_id =
+            room.len() >= MIN_ID_DIGITS && room.bytes().all(|byte| byte.is_ascii_hexdigit());
+        is_same_name(room, name) || may_be_id && has_id(&id.to_string(), room)
     }
 
     /// The name of the sound that it rings, if it is a bell.

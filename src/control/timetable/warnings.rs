@@ -41,6 +41,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
     );
     let stations = distinct(rules.iter().filter_map(|rule| rule.station.as_deref()));
     let sounds = distinct(rules.iter().filter_map(|rule| rule.sound()));
+    let exists = |room: &str| members(view).any(|one| Rule::names(room, &one.name, one.speaker.id));
     let is_tuned = |station: &str| members(view).any(|member| member.is_on(station));
     let is_addressed = |member: &&Member| {
         let (id, station) = (member.speaker.id, member.station.as_deref());
@@ -52,7 +53,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
         unknown_zone.map(|zone| {
             format!("this computer does not know the time zone {zone}, so nothing rings here; update lanradio, or choose another with lanradio schedule zone")
         }),
-        list(rooms.filter(|room| view.find_rooms(room).is_err())).map(|unknown| {
+        list(rooms.filter(|room| !exists(room))).map(|unknown| {
             let known = list(view.rooms.iter().map(|room| room.name()));
             let known = known.map(|names| format!(" (the rooms are: {names})"));
             format!("there is no room named {unknown} yet{}; check the spelling, or give a room that name", known.unwrap_or_default())

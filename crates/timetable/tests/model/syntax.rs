@@ -135,6 +135,7 @@ fn rule_addresses_its_rooms_or_else_its_station_or_else_all() {
     assert_eq!(heard(named("HALL")), [true; 3]);
     assert_eq!(heard(named("abcdef01")), [true; 3]);
     assert_eq!(heard(named("a")), [false; 3]);
+    assert_eq!(heard(named("ABCD")), [false; 3]);
     assert_eq!(
         heard(Rule {
             station: Some("bar".into()),
