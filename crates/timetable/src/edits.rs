@@ -69,6 +69,8 @@ pub struct Effect {
     pub added: usize,
     /// How many rules are removed.
     pub removed: usize,
+    /// The disabled rules that an [`Edit::AddRules`] has enabled by adding them again.
+    pub enabled: Vec<RuleId>,
 }
 
 impl Edit {
@@ -171,6 +173,9 @@ impl<'a> Editor<'a> {
             ids.insert(identity(rule), old.id);
             if old.is_enabled != rule.is_enabled {
                 self.change_rule(old, rule.clone());
+                self.effect
+                    .enabled
+                    .extend(rule.is_enabled.then_some(old.id));
             }
         }
         let staying = if replaces {

@@ -39,7 +39,7 @@ pub struct Edited {
     pub added: usize,
     /// How many rules are removed.
     pub removed: usize,
-    /// Sentences about its music.
+    /// Sentences about its music, and about rules that it has enabled.
     pub warnings: Vec<String>,
 }
 

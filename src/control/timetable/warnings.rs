@@ -136,6 +136,14 @@ pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) 
     })
 }
 
+/// Names the disabled rules that were enabled by adding them again.
+pub(crate) fn of_enabled(ids: &[RuleId]) -> Option<String> {
+    let ids = Vec::from_iter(ids.iter().map(ToString::to_string));
+    list(ids.iter().map(String::as_str)).map(|ids| {
+        format!("these rules were disabled, and are enabled again: {ids}; lanradio schedule disable ID suspends one")
+    })
+}
+
 /// Names the days of a calendar file that keep the type that they have.
 pub(crate) fn of_kept_days(kept: &[SpecialDay]) -> Option<String> {
     let days = Vec::from_iter(kept.iter().map(|day| day.days.to_string()));

@@ -17,6 +17,7 @@ use crate::control::request::{Answer, Request};
 use crate::control::timetable::report::Summary;
 use crate::control::timetable::request::TimetableRequest;
 use crate::control::timetable::situation::{Edited, Situation};
+use crate::control::timetable::warnings;
 use lanradio_core::site;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, RuleId};
 use lanradio_wire::directory::is_same_name;
@@ -200,11 +201,14 @@ impl Driver<'_> {
             _ => None,
         };
         let effect = self.effect_of(edit)?;
+        let missing = missing.iter().map(ToString::to_string);
         let edited = Edited {
             rules: changed.unwrap_or(effect.rules),
             added: effect.added,
             removed: effect.removed,
-            warnings: missing.iter().map(ToString::to_string).collect(),
+            warnings: missing
+                .chain(warnings::of_enabled(&effect.enabled))
+                .collect(),
         };
         Ok((site::Edit::Write(effect.changes), Some(edited)))
     }

@@ -8,6 +8,20 @@ use testkit::{Studio, wait_until};
 use super::scene::{column, hall, text, timetable};
 
 #[test]
+fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
+    let studio = Studio::new();
+    let _hall = hall(&studio, "");
+    studio.run("schedule zone UTC").exits(0);
+    let add = "schedule add daily 08:00 --announce bell";
+    studio.run(add).exits(0);
+    let shown = timetable(&studio);
+    let id = &column(&shown["rules"], "id")[0];
+    studio.run(&format!("schedule disable {id}")).exits(0);
+    (studio.run(add).exits(0)).says(&[&format!("are enabled again: {id}")]);
+    assert!(!text(&studio, "schedule").contains("(disabled)"));
+}
+
+#[test]
 fn rules_are_added_listed_disabled_and_removed() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
