@@ -58,8 +58,11 @@ pub fn find(
     };
     let none =
         "the sender has no web page that other devices can open (see lanradio help send, --page)";
-    let page = page_of(&rooms).ok_or_else(|| AppError::Refused(none.into()));
-    page.map(|page| Some(url(page)))
+    // The leader's address is a loopback address only if this session's is.
+    match page_of(&rooms).filter(|page| is_reachable(*page, session.sockets.local_addr())) {
+        Some(page) => Ok(Some(url(page))),
+        None => Err(AppError::Refused(none.into())),
+    }
 }
 
 /// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.

@@ -71,6 +71,14 @@ fn qr_finds_the_page_of_another_computer_while_nothing_is_on_air() {
 }
 
 #[test]
+fn qr_does_not_print_the_loopback_page_of_another_computer() {
+    let lan = without_multicast(2);
+    let studio = sender(&lan, 0, "jazz", "--page 127.0.0.1:8080");
+    studio.wait_event("track");
+    (lan.run(1, "qr").exits(1)).says(&["no web page that other devices can open"]);
+}
+
+#[test]
 fn ipv6_stations_are_found_through_the_all_nodes_group() {
     let lan = Lan::new(2);
     (lan.hosts.iter()).for_each(|host| filter(host, "ip6 daddr ff15::/16"));
