@@ -227,7 +227,7 @@ impl Notice {
             Notice::Solo { .. } => Note("no other computer is left; continuing alone".into()),
             Notice::SteppedDown { .. } => Note("this computer no longer sends the music".into()),
             Notice::HandedOver { .. } => Note(
-                "another computer has taken over, and the music continues (lanradio stop ends it for everybody)".into(),
+                "another computer has taken over, and the music continues (lanradio stop ends it in all rooms of the station)".into(),
             ),
             Notice::OnAir { .. }
             | Notice::Leader { .. }

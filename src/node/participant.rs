@@ -42,7 +42,7 @@ pub(crate) use status_report::SpeakerState;
 const SECOND: Duration = Duration::from_secs(1);
 
 const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
- to end the music for everybody";
+ to end the music in all rooms of the station";
 
 /// The command that a participant runs.
 pub(crate) enum Role {
