@@ -57,7 +57,7 @@ impl<'a> Table<'a> {
         }
         table.name_columns(warnings)?;
         for row in titles {
-            table.check_title(row)?;
+            Table::check_title(row)?;
         }
         for row in rest[..start].iter().chain(&rest[end..]) {
             table.check_note(row)?;
@@ -82,7 +82,9 @@ impl<'a> Table<'a> {
         let mut entries = columns()
             .flat_map(|at| self.values(at))
             .filter_map(Entry::parse);
-        if columns().any(|at| declares_24_hours(self.heading(at))) {
+        // The heading of a date may have a 24 in it too.
+        let is_date = |at: usize| matches!(&self.columns[at], Column::On(days) if days.has_dates());
+        if columns().any(|at| !is_date(at) && declares_24_hours(self.heading(at))) {
             Dial::Declared
         } else if entries.any(|entry| {
             entry
@@ -238,12 +240,12 @@ impl<'a> Table<'a> {
     }
 
     /// Refuses a rule above the header.
-    fn check_title(&self, row: &'a Row) -> Result<(), Refusal> {
+    fn check_title(row: &Row) -> Result<(), Refusal> {
         let is_bare_time =
             |cell: &&str| Entry::parse(cell).is_some_and(|entry| entry.days.is_none());
-        match self.time_cells(row).find(is_bare_time) {
+        match row.filled().find(is_bare_time).filter(|_| !is_comment(row)) {
             Some(cell) => Err(row.refuse(format_args!(
-                "the time {} is above the header; move the header to the top",
+                "the time {} is above the header; keep one header at the top, or start the line with \"# \" if it is a title",
                 quoted(cell)
             ))),
             None => Ok(()),

@@ -289,6 +289,11 @@ impl<'a> Reader<'a> {
             cell => rooms(cell),
         };
         let enabled = self.table.cell(row, &Column::Enabled);
+        if enabled.is_empty() && self.table.columns.contains(&Column::Enabled) {
+            self.warn(
+                "Rows with an empty cell for \"enabled\" are enabled. Write \"no\" to disable one.",
+            );
+        }
         rule.is_enabled = enabled.is_empty() || switch(enabled, "enabled")?;
         rule.check().map_err(|refusal| refusal.to_string())?;
         Ok(rule)

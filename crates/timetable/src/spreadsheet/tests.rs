@@ -93,9 +93,11 @@ fn times_are_read_in_their_usual_spellings() {
             "mon-fri 11:30|mon-fri 12:15|mon-fri 13:15|mon-fri 14:00",
         ),
         (
-            "start,end,play\n8:00,8:45 AM,a\n11:30,12:15 PM,b\n08:00,10 PM,c",
-            "mon-fri 08:00-08:45|mon-fri 11:30-12:15|mon-fri 08:00-22:00",
+            "start,end,play\n8:00,8:45 AM,a\n11:30,12:15 PM,b\n8:00,3 PM,c",
+            "mon-fri 08:00-08:45|mon-fri 11:30-12:15|mon-fri 08:00-15:00",
         ),
+        ("time,play\n7:00-9:00 PM,Jazz", "mon-fri 19:00-21:00"),
+        ("# Printed,10:30\nlabel,time\nStart,8:00", "mon-fri 08:00"),
         ("8:00,9a", "mon-fri 08:00"),
         ("22:00\n02:00", "mon-fri 22:00|mon-fri 02:00"),
         ("time (24h)\n12:30\n1:15", "mon-fri 12:30|mon-fri 01:15"),
@@ -181,7 +183,10 @@ fn ambiguous_values_are_refused_with_line_value_and_remedy() {
         ("start,end\n12:30,1:15", 2, "13:15"),
         ("time,play\n8:00-6:00,Jazz", 2, "18:00"),
         ("start,end\n7:00,7:45 PM", 2, "write 19:00 or 7:00 AM"),
+        ("start,end\n07:00,07:45 PM", 2, "19:00"),
         ("time,play\n10:00-2:00 AM,Jazz", 2, "22:00"),
+        ("time,play\n08:00-10 PM,Jazz", 2, "20:00"),
+        ("period,2027-05-24\n1,9:00\n2,1:15", 3, "13:15"),
         ("time\n8:00\n8.5\n9:00", 3, "the number \"8.5\""),
         ("8:00\n8.5", 2, "the number \"8.5\""),
         ("0.336\n0.375", 1, "the number \"0.336\""),
@@ -243,6 +248,11 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
         ("label,time\nShort day\nStart,8:00", 2, "title of a section"),
         ("Start,7:00\nlabel,time\nBreak,8:00", 1, "above the header"),
         (
+            "start,end\n8:00,8:45\nday,period,start,end\nfri,1,8:30,9:00",
+            2,
+            "above the header",
+        ),
+        (
             "time,label\n8:00,\"Start\n9:00,Break\n",
             2,
             "quotation mark",
@@ -274,6 +284,7 @@ fn whatever_is_assumed_or_skipped_gets_a_warning() {
         ),
         ("label,time\nStart,8:00\nEnd,to be decided", "Line 3"),
         ("time,rooms\n8:00,Gym\n9:00,", "all rooms"),
+        ("time,active\n8:00,x\n9:00,", "are enabled"),
         ("time,day type\n8:00,shrot", "\"shrot\""),
     ] {
         let warnings = sheet(text).unwrap().warnings.join("\n");

@@ -96,7 +96,7 @@ impl Clock {
     /// Like [`Clock::alternative`], for the start of a span whose end has AM or PM. It is in doubt if the span would be shorter from PM.
     pub(super) fn alternative_start(self, end: Clock, dial: Dial) -> Option<Time> {
         let later = self.time.wrapping_add(HALF_DAY);
-        let is_bare = !self.has_am_pm && !self.has_leading_zero && dial != Dial::Declared;
+        let is_bare = !self.has_am_pm && !self.is_on(dial);
         let is_shorter = end.time > later || end.time <= self.time;
         let is_doubtful = is_bare && (1..12).contains(&self.time.hour()) && is_shorter;
         (is_doubtful && end.has_am_pm).then_some(later)
@@ -178,7 +178,9 @@ fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
     };
     let end = Clock::parse(end, None)?;
     // In `11:30-12:15 PM`, the start is the one that comes shortly before the end.
-    let halves = ["pm", "am"].into_iter().filter(|_| end.has_am_pm);
+    // `08:00-10 PM` may be either, so a start with a leading zero is left for the caller to judge.
+    let inherits = end.has_am_pm && !start.starts_with('0');
+    let halves = ["pm", "am"].into_iter().filter(|_| inherits);
     let mut starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
     let start =
         (starts.find(|start| start.time < end.time)).or_else(|| Clock::parse(start, None))?;
