@@ -172,10 +172,7 @@ impl<'a> Editor<'a> {
             };
             ids.insert(identity(rule), old.id);
             if old.is_enabled != rule.is_enabled {
-                self.change_rule(old, rule.clone());
-                self.effect
-                    .enabled
-                    .extend(rule.is_enabled.then_some(old.id));
+                self.renew_rule(old, rule);
             }
         }
         let staying = if replaces {
@@ -207,7 +204,7 @@ impl<'a> Editor<'a> {
             for (old, rule) in successors(gone.collect(), &mut new) {
                 kept.insert(old.id.0);
                 ids.insert(identity(rule), old.id);
-                self.change_rule(old, rule.clone());
+                self.renew_rule(old, rule);
             }
             let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
             freed.extend(rows.filter(|row| !kept.contains(row)));
@@ -227,6 +224,14 @@ impl<'a> Editor<'a> {
             .filter_map(|rule| ids.get(&identity(rule)).copied());
         self.effect.rules = in_order.collect();
         Ok(())
+    }
+
+    /// Replaces a rule with the added one that continues it.
+    fn renew_rule(&mut self, old: &Rule, new: &Rule) {
+        if new.is_enabled && !old.is_enabled {
+            self.effect.enabled.push(old.id);
+        }
+        self.change_rule(old, new.clone());
     }
 
     fn change_rule(&mut self, old: &Rule, new: Rule) {

@@ -84,6 +84,16 @@ fn import_keeps_the_rules_that_it_has_too() {
 }
 
 #[test]
+fn import_reports_the_rules_that_it_enables() {
+    let mut site = Site::new("UTC", ["08:00", "mon 09:00", "10:00"].map(bell));
+    let ids = Vec::from_iter(site.table().rules.iter().map(|rule| rule.id));
+    let disable = Edit::EnableRules(ids[..2].to_vec(), false);
+    site.edit(disable).unwrap();
+    let effect = site.add(["08:00", "tue 09:00", "10:00"].map(bell), true);
+    assert_eq!(effect.unwrap().enabled, ids[..2]);
+}
+
+#[test]
 fn imported_rule_keeps_the_id_of_the_one_that_it_continues() {
     let mut site = Site::new(
         "UTC",
