@@ -128,6 +128,9 @@ fn files_are_imported_and_a_bad_row_is_named() {
     choose(&phone, "bad.csv", "Time,Label\n8:05,First\n25:61,Second\n");
     phone.tap("Import");
     phone.wait("/line 3/i.test($('dialog [role=alert]').textContent)");
+    choose(&phone, "merged.csv", "Day,Time\nFri,8:30\n,12:15\n");
+    phone.tap("Import");
+    phone.wait("/merged cells/.test($('dialog [role=alert]')?.textContent)");
     choose(&phone, "good.csv", "Time,Label\n8:05,First\n9:00,Second\n");
     save(&phone);
     phone.shows("#rules b", &["First", "Second"]);

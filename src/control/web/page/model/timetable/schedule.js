@@ -15,7 +15,10 @@ import { daysInWords } from './when.js';
 /** Long enough for a minute of uncompressed sound over a poor connection. */
 const UPLOAD_MS = 300000;
 
-/** The warnings that edits have brought up. Most are the same for every edit, so each is shown once. @type {Set<string>} */
+/**
+ * The warnings that edits have brought up. Most are the same for every edit, so each is shown once. Trials and imports show all of theirs.
+ * @type {Set<string>}
+ */
 const shownWarnings = new Set();
 
 /**
@@ -55,7 +58,7 @@ const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warn
  */
 async function press(name, body, message, undo) {
   const response = await command(`schedule/${name}`, body, { lane: 'timetable' });
-  return Boolean(response) && confirmChange(message, withNewWarnings(response), undo);
+  return Boolean(response) && confirmChange(message, name === 'try' ? response : withNewWarnings(response), undo);
 }
 
 /**
@@ -167,16 +170,17 @@ export const removeSound = name => press('remove-sound', { name }, `Removed “$
  */
 export async function importHolidays(file, type) {
   const response = await upload('holidays', { type }, file);
-  return confirmChange(`Added ${count(response.added, 'special day')}`, withNewWarnings(response));
+  return confirmChange(`Added ${count(response.added, 'special day')}`, response);
 }
 
 /**
  * @param {File} file
- * @param {{ days: string, announce: string, replaces: boolean }} options `days` and `announce` are for rows that have none.
+ * @param {{ days?: string, announce?: string }} defaults For rows that have none.
+ * @param {boolean} replaces
  */
-export async function importRules(file, { days, announce, replaces }) {
-  const response = await upload('import', { days, announce, zone: deviceZone(), ...replaces && { replace: '' } }, file);
-  return confirmChange(`Added ${count(response.added, 'rule')}${response.removed ? ` and removed ${response.removed}` : ''}`, withNewWarnings(response));
+export async function importRules(file, defaults, replaces) {
+  const response = await upload('import', { ...defaults, zone: deviceZone(), ...replaces && { replace: '' } }, file);
+  return confirmChange(`Added ${count(response.added, 'rule')}${response.removed ? ` and removed ${response.removed}` : ''}`, response);
 }
 
 /** A link would not do, because a signature is good for one request only. */

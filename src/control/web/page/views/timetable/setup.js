@@ -14,12 +14,16 @@ import { Form, item, openSheet } from '../sheet.js';
 import { openCalendarImport } from './days.js';
 import { checkbox, fileField, select, SOUND_FILES, SoundField, useFields, weekdayChips } from './fields.js';
 
+/** The node's own defaults. They are not sent, because a node that is given defaults accepts empty cells, such as merged ones. */
+const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
+
 /** @param {{ schedule: Schedule }} props */
 function ImportForm({ schedule }) {
-  const [{ file, weekdays, announce, replaces }, set] = useFields({ file: /** @type {File | null} */ (null), weekdays: WEEKDAYS.slice(0, 5), announce: 'bell', replaces: false });
+  const [{ file, weekdays, announce, replaces }, set] = useFields({ file: /** @type {File | null} */ (null), ...DEFAULTS, replaces: false });
   const submit = () => {
     if (!weekdays.length) throw new Error('Choose at least one weekday.');
-    return file && importRules(file, { days: weekdays.join(), announce, replaces });
+    const days = weekdays.join();
+    return file && importRules(file, { ...days !== DEFAULTS.weekdays.join() && { days }, ...announce !== DEFAULTS.announce && { announce } }, replaces);
   };
   const existing = count(schedule.rules.length, 'existing rule');
   return html`<${Form} class="long" verb=${replaces ? `Replace ${existing}` : 'Import'} submit=${submit}>

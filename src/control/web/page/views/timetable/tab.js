@@ -91,8 +91,8 @@ function clockNote({ clock, aheadMs }, reload) {
     : 'Nothing rings, because no computer knows the time: none has a time server or a battery clock.';
   return html`<div id="clock" class="note alert stack" role="alert">
     <b>${trouble}</b>
-    ${clock.source === 'ntp' ? html`<span>The site has its time from a time server, so check this device first.</span>`
-      : isStaff() && html`<span>This device says ${here}.</span>${button('clock', 'Use this device’s time', () => setTime().then(reload), { class: 'filled' })}`}
+    ${clock.source === 'ntp' && html`<span>The site got its time from a time server, so check this device first.</span>`}
+    ${isStaff() && html`<span>This device says ${here}.</span>${button('clock', 'Use this device’s time', () => setTime().then(reload), { class: 'filled' })}`}
   </div>`;
 }
 
