@@ -50,6 +50,8 @@ struct Position {
     room: (String, SpeakerId, Option<String>),
     /// When the room got that name and station, unless it has always had them.
     moved: Option<Instant>,
+    /// When today last got another day type, or its silence began or ended. That does not bring back the bells that had passed.
+    day_changed: Option<Instant>,
     table: Arc<Timetable>,
     /// The site's time at the last call.
     time: Timestamp,
@@ -161,6 +163,7 @@ impl Bells {
         let mut position = known.unwrap_or_else(|| Position {
             room: owned(view.room),
             moved: None,
+            day_changed: None,
             table: Arc::clone(view.table),
             time,
             taken: site.at(self.ringer.started),
@@ -188,6 +191,11 @@ impl Bells {
         let is_edited = !Arc::ptr_eq(&before, view.table);
         if is_edited {
             self.log_new_rules(view, &before, &position, site, oldest);
+            if self.time.is_some() && has_day_changed(&before, view.table, time) {
+                // After a stall, a bell that was due anyway may not have been taken yet.
+                let handled = time.min(shifted(position.next, -1));
+                position.day_changed = Some(site.local(handled));
+            }
         }
         position.time = time;
         if is_first || is_set_back || has_moved || is_edited {
@@ -220,7 +228,8 @@ impl Bells {
         reason: Reason,
     ) {
         let oldest = shifted(position.time, -micros(MAX_LATE));
-        let oldest = oldest.max(position.moved.map_or(oldest, |moved| site.at(moved)));
+        let changed = position.moved.max(position.day_changed);
+        let oldest = oldest.max(changed.map_or(oldest, |changed| site.at(changed)));
         let started = site.at(self.ringer.started);
         for one in found {
             if one.bell.at > oldest && !one.predates_rule {
@@ -315,6 +324,15 @@ impl Position {
             station: station.as_deref(),
         }
     }
+}
+
+/// Whether the two timetables differ in the day type or the silence of the date at `time`.
+fn has_day_changed(before: &Timetable, after: &Timetable, time: Timestamp) -> bool {
+    after.zone.as_ref().is_some_and(|zone| {
+        let date = zone.to_datetime(time).date();
+        let day = |table: &Timetable| (table.calendar.day(date).0, table.calendar.is_silent(date));
+        day(before) != day(after)
+    })
 }
 
 fn owned(room: Room<'_>) -> (String, SpeakerId, Option<String>) {

@@ -276,6 +276,25 @@ fn a_bell_can_be_called_off_until_the_output_needs_it() {
 }
 
 #[test]
+fn ending_a_silence_or_a_holiday_brings_back_only_the_coming_bells() {
+    let today = jiff::civil::date(2027, 3, 1);
+    let holiday = crate::SpecialDay {
+        days: crate::Days::Dates(today, today),
+        day_type: crate::DayType::holiday(),
+        label: String::new(),
+    };
+    for (silent, special) in [(vec![today], vec![]), (vec![], vec![holiday])] {
+        let mut rig = Rig::new(&["08:00", "08:00:20"]);
+        rig.edit(|table| table.calendar = crate::Calendar { special, silent });
+        rig.run_to("08:00:10");
+        rig.edit(|table| table.calendar = crate::Calendar::default());
+        rig.run_to("08:00:12");
+        rig.edit(|table| table.rules[0].label = "Another edit".into());
+        assert_ends(&mut rig, &["08:00:20.000 bell"], &[Rang]);
+    }
+}
+
+#[test]
 fn edits_and_moves_around_a_bell_neither_lose_nor_double_it() {
     for time in ["07:59:59", "07:59:59.9", "08:00:01", "08:00:20"] {
         let mut rig = room_at(time);
