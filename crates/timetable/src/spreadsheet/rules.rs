@@ -200,21 +200,21 @@ impl<'a> Reader<'a> {
             .clone()
             .filter(|_| !own.has_dates());
         let day_type = own.day_type.or(default_type);
-        let mut days = own.days.or(self.default_days.days.clone());
-        match day_type.as_deref() {
-            None | Some("normal") if days.is_none() => {
-                days = Some(SCHOOL_DAYS.into());
-                self.warn("Rows without days apply from Monday to Friday. To change that, add a column \"days\".");
-            }
-            Some(name) if days::built_in_type(name).is_none() => {
-                self.warn(&format!(
-                    "Rules of the day type {} apply only on the days that are given this type.",
-                    quoted(name)
-                ));
-            }
-            _ => {}
+        let days = own.days.or(self.default_days.days.clone());
+        // This holds for a day type too, because a range of exam days often includes a weekend.
+        let days = days.unwrap_or_else(|| {
+            self.warn("Rows without days apply from Monday to Friday. To change that, add a column \"days\".");
+            SCHOOL_DAYS.into()
+        });
+        if let Some(name) = &day_type
+            && days::built_in_type(name).is_none()
+        {
+            self.warn(&format!(
+                "Rules of the day type {} apply only on the days that are given this type.",
+                quoted(name)
+            ));
         }
-        Ok(Vec::from_iter(day_type.into_iter().chain(days)).join(" "))
+        Ok(Vec::from_iter(day_type.into_iter().chain([days])).join(" "))
     }
 
     /// Adds the rule of an entry, or two if it is a period with a bell at either end.

@@ -138,11 +138,11 @@ fn dates_and_day_types_are_read() {
         ),
         (
             "schedule,time\nRegular,8:00\nShort day,8:10\nLate Start,9:00",
-            "mon-fri 08:00|short 08:10|late-start 09:00",
+            "mon-fri 08:00|short mon-fri 08:10|late-start mon-fri 09:00",
         ),
         (
             "period,normal,short\n1,8:00,8:10",
-            "mon-fri 08:00|short 08:10",
+            "mon-fri 08:00|short mon-fri 08:10",
         ),
         (
             "days,time\nexam mon-fri,8:00\nany daily,9:00",
