@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::cells::not_an_entry;
-use super::days::{self, Unreadable};
+use super::days::{self, DayText, Unreadable};
 use super::grid::Row;
 use super::headings::{Column, declares_24_hours};
 use super::times::{Dial, Entry, mentions_time};
+use crate::days::DayType;
 use crate::refusal::{Refusal, quoted};
 use crate::table::BUILT_IN_SOUNDS;
 
@@ -185,7 +186,9 @@ impl<'a> Table<'a> {
                 warnings.push(format!("The import reads {} as the times.", self.name(at)));
             }
             let is_end = self.header.is_none() && lacks(Column::End);
-            (is_first.then_some(Column::Start)).or(is_end.then_some(Column::End))
+            (is_first.then_some(Column::Start))
+                .or(is_end.then_some(Column::End))
+                .or_else(|| new_day_type(self.heading(at), named))
         } else if self.is_mostly(at, is_days) {
             (is_unnamed && lacks(Column::Days)).then_some(Column::Days)
         } else if self.is_mostly(at, is_sound) {
@@ -270,6 +273,20 @@ impl<'a> Table<'a> {
             None => Ok(()),
         }
     }
+}
+
+/// Reads the unknown heading of a column of times as a day type, if the other times are under day types too.
+fn new_day_type(heading: &str, named: &[Option<Column>]) -> Option<Column> {
+    let mut others = named
+        .iter()
+        .flatten()
+        .filter(|column| column.can_hold_times());
+    let is_type = |column: &Column| matches!(column, Column::On(days) if days.day_type.is_some());
+    let name = days::day_type(heading);
+    (others.all(is_type) && name.parse::<DayType>().is_ok()).then_some(Column::On(DayText {
+        day_type: Some(name),
+        days: None,
+    }))
 }
 
 /// The row with the most known headings. Failing that, a row of several cells directly above the first time.

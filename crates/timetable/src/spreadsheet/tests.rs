@@ -145,6 +145,10 @@ fn dates_and_day_types_are_read() {
             "mon-fri 08:00|short mon-fri 08:10",
         ),
         (
+            "period,Early Release,Regular Day\n1,7:30,7:45",
+            "early-release mon-fri 07:30|mon-fri 07:45",
+        ),
+        (
             "days,time\nexam mon-fri,8:00\nany daily,9:00",
             "exam mon-fri 08:00|any daily 09:00",
         ),
