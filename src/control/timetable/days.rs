@@ -55,11 +55,13 @@ pub(super) fn assign(
 /// Undoes [`assign`].
 pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), AppError> {
     for days in with_dates(client, all)? {
+        let note = format!("removed the day type of {days}");
         let arguments = Arguments {
             days: Some(Words::One(days)),
             ..Arguments::default()
         };
         client.edit("remove-day", arguments)?;
+        client.note(&note);
     }
     Ok(())
 }

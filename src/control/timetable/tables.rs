@@ -172,7 +172,11 @@ pub(super) fn count(number: usize, noun: &str) -> String {
 
 fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
     let remarks = [
-        (day.r#type != "normal").then(|| format!("{} day", day.r#type)),
+        match day.r#type.as_str() {
+            "normal" => None,
+            "holiday" => Some("holiday".into()),
+            name => Some(format!("{name} day")),
+        },
         (!day.label.is_empty()).then(|| day.label.clone()),
         day.silent.then(|| "no bells".into()),
     ];

@@ -122,6 +122,23 @@ pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> 
     })
 }
 
+/// Explains why none of these rules is due within a year.
+pub(crate) fn of_idle_rules(rules: &[&Rule]) -> String {
+    let remedy = match rules.first().map(|rule| &rule.when) {
+        Some(when)
+            if when.day_type().is_some_and(DayType::is_normal) && when.days().last().is_none() =>
+        {
+            format!(
+                "it runs on normal days only, and lanradio schedule day gives its days another type; name that type, or write 'any {} {}'",
+                when.days(),
+                when.times()
+            )
+        }
+        _ => "check its dates, or assign its day type with lanradio schedule day".into(),
+    };
+    format!("this is not due within a year; {remedy}")
+}
+
 /// Says so if one of these rules is playing music, which nothing will stop once the rule is gone.
 pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) -> Option<String> {
     let plays = |rule: &Rule| ids.contains(&rule.id) && matches!(rule.action, Action::Play { .. });

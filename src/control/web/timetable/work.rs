@@ -141,9 +141,8 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
         Concern::Rules => {
             done.next = Event::next(situation, is_edited);
             let is_due = done.next.is_some() || !rules.iter().any(|rule| rule.is_enabled);
-            let never = (!is_due && situation.trusted_time().is_some()).then(|| {
-                "this is not due within a year; check its dates, or assign its day type with lanradio schedule day".into()
-            });
+            let never = (!is_due && situation.trusted_time().is_some())
+                .then(|| warnings::of_idle_rules(&rules));
             let open = (!situation.has_passphrase).then(|| {
                 "the site has no passphrase, so anybody on this network can change the timetable; create one with lanradio key".into()
             });

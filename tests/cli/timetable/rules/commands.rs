@@ -22,6 +22,18 @@ fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
 }
 
 #[test]
+fn a_rule_whose_weekdays_all_have_another_type_gets_a_remedy() {
+    let studio = Studio::new();
+    let _hall = hall(&studio, "");
+    studio.run("schedule zone UTC").exits(0);
+    studio.run("schedule day short fri").exits(0);
+    let add = studio.run("schedule add fri 12:05 --announce chime");
+    add.exits(0).says(&["normal days only", "'any fri 12:05'"]);
+    let remove = studio.run("schedule day remove fri");
+    remove.exits(0).says(&["removed the day type of fri"]);
+}
+
+#[test]
 fn rules_are_added_listed_disabled_and_removed() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
