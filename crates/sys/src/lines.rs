@@ -4,6 +4,8 @@
 //! the queue is full, the newest lines are dropped and replaced by a count. Two writer threads are independent. Where their order matters
 //! to a reader of both, a line waits briefly for a [`Mark`] in the other queue.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, SendTimeoutError, Sender, bounded};
@@ -23,6 +25,8 @@ const LAST_CHANCES: u32 = 10;
 #[derive(Debug)]
 pub struct Lines {
     queue: Sender<Item>,
+    /// The lines that have been queued and are not written yet.
+    unwritten: Arc<AtomicUsize>,
     /// Dropped since the last one that found room.
     missed: u64,
 }
@@ -41,13 +45,19 @@ pub struct Mark(Receiver<()>);
 
 /// Sets marks in a queue.
 #[derive(Clone, Debug)]
-pub struct Marker(Sender<Item>);
+pub struct Marker {
+    queue: Sender<Item>,
+    unwritten: Arc<AtomicUsize>,
+}
 
 impl Marker {
-    /// Marks what has been queued so far; none if there is no room.
+    /// Marks what has been queued so far. `None` if there is no room, or if all of it is written: the writer then stays asleep.
     pub fn mark(&self) -> Option<Mark> {
+        if self.unwritten.load(Ordering::Acquire) == 0 {
+            return None;
+        }
         let (sender, mark) = bounded(0);
-        self.0.try_send(Item::Mark(sender)).ok()?;
+        self.queue.try_send(Item::Mark(sender)).ok()?;
         Some(Mark(mark))
     }
 }
@@ -71,33 +81,54 @@ impl Lines {
     /// If the system gives no thread.
     pub fn start(
         name: &str,
-        write: impl FnMut(&str) + Send + 'static,
+        mut write: impl FnMut(&str) + Send + 'static,
     ) -> Result<Lines, ThreadError> {
         let (queue, items) = bounded(MAX_LINES);
+        let unwritten = Arc::new(AtomicUsize::new(0));
+        let left = Arc::clone(&unwritten);
+        let write = move |line: &str| {
+            write(line);
+            left.fetch_sub(1, Ordering::Release);
+        };
         thread::spawn(name, move || write_all(&items, write))?;
-        Ok(Lines { queue, missed: 0 })
+        Ok(Lines {
+            queue,
+            unwritten,
+            missed: 0,
+        })
     }
 
     /// Queues a line, or drops it. It is written after what `after` marks. `missed` says how many were dropped before it.
     pub fn write(&mut self, line: String, after: Option<Mark>, missed: impl FnOnce(u64) -> String) {
         self.tell_missed(missed);
-        if self.missed > 0 || self.queue.try_send(Item::Line(line, after)).is_err() {
+        if self.missed > 0 || !self.try_queue(line, after) {
             self.missed += 1;
         }
+    }
+
+    fn try_queue(&self, line: String, after: Option<Mark>) -> bool {
+        self.unwritten.fetch_add(1, Ordering::Relaxed);
+        let is_queued = self.queue.try_send(Item::Line(line, after)).is_ok();
+        if !is_queued {
+            self.unwritten.fetch_sub(1, Ordering::Relaxed);
+        }
+        is_queued
     }
 
     fn tell_missed(&mut self, missed: impl FnOnce(u64) -> String) {
         // Not into the last place: what comes after it would be dropped again.
         let has_room = self.queue.len() < MAX_LINES / 2;
-        if self.missed > 0 && has_room {
-            let told = self.queue.try_send(Item::Line(missed(self.missed), None));
-            self.missed = if told.is_ok() { 0 } else { self.missed };
+        if self.missed > 0 && has_room && self.try_queue(missed(self.missed), None) {
+            self.missed = 0;
         }
     }
 
     /// Sets marks in this queue.
     pub fn marker(&self) -> Marker {
-        Marker(self.queue.clone())
+        Marker {
+            queue: self.queue.clone(),
+            unwritten: Arc::clone(&self.unwritten),
+        }
     }
 
     /// Waits until everything is written, as long as somebody reads it.
@@ -159,6 +190,17 @@ mod tests {
             let _ = reader.send(line.to_owned());
         };
         (Lines::start(name, write).unwrap(), pace, read)
+    }
+
+    #[test]
+    fn mark_is_set_only_while_a_line_is_unwritten() {
+        let (mut lines, pace, _read) = paced("idle");
+        lines.write("line".into(), None, missed);
+        let mark = lines.marker().mark().unwrap();
+        assert!(!mark.is_reached());
+        pace.send(()).unwrap();
+        assert!(mark.wait(Duration::from_secs(60)));
+        assert!(lines.marker().mark().is_none());
     }
 
     #[test]
