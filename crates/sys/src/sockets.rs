@@ -25,7 +25,7 @@ use socket2::SockAddr;
 use super::clock::Clock;
 use super::datagram::Read;
 use super::interface::{Choice, Interface};
-use super::system::{Bundle, sockets as system};
+use super::system::sockets as system;
 use lanradio_wire::directory::directory_of;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, at_port};
@@ -218,8 +218,8 @@ pub struct StationSockets {
     subnet: Option<(IpAddr, IpAddr)>,
     /// Media, RTCP and control, ready to send to.
     targets: [SockAddr; 3],
-    /// All working sockets but that for media, where the system can wait for them as one.
-    bundle: Option<Bundle>,
+    /// `None` where the system cannot wait for several sources as one.
+    bundled: Option<waiting::Bundled>,
     /// The port to look at first.
     turn: usize,
     woke_at: Instant,
@@ -245,7 +245,7 @@ impl StationSockets {
             targets: targets(config),
             config: config.clone(),
             clock,
-            bundle: None,
+            bundled: None,
             turn: MEDIA,
             woke_at: clock.now(),
             behind: 0,

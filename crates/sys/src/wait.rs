@@ -79,7 +79,7 @@ impl Waiter {
         until: Option<Instant>,
         clock: &Clock,
     ) -> Ready {
-        let mut sources = [self.waker.event().source(); MAX_FDS + 1];
+        let mut sources = [self.source(); MAX_FDS + 1];
         let mut count = 1;
         for (slot, fd) in sources[1..].iter_mut().zip(fds) {
             *slot = fd;
@@ -94,9 +94,14 @@ impl Waiter {
         Ready { woken, bits }
     }
 
+    /// Ready from a wake-up until [`Waiter::clear`].
+    pub(crate) fn source(&self) -> Source<'_> {
+        self.waker.event().source()
+    }
+
     /// Swallows the wake-ups. The flag falls last: otherwise a wake in between would raise it and be swallowed, and no later one would
     /// set the event. A wake that finds it still raised is not lost, since the caller has yet to look at what it is about.
-    fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.waker.event().reset();
         self.waker.shared.pending.store(false, Ordering::SeqCst);
     }
@@ -108,6 +113,11 @@ impl Waker {
         if !self.shared.pending.swap(true, Ordering::SeqCst) {
             self.event().set();
         }
+    }
+
+    /// Whether this is a waker of `waiter`.
+    pub(crate) fn wakes(&self, waiter: &Waiter) -> bool {
+        Arc::ptr_eq(&self.shared, &waiter.waker.shared)
     }
 
     /// What wakes the waiter when it is set, for a signal handler.

@@ -368,3 +368,22 @@ fn receive_buffer_is_told() {
         "{bytes}"
     );
 }
+
+#[test]
+fn wait_reports_the_waker_and_the_other_source_with_and_without_a_bundle() {
+    let (mut node, other) = (open(&config()), Waiter::new().unwrap());
+    let hung = Some(Clock::new().now() + PATIENCE);
+    for (is_bundled, is_urgent) in [(true, true), (true, false), (false, true), (false, false)] {
+        node.bundled.take_if(|_| !is_bundled);
+        let waiter = Waiter::new().unwrap();
+        let mut wait = |until, other| {
+            let woken = node.wait_for(&waiter, until, is_urgent, other);
+            (woken.by_waker, woken.by_other)
+        };
+        waiter.waker().wake();
+        other.waker().wake();
+        assert_eq!(wait(hung, None), (true, false));
+        assert_eq!(wait(hung, Some(other.source())), (false, true));
+        assert_eq!(wait(Some(Instant::default()), None), (false, false));
+    }
+}

@@ -3,16 +3,20 @@
 use std::time::Duration;
 
 use super::port::Port;
-use super::{MEDIA, RTCP, StationSockets};
+use super::{MEDIA, PORTS, RTCP, StationSockets};
 use crate::system::Bundle;
 use crate::system::wait::{Source, poll};
-use crate::wait::Waiter;
+use crate::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
 /// A thread that has taken longer than this since the last wait checks whether more has arrived.
 const MOMENT: Duration = Duration::from_millis(1);
 /// Deadlines wait for unread datagrams for at most this many turns in a row, so that a flood cannot hold them up.
 pub(super) const MAX_BEHIND: u32 = 8;
+
+/// The bits of a wait's result that follow those of the ports.
+const WAKER: usize = PORTS;
+const OTHER: usize = PORTS + 1;
 
 /// What has ended a wait, apart from datagrams and the deadline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +27,14 @@ pub struct Woken {
     pub by_other: bool,
 }
 
+/// All that a node waits for except media, as one source.
+#[derive(Debug)]
+pub(super) struct Bundled {
+    bundle: Bundle,
+    waker: Waker,
+    has_other: bool,
+}
+
 impl StationSockets {
     /// Waits for a datagram, a waker or `until`. Returns true if a waker called.
     pub fn wait(&mut self, waiter: &Waiter, until: Option<Instant>) -> bool {
@@ -30,7 +42,7 @@ impl StationSockets {
     }
 
     /// Like [`StationSockets::wait`], but also for `other`, and for media only if it is urgent. [`StationSockets::receive`] then reads the
-    /// sockets that were ready, and the media socket if it was not waited for.
+    /// sockets that were ready, and the media socket if it was not waited for. `other` must be the same source whenever it is given.
     pub fn wait_for(
         &mut self,
         waiter: &Waiter,
@@ -38,36 +50,31 @@ impl StationSockets {
         is_media_urgent: bool,
         other: Option<Source<'_>>,
     ) -> Woken {
-        self.update_bundle();
+        self.update_bundle(waiter, other);
         let waits_for_media =
             is_media_urgent || self.live().any(|(_, port)| !port.reader.has_stamps());
-        // Sockets that have failed would end every wait at once.
-        let singles = || {
-            self.live().filter(|(index, _)| match *index {
-                MEDIA => waits_for_media,
-                _ => self.bundle.is_none(),
-            })
+        let timeout = until.map(|until| until.since(self.clock.now()));
+        let media = (self.ports[MEDIA].as_ref())
+            .filter(|port| waits_for_media && !port.has_failed())
+            .map(Port::source);
+        let bits = match (&mut self.bundled, media) {
+            (Some(Bundled { bundle, .. }), None) => bundle.wait(timeout),
+            (Some(Bundled { bundle, .. }), Some(media)) => {
+                let ready = poll(&[media, bundle.source()], timeout);
+                let of_bundle = if ready & 2 == 0 { 0 } else { bundle.ready() };
+                (ready & 1) << MEDIA | of_bundle
+            }
+            (None, _) => {
+                let media = media.map(|source| (MEDIA, source));
+                poll_numbered(self.sources(waiter, other).chain(media), timeout)
+            }
         };
-        let sources = (singles().map(|(_, port)| port.source()))
-            .chain(self.bundle.as_ref().map(Bundle::source))
-            .chain(other);
-        let ready = waiter.wait(sources, until, &self.clock);
-
-        let mut readable = (0..).map(|at| ready.is_readable(at));
-        let mut bits = u16::from(!waits_for_media) << MEDIA;
-        for ((index, _), is_readable) in singles().zip(&mut readable) {
-            bits |= u16::from(is_readable) << index;
+        let [by_waker, by_other] = [WAKER, OTHER].map(|number| bits >> number & 1 == 1);
+        if by_waker {
+            waiter.clear();
         }
-        if let Some(bundle) = &self.bundle
-            && readable.next() == Some(true)
-        {
-            bits |= bundle.ready();
-        }
-        self.mark_ready(bits);
-        Woken {
-            by_waker: ready.woken,
-            by_other: readable.next() == Some(true),
-        }
+        self.mark_ready(bits | u16::from(!waits_for_media) << MEDIA);
+        Woken { by_waker, by_other }
     }
 
     /// Whether datagrams have arrived while this thread was busy or not running. Deadlines then have to wait for the next turn, so that
@@ -101,16 +108,33 @@ impl StationSockets {
         })
     }
 
-    /// Bundles the sockets again if one is new or has failed.
-    fn update_bundle(&mut self) {
-        let mut is_stale = false;
+    /// All that is waited for except media, with the numbers of their bits. A socket that has failed would end every wait at once.
+    fn sources<'a>(
+        &'a self,
+        waiter: &'a Waiter,
+        other: Option<Source<'a>>,
+    ) -> impl Iterator<Item = (usize, Source<'a>)> {
+        let ports = self.live().filter(|(index, _)| *index != MEDIA);
+        (ports.map(|(index, port)| (index, port.source())))
+            .chain([(WAKER, waiter.source())])
+            .chain(other.map(|source| (OTHER, source)))
+    }
+
+    /// Bundles the sources again if they have changed.
+    fn update_bundle(&mut self, waiter: &Waiter, other: Option<Source<'_>>) {
+        let mut is_stale = self.bundled.as_ref().is_some_and(|bundled| {
+            !bundled.waker.wakes(waiter) || bundled.has_other != other.is_some()
+        });
         for port in self.ports[RTCP..].iter_mut().flatten() {
             let works = !port.has_failed();
             is_stale |= std::mem::replace(&mut port.is_bundled, works) != works;
         }
         if is_stale {
-            let members = self.live().filter(|(index, _)| *index != MEDIA);
-            self.bundle = Bundle::of(members.map(|(index, port)| (index, port.source())));
+            self.bundled = Bundle::of(self.sources(waiter, other)).map(|bundle| Bundled {
+                bundle,
+                waker: waiter.waker(),
+                has_other: other.is_some(),
+            });
         }
     }
 
@@ -127,4 +151,14 @@ impl StationSockets {
         self.woke_at = self.clock.now();
         self.unstamped = 0;
     }
+}
+
+/// Waits for the sources one by one, and returns a bit for the number of each that is ready.
+fn poll_numbered<'a>(
+    sources: impl Iterator<Item = (usize, Source<'a>)>,
+    timeout: Option<Duration>,
+) -> u16 {
+    let (numbers, sources): (Vec<_>, Vec<_>) = sources.unzip();
+    let ready = poll(&sources, timeout);
+    (numbers.iter().enumerate()).fold(0, |bits, (at, number)| bits | (ready >> at & 1) << number)
 }

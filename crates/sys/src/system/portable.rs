@@ -91,6 +91,10 @@ impl Bundle {
         match *self {}
     }
 
+    pub(crate) fn wait(&mut self, _timeout: Option<std::time::Duration>) -> u16 {
+        match *self {}
+    }
+
     pub(crate) fn ready(&self) -> u16 {
         match *self {}
     }
