@@ -14,6 +14,9 @@ commit=$(git describe --always --dirty --exclude '*')
 cargo bench --locked --bench figures --no-run
 cargo test --workspace --locked --test lan --test files --no-run
 : >"$FIGURES_OUT"
+# A program that has just been linked lies in the page cache in large blocks, which count as resident as a whole. Read it as after a boot.
+sync "$LANRADIO_BINARY"
+dd if="$LANRADIO_BINARY" iflag=nocache count=0 status=none
 
 step lan_tests figures
 step cargo test --workspace --locked --test files figures:: -- --ignored --test-threads=1

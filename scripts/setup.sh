@@ -146,6 +146,7 @@ look() {
         { [ -e "$1" ] || [ -e "${2:-}" ] || [ -e "${3:-}" ]; } || need "ALSA's pulse plugin" libasound2-plugins alsa-plugins-pulseaudio alsa-plugins -
     fi
     [ "$level" != figures ] || { has snapserver && has snapclient; } || need Snapcast "snapserver snapclient" - - -
+    [ "$level" != figures ] || has valgrind || need valgrind valgrind valgrind valgrind -
     [ "$level" = release-check ] || return 0
     python3 -m pip --version >/dev/null 2>&1 || need pip python3-pip - - - # fetches the sample files
     # The packages are run, and installed on fresh systems.
