@@ -91,8 +91,8 @@ pub(crate) enum Input {
     Fetched(Fetch, Option<Fetched<Arc<Volume>>>),
     /// A new upload and the name of its file.
     Upload(SongId, String, Arc<Spool>),
-    /// The tags of an upload; `None` if they cannot be read.
-    Described(SongId, Option<Record>),
+    /// The tags of an upload; `None` if they cannot be read. They are boxed because every slot of the channel has the largest input's size.
+    Described(SongId, Option<Box<Record>>),
     /// What a resident's disk has.
     Loaded(Stored<Arc<Volume>>),
     /// The bytes that were written to it; `None` after a failure.

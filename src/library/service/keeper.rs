@@ -144,6 +144,7 @@ impl Keeper {
             Input::Fetched(fetch, result) => self.replica.handle_fetched(&fetch, result, now),
             Input::Upload(id, name, file) => self.handle_upload(id, name, file),
             Input::Described(id, record) => {
+                let record = record.map(|record| *record);
                 self.uploads.describe(id, record);
                 let volume = Arc::new(self.uploads.volume(self.uploads_id));
                 self.offer(volume, uploads::FOLDER, false, State::Ready);
@@ -273,7 +274,7 @@ impl Keeper {
                 locator: String::new(),
                 ..record
             });
-            Input::Described(id, record)
+            Input::Described(id, record.map(Box::new))
         };
         if !self.spawn("library upload", describe) {
             self.uploads.describe(id, None);
