@@ -248,8 +248,10 @@ impl Search {
         match self.activity {
             Activity::Waiting => {
                 let crowd = 1 + self.hosts.waiting_with.len() as u64 / CROWD;
+                // Rooms start together after a power cut, and must not all broadcast in the same second.
+                let own_tick = WAITING_TICKS * (self.token % crowd);
                 self.query(
-                    self.ticks.is_multiple_of(WAITING_TICKS * crowd),
+                    self.ticks % (WAITING_TICKS * crowd) == own_tick,
                     is_slow_tick,
                     now,
                 );

@@ -174,6 +174,20 @@ fn waiting_node_keeps_asking_and_a_follower_does_not() {
 }
 
 #[test]
+fn waiting_nodes_that_start_together_spread_their_broadcasts() {
+    let seconds = [0, 1, 2].map(|token| {
+        let mut search = Search::new(here(1).group, token);
+        search.set_activity(Activity::Waiting, at(0));
+        search.hosts.waiting_with = (10..16).map(host).collect();
+        Vec::from_iter((1..=12).filter(|second| {
+            search.handle_tick(at(second * 1_000));
+            !sent(&mut search).is_empty()
+        }))
+    });
+    assert_eq!(seconds, [[6, 12], [2, 8], [4, 10]]);
+}
+
+#[test]
 fn leader_announces_often_at_first_and_where_multicast_is_doubtful() {
     for (doubts_multicast, expected) in [(false, [2, 0, 0]), (true, [10, 0, 2])] {
         let mut search = search(leading(doubts_multicast));
