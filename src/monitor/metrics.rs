@@ -48,7 +48,7 @@ pub(crate) struct BellCounts {
 impl BellCounts {
     pub(crate) fn add(&mut self, outcome: Outcome) {
         match outcome {
-            Outcome::Claimed => {}
+            Outcome::Claimed | Outcome::NotDue => {}
             Outcome::Rang => self.rung += 1,
             Outcome::Muted | Outcome::Alarm => self.muted += 1,
             Outcome::Missed(reason) => self.missed[reason as usize] += 1,

@@ -35,8 +35,10 @@ impl Entries {
         self.iter().rev().any(|entry| entry.bell.is_same(bell))
     }
 
-    pub(super) fn may_have_rung(&self, bell: &Bell) -> bool {
-        (self.iter().rev()).any(|entry| entry.outcome.may_have_rung() && entry.bell.is_same(bell))
+    /// Whether the bell must not ring any more.
+    pub(super) fn is_settled(&self, bell: &Bell) -> bool {
+        let is_final = |outcome: Outcome| outcome.may_have_rung() || outcome == Outcome::NotDue;
+        (self.iter().rev()).any(|entry| is_final(entry.outcome) && entry.bell.is_same(bell))
     }
 
     /// Entries for bells before this time may have been dropped.
@@ -62,7 +64,7 @@ impl Entries {
     }
 
     fn put(&mut self, entry: &Entry) {
-        if !entry.outcome.may_have_rung() && self.may_have_rung(&entry.bell) {
+        if !entry.outcome.may_have_rung() && self.is_settled(&entry.bell) {
             return;
         }
         self.0.retain(|one| !one.bell.is_same(&entry.bell));

@@ -50,6 +50,8 @@ pub enum Outcome {
     Alarm,
     /// The room did not play it.
     Missed(Reason),
+    /// Its day was silent or had another type until just after its time. The site's log has it only if other rooms differ.
+    NotDue,
 }
 
 /// Why a room missed a bell. New variants go last.
@@ -114,6 +116,7 @@ impl Outcome {
     pub fn may_have_rung(self) -> bool {
         match self {
             Outcome::Missed(reason) => matches!(reason, Reason::NoRecord | Reason::Stalled),
+            Outcome::NotDue => false,
             _ => true,
         }
     }
@@ -123,7 +126,7 @@ impl Outcome {
         match self {
             Outcome::Claimed => "unknown",
             Outcome::Rang => "rang",
-            Outcome::Muted | Outcome::Alarm => "muted",
+            Outcome::Muted | Outcome::Alarm | Outcome::NotDue => "muted",
             Outcome::Missed(_) => "missed",
         }
     }
@@ -135,6 +138,7 @@ impl Outcome {
             Outcome::Claimed => "the room stopped before it had recorded the result".into(),
             Outcome::Muted => "the room was muted".into(),
             Outcome::Alarm => "the alarm was on".into(),
+            Outcome::NotDue => "the change of the day reached the room after this bell".into(),
             Outcome::Missed(reason) => reason.to_string(),
         })
     }

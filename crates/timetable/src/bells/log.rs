@@ -60,7 +60,12 @@ pub fn merge(
             }
         }
     }
-    let mut lines: Vec<_> = lines.into_values().flatten().take(limit).collect();
+    let mut lines: Vec<_> = lines
+        .into_values()
+        .flatten()
+        .filter(Line::was_due)
+        .take(limit)
+        .collect();
     lines
         .iter_mut()
         .for_each(|line| line.rooms.sort_by_key(|room| room.0));
@@ -86,6 +91,10 @@ fn line_of<'a>(
 }
 
 impl Line {
+    fn was_due(&self) -> bool {
+        (self.rooms.iter()).any(|(_, outcome)| *outcome != Some(Outcome::NotDue))
+    }
+
     fn add(&mut self, index: usize, outcome: Option<Outcome>) {
         if self.rooms.last().is_none_or(|(last, _)| *last != index) {
             self.rooms.push((index, outcome));

@@ -50,8 +50,6 @@ struct Position {
     room: (String, SpeakerId, Option<String>),
     /// When the room got that name and station, unless it has always had them.
     moved: Option<Instant>,
-    /// When today last got another day type, or its silence began or ended. That does not bring back the bells that had passed.
-    day_changed: Option<Instant>,
     table: Arc<Timetable>,
     /// The site's time at the last call.
     time: Timestamp,
@@ -163,7 +161,6 @@ impl Bells {
         let mut position = known.unwrap_or_else(|| Position {
             room: owned(view.room),
             moved: None,
-            day_changed: None,
             table: Arc::clone(view.table),
             time,
             taken: site.at(self.ringer.started),
@@ -194,7 +191,9 @@ impl Bells {
             if self.time.is_some() && has_day_changed(&before, view.table, time) {
                 // After a stall, a bell that was due anyway may not have been taken yet.
                 let handled = time.min(shifted(position.next, -1));
-                position.day_changed = Some(site.local(handled));
+                for found in search::ahead(view, (oldest, handled.max(oldest)), time) {
+                    self.ringer.skip(found.bell);
+                }
             }
         }
         position.time = time;
@@ -228,8 +227,7 @@ impl Bells {
         reason: Reason,
     ) {
         let oldest = shifted(position.time, -micros(MAX_LATE));
-        let changed = position.moved.max(position.day_changed);
-        let oldest = oldest.max(changed.map_or(oldest, |changed| site.at(changed)));
+        let oldest = oldest.max(position.moved.map_or(oldest, |moved| site.at(moved)));
         let started = site.at(self.ringer.started);
         for one in found {
             if one.bell.at > oldest && !one.predates_rule {

@@ -119,7 +119,7 @@ impl Ringer {
 
     /// Takes a bell, unless it has been dealt with. If it is too late already, it is missed for this reason.
     pub(super) fn add(&mut self, found: Found, obstacle: Reason) {
-        if self.has(&found.bell) || self.record.entries().may_have_rung(&found.bell) {
+        if self.has(&found.bell) || self.record.entries().is_settled(&found.bell) {
             return;
         }
         if self.waiting.len() == MAX_WAITING || found.offset_us > micros(MAX_OFFSET) {
@@ -162,6 +162,15 @@ impl Ringer {
         }
     }
 
+    /// Records that a past bell was not due at its time, unless it has been taken. Neither this process nor the next rings it then.
+    pub(super) fn skip(&mut self, bell: Bell) {
+        if !self.has(&bell) && !self.record.entries().has(&bell) {
+            let outcome = Outcome::NotDue;
+            self.record.change(Change::Put(Entry { bell, outcome }));
+            self.record.hurry();
+        }
+    }
+
     /// Does what is due. `time` is the site's time, if that is trusted.
     pub(super) fn handle_timeout(&mut self, view: &View<'_>, time: Option<SiteTime>, now: Instant) {
         self.deadline = None;
@@ -200,7 +209,7 @@ impl Ringer {
         time: SiteTime,
         now: Instant,
     ) -> Step {
-        if one.claim.is_none() && self.record.entries().may_have_rung(&one.bell) {
+        if one.claim.is_none() && self.record.entries().is_settled(&one.bell) {
             return Step::Drop;
         }
         // An earlier process may have rung it, by this room's delay or by another.

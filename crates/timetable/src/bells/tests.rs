@@ -290,8 +290,19 @@ fn ending_a_silence_or_a_holiday_brings_back_only_the_coming_bells() {
         rig.edit(|table| table.calendar = crate::Calendar::default());
         rig.run_to("08:00:12");
         rig.edit(|table| table.rules[0].label = "Another edit".into());
-        assert_ends(&mut rig, &["08:00:20.000 bell"], &[Rang]);
+        assert_ends(&mut rig, &["08:00:20.000 bell"], &[Outcome::NotDue, Rang]);
     }
+}
+
+#[test]
+fn restart_after_a_silence_has_ended_does_not_ring_the_silenced_bell() {
+    let mut rig = Rig::new(&["08:00", "08:00:20"]);
+    rig.edit(|table| table.calendar.silent = vec![jiff::civil::date(2027, 3, 1)]);
+    rig.run_to("08:00:10");
+    rig.edit(|table| table.calendar.silent.clear());
+    rig.run_to("08:00:11");
+    rig.crash_until(at("08:00:12"));
+    assert_ends(&mut rig, &["08:00:20.000 bell"], &[Outcome::NotDue, Rang]);
 }
 
 #[test]
@@ -435,6 +446,29 @@ fn the_merged_log_has_the_rooms_that_do_not_answer() {
         merge(&rig.table, &logs, Some(at("10:00:00")), 1),
         lines[..1]
     );
+}
+
+#[test]
+fn site_log_has_a_silenced_bell_only_if_another_room_rang_it() {
+    let [early, late] = ["07:59:50", "08:00:10"].map(|silence_ends| {
+        let mut rig = Rig::new(&["08:00"]);
+        rig.edit(|table| table.calendar.silent = vec![jiff::civil::date(2027, 3, 1)]);
+        rig.run_to(silence_ends);
+        rig.edit(|table| table.calendar.silent.clear());
+        rig.run_to("08:01:00");
+        rig.bells.log(10)
+    });
+    let (name, id, station) = ("Hall", SpeakerId(1), None);
+    let logs = [&early, &late].map(|entries| RoomLog {
+        room: Room { name, id, station },
+        entries: Some(entries),
+    });
+    let lines = |logs| merge(&crate::Timetable::default(), logs, None, 10);
+    assert_eq!(
+        lines(&logs)[0].rooms,
+        [(0, Some(Rang)), (1, Some(Outcome::NotDue))]
+    );
+    assert_eq!(lines(&logs[1..]), []);
 }
 
 proptest! {
