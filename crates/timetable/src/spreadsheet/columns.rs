@@ -162,7 +162,27 @@ impl<'a> Table<'a> {
                 _ => {}
             }
         }
-        Ok(())
+        self.check_exceptions()
+    }
+
+    /// Refuses times for some days beside times for all normal days. They are meant as an exception, but both would ring.
+    fn check_exceptions(&self) -> Result<(), Refusal> {
+        let find = |has_days: bool| {
+            self.columns.iter().position(|column| {
+                matches!(column, Column::On(on) if on.days.is_some() == has_days
+                    && on.day_type.as_deref().is_none_or(|name| name == DayType::normal().as_str()))
+            })
+        };
+        match (find(false), find(true)) {
+            (Some(all), Some(some)) => {
+                Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
+                    "{} may include the days of {}; head it with its own days, such as Mon-Thu",
+                    self.name(all),
+                    self.name(some)
+                )))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// What a column without a known heading holds, judging by its values.
@@ -209,9 +229,12 @@ impl<'a> Table<'a> {
         };
         column.ok_or_else(|| {
             let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
+            let headings = match self.is_mostly(at, is_time) {
+                true => "head each column of times with start, end, its days, or a day type such as Regular or Late Start",
+                false => "give it one of the headings start, end, days, day type, sound, rooms and label",
+            };
             row.refuse(format_args!(
-                "it is unclear what {} with {} means; give it one of the headings start, end, days, day type, sound, \
-                 rooms and label, or the heading notes to ignore it",
+                "it is unclear what {} with {} means; {headings}, or give it the heading notes to ignore it",
                 self.name(at),
                 quoted(first.cell(at))
             ))
@@ -244,9 +267,12 @@ impl<'a> Table<'a> {
 
     /// Refuses a rule above the header.
     fn check_title(row: &Row) -> Result<(), Refusal> {
-        let is_bare_time =
-            |cell: &&str| Entry::parse(cell).is_some_and(|entry| entry.days.is_none());
-        match row.filled().find(is_bare_time).filter(|_| !is_comment(row)) {
+        // A time with a date says when the sheet was printed.
+        let has_date = |text: &str| days::read(text).is_ok_and(|days| days.has_dates());
+        let is_rule = |cell: &&str| {
+            Entry::parse(cell).is_some_and(|entry| !entry.days.as_deref().is_some_and(has_date))
+        };
+        match row.filled().find(is_rule).filter(|_| !is_comment(row)) {
             Some(cell) => Err(row.refuse(format_args!(
                 "the time {} is above the header; keep one header at the top, or start the line with \"# \" if it is a title",
                 quoted(cell)

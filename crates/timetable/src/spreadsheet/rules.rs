@@ -43,6 +43,7 @@ pub(super) fn read(
         default_days: default_days(defaults)?,
         dial: table.dial(),
         previous: vec![None; table.columns.len()],
+        has_seen_days: false,
         has_seen_type: false,
         found: Vec::new(),
         warnings: BTreeSet::new(),
@@ -80,6 +81,7 @@ struct Reader<'a> {
     dial: Dial,
     /// The latest time in each column.
     previous: Vec<Option<Clock>>,
+    has_seen_days: bool,
     has_seen_type: bool,
     found: Vec<Found>,
     warnings: BTreeSet<String>,
@@ -185,7 +187,8 @@ impl<'a> Reader<'a> {
         };
         // A merged cell is saved as its text in the first row, and as empty cells in the others.
         let has_days_column = self.table.columns.contains(&Column::Days);
-        if has_days_column && named.is_empty() && self.defaults.days.is_none() {
+        let has_no_days = has_days_column && named.is_empty() && self.defaults.days.is_none();
+        if has_no_days || self.has_seen_days && own.days.is_none() && is_blank(days_cell) {
             return Err(
                 "the days are missing; fill them in on every row, without merged cells".into(),
             );
@@ -193,6 +196,7 @@ impl<'a> Reader<'a> {
         if self.has_seen_type && own.day_type.is_none() && !own.has_dates() {
             return Err("the day type is missing; fill it in on every row, with \"normal\" for ordinary days".into());
         }
+        self.has_seen_days |= !is_blank(days_cell);
         self.has_seen_type |= !is_blank(type_cell);
         let default_type = self
             .default_days

@@ -98,8 +98,10 @@ fn times_are_read_in_their_usual_spellings() {
         ),
         ("time,play\n7:00-9:00 PM,Jazz", "mon-fri 19:00-21:00"),
         ("# Printed,10:30\nlabel,time\nStart,8:00", "mon-fri 08:00"),
+        ("01:15-02:00 PM", "mon-fri 13:15|mon-fri 14:00"),
         ("8:00,9a", "mon-fri 08:00"),
         ("22:00\n02:00", "mon-fri 22:00|mon-fri 02:00"),
+        ("time (24-hour)\n1:15", "mon-fri 01:15"),
         ("time (24h)\n12:30\n1:15", "mon-fri 12:30|mon-fri 01:15"),
         (
             "15:30\n7:00\n12:30\n8:00",
@@ -262,6 +264,20 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
             "quotation mark",
         ),
         ("time,label\n8:00,\"Two\nlines\"\n9:0,x", 4, "\"9:0\""),
+        (
+            "day,day type,time\nfri,normal,8:00\n,normal,9:00",
+            3,
+            "merged cells",
+        ),
+        ("period,regular,friday\n1,8:00,8:30\n2,9:00,-", 1, "Mon-Thu"),
+        ("period,regular,2 hour delay\n1,8:00,10:00", 1, "Late Start"),
+        (
+            "fri 8:00\nlabel,time,days\nx,10:00,mon",
+            1,
+            "above the header",
+        ),
+        ("period,times 2023-24\n1,11:00\n2,1:15", 3, "13:15"),
+        ("time,volume\n08:00-09:00 PM,50", 2, "20:00"),
         ("days,time\nmon,8:00\n,9:00", 3, "merged cells"),
         ("day type,time\nshort,8:00\n,9:00", 3, "day type is missing"),
         ("time,mon,tue\n8:00,,", 2, "no day is marked"),
@@ -320,6 +336,20 @@ fn defaults_apply_only_where_a_row_leaves_them_open() {
     assert_eq!(
         Vec::from_iter(rules),
         ["gong.mp3 Hall", "chime Gym+Yard", "gong.mp3 "]
+    );
+}
+
+#[test]
+fn default_days_do_not_fill_a_merged_cell() {
+    let defaults = Defaults {
+        days: Some("mon-fri".into()),
+        ..Defaults::default()
+    };
+    let refusal = read(b"day,time\nfri,8:30\n,12:15", utf_8, &defaults).unwrap_err();
+    let text = refusal.to_string();
+    assert!(
+        text.contains("line 3") && text.contains("merged cells"),
+        "{text}"
     );
 }
 

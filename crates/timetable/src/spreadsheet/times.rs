@@ -178,8 +178,12 @@ fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
     };
     let end = Clock::parse(end, None)?;
     // In `11:30-12:15 PM`, the start is the one that comes shortly before the end.
-    // `08:00-10 PM` may be either, so a start with a leading zero is left for the caller to judge.
-    let inherits = end.has_am_pm && !start.starts_with('0');
+    // `08:00-10 PM` may mix two clocks, so such a start is left for the caller to judge. Nobody means the night by `01:15-02:00 PM`.
+    let is_padded_morning = Clock::parse(start, None).is_some_and(|start| {
+        start.has_leading_zero
+            && !(end.has_leading_zero && (1..=LAST_NIGHT_HOUR).contains(&start.time.hour()))
+    });
+    let inherits = end.has_am_pm && !is_padded_morning;
     let halves = ["pm", "am"].into_iter().filter(|_| inherits);
     let mut starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
     let start =

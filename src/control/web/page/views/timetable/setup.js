@@ -14,7 +14,7 @@ import { Form, item, openSheet } from '../sheet.js';
 import { openCalendarImport } from './days.js';
 import { checkbox, fileField, select, SOUND_FILES, SoundField, useFields, weekdayChips } from './fields.js';
 
-/** The node's own defaults. They are not sent, because a node that is given defaults accepts empty cells, such as merged ones. */
+/** The node's own defaults. They are not sent, because a node that is given defaults accepts more empty cells. */
 const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
 
 /** @param {{ schedule: Schedule }} props */
