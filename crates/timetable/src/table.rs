@@ -141,6 +141,29 @@ impl Timetable {
         })
     }
 
+    /// Checks that the values of a backup fit beside those of the document.
+    ///
+    /// # Errors
+    /// If the two together exceed a limit. Simultaneous edits can do that too, so a result that is no larger than either is accepted.
+    pub fn check_backup(document: &Document, values: &[(Key, Value)]) -> Result<(), Refusal> {
+        for (rows, limit, what) in [
+            (RULES, MAX_RULES, "rules"),
+            (DAYS, MAX_SPECIAL_DAYS, "special days"),
+            (SOUNDS, MAX_SOUNDS, "sounds"),
+        ] {
+            let present = BTreeSet::from_iter(rows.texts(document).into_iter().map(|(row, _)| row));
+            let restored =
+                BTreeSet::from_iter(values.iter().filter_map(|(key, _)| rows.row_of(key)));
+            let total = present.union(&restored).count();
+            if total > limit.max(present.len()).max(restored.len().min(rows.size)) {
+                return Err(Refusal::Full(format!(
+                    "a site can have {limit} {what}, and this backup would make {total}; remove some first"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// The rule with this id.
     pub fn rule(&self, id: RuleId) -> Option<&Rule> {
         self.rules.iter().find(|rule| rule.id == id)

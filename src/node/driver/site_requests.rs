@@ -17,6 +17,7 @@ use crate::control::timetable::situation::{Confirmed, Edited};
 use crate::library::offer::LibraryOptions;
 use crate::notice::Notice;
 use lanradio_core::site::{Confirmation, Edit};
+use lanradio_timetable::Timetable;
 
 /// The numbers of edits that are remembered, so that a repeated request is carried out once.
 const REMEMBERED: usize = 64;
@@ -173,7 +174,13 @@ impl Driver<'_> {
             Edit::Rename(room, name) => self.rules_follow(room, name.as_deref()),
             _ => None,
         };
-        if self.edit_once(number, request, |_| Ok((edit, None)))
+        let prepare = |driver: &mut Self| {
+            if let Edit::Import(values) = &edit {
+                Timetable::check_backup(driver.site.document(), values)?;
+            }
+            Ok((edit, None))
+        };
+        if self.edit_once(number, request, prepare)
             && let Some(Err(error)) = rules.map(|edit| self.edit_timetable(edit))
         {
             self.report(&Notice::Warning(format!(

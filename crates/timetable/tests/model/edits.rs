@@ -387,3 +387,25 @@ fn backup_restores_everything_but_the_alarm() {
     );
     assert_eq!(restored.table(), table);
 }
+
+#[test]
+fn backup_is_refused_if_it_would_add_rules_beyond_the_limit() {
+    let site_with = |count: usize, author| {
+        let mut site = Site::new("UTC", []);
+        site.author = author;
+        let times = (0..count).map(|n| format!("08:{:02}:{:02}", n / 60, n % 60));
+        site.add(times.map(|time| bell(&time)), false).unwrap();
+        site
+    };
+    let restore = |from: &Site, to: &Site| {
+        let values = lanradio_core::site::backup(&from.document);
+        lanradio_timetable::Timetable::check_backup(&to.document, &values)
+    };
+    let (mut full, other) = (site_with(MAX_RULES, 1), site_with(1, 2));
+    assert!(matches!(restore(&other, &full), Err(Refusal::Full(_))));
+    assert!(matches!(restore(&full, &other), Err(Refusal::Full(_))));
+    // A site that a partition has taken beyond the limit can still be restored.
+    full.merge(&other);
+    assert_eq!(restore(&full, &full), Ok(()));
+    assert_eq!(restore(&full, &Site::empty()), Ok(()));
+}
