@@ -58,7 +58,7 @@ const withNewWarnings = ({ warnings = [] }) => ({ warnings: warnings.filter(warn
  */
 async function press(name, body, message, undo) {
   const response = await command(`schedule/${name}`, body, { lane: 'timetable' });
-  return Boolean(response) && confirmChange(message, name === 'try' ? response : withNewWarnings(response), undo);
+  return Boolean(response) && confirmChange(message, withNewWarnings(response), undo);
 }
 
 /**
@@ -113,7 +113,10 @@ export const toggleRule = rule =>
   press(rule.enabled ? 'disable' : 'enable', { rules: [rule.id] }, `${rule.enabled ? 'Disabled' : 'Enabled'} “${nameOf(rule)}”`);
 
 /** @param {Rule} rule */
-export const tryRule = rule => press('try', { rule: rule.id }, `Trying “${nameOf(rule)}”`);
+export async function tryRule(rule) {
+  const response = await command('schedule/try', { rule: rule.id }, { lane: 'timetable' });
+  return Boolean(response) && confirmChange(`Trying “${nameOf(rule)}”`, response);
+}
 
 /**
  * @param {string} date
