@@ -2,7 +2,8 @@
 
 use super::{Participant, SECOND};
 
-const TROUBLESHOOTING: &str = "still nothing on air. Is a sender running on the same network? Common causes: a firewall that blocks UDP, \
+const TROUBLESHOOTING: &str = "still nothing on air; bells and announcements work without a station. If music should be playing, \
+ check that its sender is on the same network. Common causes: a firewall that blocks UDP, \
  guest Wi-Fi, Docker without --network host, or a second network (choose one with --interface). Run \
  lanradio doctor to find the cause";
 
