@@ -22,8 +22,7 @@ fn main() -> io::Result<()> {
         "-fuse-ld=lld".into(),
         format!("-T{path}"),
     ];
-    let has_linker_flags = variable("CARGO_ENCODED_RUSTFLAGS").contains("link");
-    if !has_linker_flags && linker_accepts(&arguments) {
+    if has_usual_flags() && linker_accepts(&arguments) {
         for argument in arguments {
             println!("cargo::rustc-link-arg-bins={argument}");
         }
@@ -43,6 +42,15 @@ fn linker_script(order: &str) -> String {
         }
     }
     format!("SECTIONS {{ .text.nodes : {{\n{groups}}} }} INSERT BEFORE .text;\n")
+}
+
+/// Whether the names are mangled as in the list, and no flags call for another linker. lld cannot read GCC's LTO objects.
+fn has_usual_flags() -> bool {
+    println!("cargo::rerun-if-env-changed=CFLAGS");
+    let flags = variable("CARGO_ENCODED_RUSTFLAGS");
+    flags.contains("symbol-mangling-version=v0")
+        && !flags.contains("link")
+        && !variable("CFLAGS").contains("-flto")
 }
 
 fn variable(name: &str) -> String {
