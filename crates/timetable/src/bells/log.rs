@@ -91,8 +91,14 @@ fn line_of<'a>(
 }
 
 impl Line {
+    /// False if all rooms that have answered agree that the bell was not due.
     fn was_due(&self) -> bool {
-        (self.rooms.iter()).any(|(_, outcome)| *outcome != Some(Outcome::NotDue))
+        let mut known = self
+            .rooms
+            .iter()
+            .filter_map(|(_, outcome)| *outcome)
+            .peekable();
+        known.peek().is_none() || known.any(|outcome| outcome != Outcome::NotDue)
     }
 
     fn add(&mut self, index: usize, outcome: Option<Outcome>) {
