@@ -167,10 +167,19 @@ impl<'a> Table<'a> {
 
     /// Refuses times for some days beside times for all normal days. They are meant as an exception, but both would ring.
     fn check_exceptions(&self) -> Result<(), Refusal> {
+        if self.columns.contains(&Column::Start) {
+            return Ok(());
+        }
         let find = |has_days: bool| {
             self.columns.iter().position(|column| {
-                matches!(column, Column::On(on) if on.days.is_some() == has_days
-                    && on.day_type.as_deref().is_none_or(|name| name == DayType::normal().as_str()))
+                let Column::On(DayText { day_type, days }) = column else {
+                    return false;
+                };
+                let is_normal = day_type
+                    .as_deref()
+                    .is_none_or(|name| name == DayType::normal().as_str());
+                let is_weekend = matches!(days.as_deref(), Some("sat" | "sun" | "sat,sun"));
+                is_normal && !is_weekend && days.is_some() == has_days
             })
         };
         match (find(false), find(true)) {

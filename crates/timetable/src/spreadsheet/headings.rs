@@ -131,10 +131,13 @@ impl Column {
 /// Whether a heading says that the file uses the 24-hour clock.
 pub(super) fn declares_24_hours(heading: &str) -> bool {
     let text = format!(" {} ", normalised(heading).join(" ")).replace(" 24 ", " 24");
-    let units = ["h", "hr", "hrs", "hour", "hours"];
-    units
-        .iter()
-        .any(|unit| text.contains(&format!(" 24{unit} ")))
+    let units = [
+        "h", "hr", "hrs", "hour", "hours", "std", "stunden", "heures", "horas",
+    ];
+    heading.contains("(24)")
+        || units
+            .iter()
+            .any(|unit| text.contains(&format!(" 24{unit} ")))
 }
 
 /// The words of a heading in lower case, also those of `start_time` and `StartTime`.

@@ -102,6 +102,11 @@ fn times_are_read_in_their_usual_spellings() {
         ("8:00,9a", "mon-fri 08:00"),
         ("22:00\n02:00", "mon-fri 22:00|mon-fri 02:00"),
         ("time (24-hour)\n1:15", "mon-fri 01:15"),
+        ("Period,Zeit (24 Std)\n1,1:15", "mon-fri 01:15"),
+        (
+            "period,regular,saturday\n1,8:00,9:00",
+            "mon-fri 08:00|sat 09:00",
+        ),
         ("time (24h)\n12:30\n1:15", "mon-fri 12:30|mon-fri 01:15"),
         (
             "15:30\n7:00\n12:30\n8:00",
@@ -277,6 +282,7 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
             "above the header",
         ),
         ("period,times 2023-24\n1,11:00\n2,1:15", 3, "13:15"),
+        ("time,play\n05:00-09:00 PM,Jazz", 2, "17:00"),
         ("time,volume\n08:00-09:00 PM,50", 2, "20:00"),
         ("days,time\nmon,8:00\n,9:00", 3, "merged cells"),
         ("day type,time\nshort,8:00\n,9:00", 3, "day type is missing"),

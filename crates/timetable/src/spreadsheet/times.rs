@@ -12,6 +12,8 @@ const MAX_BYTES: usize = 120;
 const LAST_NIGHT_HOUR: i8 = 5;
 /// A time that, as PM, would follow the previous row this closely may continue that row's day.
 const NEXT_ROW_WITHIN: SignedDuration = SignedDuration::from_hours(6);
+/// The longest span that is taken for a lesson, as `01:15-02:00 PM` is.
+const MAX_LESSON: SignedDuration = SignedDuration::from_hours(2);
 const HALF_DAY: SignedDuration = SignedDuration::from_hours(12);
 
 /// A cell with a time: `8:05`, `8:05-8:50`, or everything that a rule can say, as in `sat 10:00-18:00 every 20m`.
@@ -178,14 +180,14 @@ fn span(text: &str) -> Option<(Clock, Option<Clock>)> {
     };
     let end = Clock::parse(end, None)?;
     // In `11:30-12:15 PM`, the start is the one that comes shortly before the end.
-    // `08:00-10 PM` may mix two clocks, so such a start is left for the caller to judge. Nobody means the night by `01:15-02:00 PM`.
-    let is_padded_morning = Clock::parse(start, None).is_some_and(|start| {
-        start.has_leading_zero
-            && !(end.has_leading_zero && (1..=LAST_NIGHT_HOUR).contains(&start.time.hour()))
-    });
-    let inherits = end.has_am_pm && !is_padded_morning;
-    let halves = ["pm", "am"].into_iter().filter(|_| inherits);
-    let mut starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
+    // `08:00-10 PM` may mix two clocks, so a start with a leading zero is left for the caller to judge, unless it begins a lesson.
+    let is_lesson = |clock: &Clock| {
+        clock.time.hour() <= 12 + LAST_NIGHT_HOUR
+            && end.time.duration_since(clock.time) <= MAX_LESSON
+    };
+    let halves = ["pm", "am"].into_iter().filter(|_| end.has_am_pm);
+    let starts = halves.filter_map(|half| Clock::parse(start, Some(half)));
+    let mut starts = starts.filter(|clock| !clock.has_leading_zero || is_lesson(clock));
     let start =
         (starts.find(|start| start.time < end.time)).or_else(|| Clock::parse(start, None))?;
     Some((start, Some(end)))
