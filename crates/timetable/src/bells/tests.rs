@@ -1,5 +1,7 @@
 //! One room through crashes, clock steps and failing disks.
 
+mod site_log;
+
 use std::time::Duration;
 
 use proptest::prelude::*;
@@ -422,53 +424,6 @@ fn frequent_bells_cost_one_write_each_and_the_record_stays_bounded() {
     rig.run_until(shifted(back, 60 * SECOND));
     let missed = rig.log().into_iter().filter(|one| matches!(one, Missed(_)));
     assert!((90..=MAX_BACKLOG + 3).contains(&missed.count()));
-}
-
-#[test]
-fn the_merged_log_has_the_rooms_that_do_not_answer() {
-    let mut rig = Rig::new(&["2027-03-01 08:00", "2027-03-01 09:00"]);
-    rig.edit(|table| table.rules[1].rooms.push("Yard".into()));
-    rig.run_to("10:00:00");
-    let entries: Vec<Entry> = rig.bells.log(10);
-    let log = |name, entries| RoomLog {
-        room: Room {
-            name,
-            id: SpeakerId(1),
-            station: Some(""),
-        },
-        entries,
-    };
-    let logs = [log("Yard", None), log("Hall", Some(&entries[..]))];
-    let lines = merge(&rig.table, &logs, Some(at("10:00:00")), 10);
-    let rooms: Vec<_> = lines.iter().map(|line| &line.rooms[..]).collect();
-    assert_eq!(rooms, [&[(0, None)][..], &[(0, None), (1, Some(Rang))]]);
-    assert_eq!(
-        merge(&rig.table, &logs, Some(at("10:00:00")), 1),
-        lines[..1]
-    );
-}
-
-#[test]
-fn site_log_has_a_silenced_bell_only_if_another_room_rang_it() {
-    let [early, late] = ["07:59:50", "08:00:10"].map(|silence_ends| {
-        let mut rig = Rig::new(&["08:00"]);
-        rig.edit(|table| table.calendar.silent = vec![jiff::civil::date(2027, 3, 1)]);
-        rig.run_to(silence_ends);
-        rig.edit(|table| table.calendar.silent.clear());
-        rig.run_to("08:01:00");
-        rig.bells.log(10)
-    });
-    let (name, id, station) = ("Hall", SpeakerId(1), None);
-    let logs = [&early, &late].map(|entries| RoomLog {
-        room: Room { name, id, station },
-        entries: Some(entries),
-    });
-    let lines = |logs| merge(&crate::Timetable::default(), logs, None, 10);
-    assert_eq!(
-        lines(&logs)[0].rooms,
-        [(0, Some(Rang)), (1, Some(Outcome::NotDue))]
-    );
-    assert_eq!(lines(&logs[1..]), []);
 }
 
 proptest! {
