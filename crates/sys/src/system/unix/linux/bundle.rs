@@ -53,7 +53,7 @@ impl Bundle {
         if self.has_pwait2 {
             match self.pwait2(timeout) {
                 Ok(bits) => return bits,
-                // Also after a suspension, during which datagrams may have arrived.
+                // A suspension also interrupts the wait, and datagrams may have arrived meanwhile.
                 Err(Errno::EINTR) => return self.ready(),
                 Err(_) => self.has_pwait2 = false,
             }
@@ -111,6 +111,12 @@ mod tests {
             assert!(clock.now() >= until);
             loud.set();
             assert_eq!(bundle.wait(None), 1 << 15);
+            // The fallback would hide a call with wrong arguments.
+            let direct = bundle.pwait2(Some(timeout));
+            assert!(
+                matches!(direct, Ok(0x8000) | Err(Errno::ENOSYS | Errno::EPERM)),
+                "{direct:?}"
+            );
         }
     }
 }
