@@ -11,7 +11,9 @@ const ORDER: &str = "packaging/function-order.txt";
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
-    if variable("CARGO_CFG_TARGET_OS") != "linux" || variable("PROFILE") != "release" {
+    let is_linux_release =
+        variable("CARGO_CFG_TARGET_OS") == "linux" && variable("PROFILE") == "release";
+    if !is_linux_release || !flags_allow_ordering() {
         return Ok(());
     }
     println!("cargo::rerun-if-changed={ORDER}");
@@ -22,7 +24,7 @@ fn main() -> io::Result<()> {
         "-fuse-ld=lld".into(),
         format!("-T{path}"),
     ];
-    if has_usual_flags() && linker_accepts(&arguments) {
+    if linker_accepts(&arguments) {
         for argument in arguments {
             println!("cargo::rustc-link-arg-bins={argument}");
         }
@@ -45,7 +47,7 @@ fn linker_script(order: &str) -> String {
 }
 
 /// Whether the names are mangled as in the list, and no flags call for another linker. lld cannot read GCC's LTO objects.
-fn has_usual_flags() -> bool {
+fn flags_allow_ordering() -> bool {
     println!("cargo::rerun-if-env-changed=CFLAGS");
     let flags = variable("CARGO_ENCODED_RUSTFLAGS");
     flags.contains("symbol-mangling-version=v0")
