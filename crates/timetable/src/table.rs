@@ -144,7 +144,8 @@ impl Timetable {
     /// Checks that the values of a backup fit beside those of the document.
     ///
     /// # Errors
-    /// If the two together exceed a limit. Simultaneous edits can do that too, so a result that is no larger than either is accepted.
+    /// If merging them would exceed a limit. Edits on both sides of a partition can take a site past a limit, and such a site's own
+    /// backup is still accepted, up to the size of the table.
     pub fn check_backup(document: &Document, values: &[(Key, Value)]) -> Result<(), Refusal> {
         for (rows, limit, what) in [
             (RULES, MAX_RULES, "rules"),

@@ -108,7 +108,7 @@ impl StationSockets {
         })
     }
 
-    /// All that is waited for except media, with the numbers of their bits. A socket that has failed would end every wait at once.
+    /// Every source except media, with its bit number. Failed sockets are left out, because they would end every wait at once.
     fn sources<'a>(
         &'a self,
         waiter: &'a Waiter,
@@ -153,7 +153,7 @@ impl StationSockets {
     }
 }
 
-/// Waits for the sources one by one, and returns a bit for the number of each that is ready.
+/// Waits for any of the sources without a bundle. Bit `n` of the result is set if source `n` is ready.
 fn poll_numbered<'a>(
     sources: impl Iterator<Item = (usize, Source<'a>)>,
     timeout: Option<Duration>,

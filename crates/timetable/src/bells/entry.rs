@@ -50,7 +50,7 @@ pub enum Outcome {
     Alarm,
     /// The room did not play it.
     Missed(Reason),
-    /// Its day was silent or had another type until just after its time. The site's log has it only if other rooms differ.
+    /// At the bell's time, this room still had the day as silent or as another day type.
     NotDue,
 }
 
@@ -138,7 +138,9 @@ impl Outcome {
             Outcome::Claimed => "the room stopped before it had recorded the result".into(),
             Outcome::Muted => "the room was muted".into(),
             Outcome::Alarm => "the alarm was on".into(),
-            Outcome::NotDue => "the change of the day reached the room after this bell".into(),
+            Outcome::NotDue => {
+                "the day's bells were changed, and the room learnt of that too late".into()
+            }
             Outcome::Missed(reason) => reason.to_string(),
         })
     }

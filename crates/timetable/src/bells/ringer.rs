@@ -162,7 +162,7 @@ impl Ringer {
         }
     }
 
-    /// Records that a past bell was not due at its time, unless it has been taken. Neither this process nor the next rings it then.
+    /// Records a past bell as not due, so that it stays silent after a restart too. A bell that is waiting or recorded is left alone.
     pub(super) fn skip(&mut self, bell: Bell) {
         if !self.has(&bell) && !self.record.entries().has(&bell) {
             let outcome = Outcome::NotDue;

@@ -162,11 +162,11 @@ impl<'a> Table<'a> {
                 _ => {}
             }
         }
-        self.check_exceptions()
+        self.check_overlapping_days()
     }
 
-    /// Refuses times for some days beside times for all normal days. They are meant as an exception, but both would ring.
-    fn check_exceptions(&self) -> Result<(), Refusal> {
+    /// Refuses a column such as "Friday" beside "Regular". The author means Friday as an exception, but both columns would ring.
+    fn check_overlapping_days(&self) -> Result<(), Refusal> {
         if self.columns.contains(&Column::Start) {
             return Ok(());
         }
@@ -185,7 +185,7 @@ impl<'a> Table<'a> {
         match (find(false), find(true)) {
             (Some(all), Some(some)) => {
                 Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
-                    "{} may include the days of {}; head it with its own days, such as Mon-Thu",
+                    "{} may include the days of {}; put the days in both headings, such as Mon-Thu and Fri",
                     self.name(all),
                     self.name(some)
                 )))
@@ -239,7 +239,7 @@ impl<'a> Table<'a> {
         column.ok_or_else(|| {
             let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
             let headings = match self.is_mostly(at, is_time) {
-                true => "head each column of times with start, end, its days, or a day type such as Regular or Late Start",
+                true => "rename it to start, end, its weekdays, or a day type such as Regular or Late Start",
                 false => "give it one of the headings start, end, days, day type, sound, rooms and label",
             };
             row.refuse(format_args!(

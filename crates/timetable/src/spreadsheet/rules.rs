@@ -188,7 +188,8 @@ impl<'a> Reader<'a> {
         // A merged cell is saved as its text in the first row, and as empty cells in the others.
         let has_days_column = self.table.columns.contains(&Column::Days);
         let has_no_days = has_days_column && named.is_empty() && self.defaults.days.is_none();
-        if has_no_days || self.has_seen_days && own.days.is_none() && is_blank(days_cell) {
+        let is_merged = self.has_seen_days && own.days.is_none() && is_blank(days_cell);
+        if has_no_days || is_merged {
             return Err(
                 "the days are missing; fill them in on every row, without merged cells".into(),
             );
