@@ -67,6 +67,8 @@ const KNOWN_SKEW_PPM: f64 = 10.0;
 pub const MAX_SKEW_PPM: f64 = 1_000.0;
 /// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
+/// The first fits are checked after this many windows. A window ends with the first callback after a second, so that is within 15 s.
+const CHECKED_AFTER: u32 = 14;
 /// The number of callbacks that determine the current position.
 const RECENT: usize = 12;
 /// A new fit counts as a jump if it moves the line by more than `LEAP_US`. So does finding that one of the first fits was off by more than
@@ -301,9 +303,9 @@ impl DeviceClock {
         }
     }
 
-    /// True if one of the first fits is far from `line`. That is checked once, after [`KNOWN_AFTER`] windows.
+    /// True if one of the first fits is far from `line`. That is checked once, after [`CHECKED_AFTER`] windows.
     fn lay_elsewhere(&mut self, line: &Line) -> bool {
-        if self.seen < KNOWN_AFTER {
+        if self.seen < CHECKED_AFTER {
             self.lay.push((line.at_s, line.leaves_us));
             return false;
         }

@@ -619,3 +619,23 @@ fn the_model_of_a_late_first_answer_tells_what_pulseaudio_16_told() {
         assert!((off_us / 1e3 - ms).abs() < 0.5, "{s} s: {off_us} us");
     }
 }
+
+/// The manual promises that time for the correcting cut.
+#[test]
+fn a_wrong_first_position_is_detected_within_15_seconds() {
+    for period in [480, 2_048] {
+        let mut clock = DeviceClock::new(RATE, Some(known(0.0)));
+        let mut moved_s = Vec::new();
+        for frames in (0..30 * u64::from(RATE)).step_by(period) {
+            let at_s = frames as f64 / f64::from(RATE);
+            let error_us = if at_s < 0.5 { 1_900.0 } else { 0.0 };
+            clock.handle_tick(&Tick {
+                frames,
+                called_us: at_s * 1e6,
+                leaves_us: at_s * 1e6 + 100_000.0 + error_us,
+            });
+            moved_s.resize(clock.moves() as usize, at_s);
+        }
+        assert!(matches!(moved_s[..], [_anchor, ..15.0]), "{moved_s:?}");
+    }
+}
