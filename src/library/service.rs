@@ -72,7 +72,7 @@ pub(crate) struct Config {
     pub(crate) waker: Waker,
 }
 
-/// What the keeper is told.
+/// A message to the keeper. Large fields are boxed, because the channel allocates all of its slots at once.
 pub(crate) enum Input {
     /// The other nodes that have a manifest.
     Beacons(Vec<Beacon>),
@@ -88,7 +88,7 @@ pub(crate) enum Input {
     /// The other nodes have been asked.
     Spread,
     Scan(VolumeId, Scan),
-    Fetched(Fetch, Option<Fetched<Arc<Volume>>>),
+    Fetched(Box<Fetch>, Option<Box<Fetched<Arc<Volume>>>>),
     /// A new upload and the name of its file.
     Upload(SongId, String, Arc<Spool>),
     /// The tags of an upload; `None` if they cannot be read. They are boxed because every slot of the channel has the largest input's size.

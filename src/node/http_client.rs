@@ -27,8 +27,12 @@ const NONCE_KEPT: Duration = Duration::from_secs(15);
 
 /// Requests that wait.
 const MAX_JOBS: usize = 16;
-/// Bytes that are read at once.
-const CHUNK_BYTES: usize = 64 << 10;
+/// Bytes that are read between two pauses.
+const CHUNK_BYTES: u64 = 64 << 10;
+/// The size of a connection's buffers, which must hold the headers. ureq's default is 128 KiB each.
+const BUFFER_BYTES: usize = 16 << 10;
+/// The most memory that is reserved for a body before it has arrived.
+const MAX_RESERVED_BYTES: u64 = 1 << 20;
 /// The longest text of a refusal that is passed on, in bytes.
 const MAX_REFUSAL_BYTES: u64 = 1_024;
 
@@ -273,6 +277,8 @@ fn exchange(
         .http_status_as_error(false)
         .max_redirects(0)
         .proxy(None)
+        .input_buffer_size(BUFFER_BYTES)
+        .output_buffer_size(BUFFER_BYTES + job.path.len())
         .build();
     let way = Way {
         home,
@@ -305,20 +311,30 @@ fn exchange(
         .headers()
         .get(ANSWER_TAG)
         .and_then(|tag| blake3::Hash::from_hex(tag).ok());
-    let mut reader = response.body_mut().as_reader();
-    let mut bytes = Vec::new();
-    let mut chunk = vec![0; CHUNK_BYTES];
+    let bytes = read_body(response.body_mut(), job, bytes_per_second)?;
+    let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
+    is_genuine
+        .then_some(bytes)
+        .ok_or_else(|| failed("the response is not signed with the passphrase".into()))
+}
+
+/// Reads a response's body at a limited rate.
+fn read_body(
+    body: &mut ureq::Body,
+    job: &Job,
+    bytes_per_second: u32,
+) -> Result<Vec<u8>, FetchError> {
+    let announced = body.content_length().unwrap_or(0);
+    let mut bytes = Vec::with_capacity(announced.min(MAX_RESERVED_BYTES) as usize);
+    let mut reader = body.as_reader();
     loop {
-        let read = reader
-            .read(&mut chunk)
-            .map_err(|error| failed(why(error.into())))?;
+        let mut chunk = reader.by_ref().take(CHUNK_BYTES);
+        let read = chunk
+            .read_to_end(&mut bytes)
+            .map_err(|error| job.failed(why(error.into())))?;
         if read == 0 {
-            let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
-            return is_genuine
-                .then_some(bytes)
-                .ok_or_else(|| failed("the response is not signed with the passphrase".into()));
+            return Ok(bytes);
         }
-        bytes.extend_from_slice(&chunk[..read]);
         if bytes.len() > job.limit_bytes {
             return Err(FetchError::TooLong {
                 addr: job.addr,

@@ -19,8 +19,8 @@ use lanradio_wire::time::Instant;
 /// The decoder, and where its sound goes.
 pub(crate) struct Loudspeaker {
     decoder: FrameDecoder,
-    /// Of streams of other programs.
-    external: ExternalDecoder,
+    /// Created for the first stream from another program, which most rooms never receive.
+    external: Option<ExternalDecoder>,
     pub(crate) output: Output,
     remedy: &'static str,
     /// Where its volume is kept for the next time.
@@ -44,7 +44,7 @@ impl Loudspeaker {
         let output = Output::open(config, percent, waker)?;
         Ok(Loudspeaker {
             decoder: FrameDecoder::new()?,
-            external: ExternalDecoder::new()?,
+            external: None,
             output,
             remedy,
             memory,
@@ -85,14 +85,22 @@ impl Loudspeaker {
         }
     }
 
-    /// The same for the stream of another program.
+    /// Plays the stream of another program.
+    ///
+    /// # Errors
+    /// If there is no memory for its decoder.
     pub(crate) fn play_foreign(
         &mut self,
         decision: ForeignDecision,
         selector: &mut StationSelector,
         now: Instant,
-    ) {
-        (self.external).play(decision, selector.foreign_mut(), &mut self.output, now);
+    ) -> Result<(), AppError> {
+        let external = match &mut self.external {
+            Some(external) => external,
+            None => self.external.insert(ExternalDecoder::new()?),
+        };
+        external.play(decision, selector.foreign_mut(), &mut self.output, now);
+        Ok(())
     }
 
     /// The next change of the sound device.
@@ -130,9 +138,9 @@ impl Loudspeaker {
     /// Gets ready for another station, after [`Loudspeaker::leave`].
     ///
     /// # Errors
-    /// If the decoders cannot be made.
+    /// If the decoder cannot be made.
     pub(crate) fn restart(&mut self) -> Result<(), AppError> {
-        (self.decoder, self.external) = (FrameDecoder::new()?, ExternalDecoder::new()?);
+        (self.decoder, self.external) = (FrameDecoder::new()?, None);
         self.hushed_from = None;
         self.output.pause();
         Ok(())
@@ -141,6 +149,8 @@ impl Loudspeaker {
     /// What is played from now on is the last block.
     pub(crate) fn leave(&mut self) {
         self.decoder.leave();
-        self.external.leave();
+        if let Some(external) = &mut self.external {
+            external.leave();
+        }
     }
 }

@@ -141,7 +141,10 @@ impl Keeper {
             Input::Rescan { forgets, spreads } => self.rescan(forgets, spreads),
             Input::Spread => self.is_spreading = false,
             Input::Scan(id, scan) => self.handle_scan(id, scan),
-            Input::Fetched(fetch, result) => self.replica.handle_fetched(&fetch, result, now),
+            Input::Fetched(fetch, result) => {
+                self.replica
+                    .handle_fetched(&fetch, result.map(|boxed| *boxed), now)
+            }
             Input::Upload(id, name, file) => self.handle_upload(id, name, file),
             Input::Described(id, record) => {
                 let record = record.map(|record| *record);
@@ -172,7 +175,7 @@ impl Keeper {
             let (holder, asked) = (Holder::new(&self.shared, fetch.from.addr), fetch.clone());
             let work = move || {
                 let result = holder.fetch(&asked);
-                Input::Fetched(asked, result)
+                Input::Fetched(Box::new(asked), result.map(Box::new))
             };
             if !self.spawn("library fetch", work) {
                 self.replica.handle_fetched(&fetch, None, now);

@@ -50,7 +50,9 @@ impl Driver<'_> {
                 speaker.play(&decision, &mut engine.selector, now)
             }
             (Output::PlayForeign(decision), Some(speaker)) => {
-                speaker.play_foreign(decision, &mut engine.selector, now);
+                if let Err(error) = speaker.play_foreign(decision, &mut engine.selector, now) {
+                    self.participant.end(Err(error));
+                }
             }
             (Output::Volume(volume), Some(speaker)) => {
                 speaker.set_volume(volume);
