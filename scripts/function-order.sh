@@ -30,8 +30,11 @@ trace() { # trace ROLE
     start listener listen
     start resident listen --resident --output null
     sleep 6
+    start sender send assets/demo.ogg
+    wait "${pids[-1]}"
+    unset 'pids[-1]'
     start sender send assets/demo.ogg --loop
-    sleep 35
+    sleep 15
     grep -q '"state":"opened"' "/run/$1/listener/events" || { echo "$0: the listener did not play; see its messages above" >&2; exit 1; }
     kill "${pids[@]}"
     wait "${pids[@]}"
