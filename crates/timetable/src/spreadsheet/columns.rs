@@ -60,6 +60,8 @@ impl<'a> Table<'a> {
         for row in titles {
             Table::check_title(row)?;
         }
+        // A date and a time above the header may be a rule after all.
+        skipped.extend(titles.iter().filter(|row| has_time(row)));
         for row in rest[..start].iter().chain(&rest[end..]) {
             table.check_note(row)?;
             skipped.push(row);

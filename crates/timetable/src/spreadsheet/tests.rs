@@ -309,6 +309,7 @@ fn whatever_is_assumed_or_skipped_gets_a_warning() {
             "ignores the column \"notes\"",
         ),
         ("label,time\nStart,8:00\nEnd,to be decided", "Line 3"),
+        ("2027-03-01 8:00\nlabel,time\nStart,9:00", "Line 1"),
         ("time,rooms\n8:00,Gym\n9:00,", "all rooms"),
         ("time,active\n8:00,x\n9:00,", "are enabled"),
         ("time,day type\n8:00,shrot", "\"shrot\""),
