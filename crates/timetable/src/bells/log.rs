@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
+use super::entries::MAX_ENTRIES;
 use super::entry::{Bell, Entry, Outcome};
 use super::search;
 use super::view::Room;
@@ -38,7 +39,7 @@ pub fn merge(
 ) -> Vec<Line> {
     let mut lines = BTreeMap::new();
     for (index, log) in logs.iter().enumerate() {
-        for entry in log.entries.unwrap_or_default().iter().take(limit) {
+        for entry in take_due(log.entries.unwrap_or_default(), limit) {
             if let Some(line) = line_of(&mut lines, &entry.bell, limit) {
                 line.add(index, Some(entry.outcome));
             }
@@ -70,6 +71,22 @@ pub fn merge(
         .iter_mut()
         .for_each(|line| line.rooms.sort_by_key(|room| room.0));
     lines
+}
+
+/// The first entries, up to `limit` bells that were due. Silenced bells do not count, because the site's log usually hides them.
+pub(super) fn take_due<'a>(
+    entries: impl IntoIterator<Item = &'a Entry>,
+    limit: usize,
+) -> impl Iterator<Item = &'a Entry> {
+    let mut due = 0;
+    entries
+        .into_iter()
+        .take(MAX_ENTRIES)
+        .take_while(move |entry| {
+            let has_room = due < limit;
+            due += usize::from(entry.outcome != Outcome::NotDue);
+            has_room
+        })
 }
 
 /// Finds or adds the line of a bell. One instant has at most `limit` lines.

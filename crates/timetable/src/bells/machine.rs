@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use super::entries::Change;
 use super::entry::{Entry, Outcome, Reason};
 use super::file::Contents;
+use super::log::take_due;
 use super::ringer::{MAX_OFFSET, PREPARE, Ringer};
 use super::search;
 use super::view::{MAX_LATE, Output, Room, View, is_bell, micros, shifted};
@@ -142,13 +143,13 @@ impl Bells {
         !record.has_disk() || record.past().is_some()
     }
 
-    /// The latest bells that have a result, newest first.
+    /// The latest bells that have a result, newest first. Silenced bells do not count against `limit`.
     pub fn log(&self, limit: usize) -> Vec<Entry> {
         let is_open = |one: &Entry| one.outcome == Outcome::Claimed && self.ringer.has(&one.bell);
         let entries = self.ringer.record.entries().iter().rev();
         let mut entries: Vec<_> = entries.filter(|one| !is_open(one)).collect();
         entries.sort_by_key(|one| std::cmp::Reverse(one.bell.at));
-        entries.into_iter().take(limit).cloned().collect()
+        take_due(entries, limit).cloned().collect()
     }
 
     /// Gives the ringer the bells that are near, and logs those that have been passed over.

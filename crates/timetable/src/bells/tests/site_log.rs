@@ -49,3 +49,24 @@ fn site_log_has_a_silenced_bell_only_if_another_room_rang_it() {
     assert_eq!(lines(&logs[1..2]), []);
     assert_eq!(lines(&logs[1..]), [], "an offline room changes nothing");
 }
+
+#[test]
+fn silenced_bells_do_not_count_against_the_limit() {
+    let mut rig = Rig::new(&["08:00", "08:05", "08:10"]);
+    rig.run_to("08:06:00");
+    rig.edit(|table| table.calendar.silent = vec![jiff::civil::date(2027, 3, 1)]);
+    rig.run_to("08:10:10");
+    rig.edit(|table| table.calendar.silent.clear());
+    rig.run_to("08:11:00");
+    let entries = rig.bells.log(1);
+    let outcomes = Vec::from_iter(entries.iter().map(|entry| entry.outcome));
+    assert_eq!(outcomes, [Outcome::NotDue, Rang]);
+    let (name, id, station) = ("Hall", SpeakerId(1), None);
+    let log = RoomLog {
+        room: Room { name, id, station },
+        entries: Some(&entries),
+    };
+    let lines = merge(&rig.table, &[log], None, 1);
+    let times = Vec::from_iter(lines.iter().map(|line| line.bell.at));
+    assert_eq!(times, [at("08:05:00")]);
+}

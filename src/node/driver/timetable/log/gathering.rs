@@ -121,7 +121,8 @@ impl Gathering {
             addr,
             path: format!("/api/v1/schedule/log/own?limit={}", self.limit),
             body: None,
-            limit_bytes: (self.limit + 1) * ENTRY_BYTES,
+            // Silenced bells come on top of the limit.
+            limit_bytes: (bells::MAX_ENTRIES + 1) * ENTRY_BYTES,
             patience: ROOM_TIMEOUT,
         }
     }
