@@ -446,4 +446,6 @@ fn median(values: impl Iterator<Item = f64>) -> f64 {
 }
 
 #[cfg(test)]
-pub(crate) mod tests;
+pub(super) mod model;
+#[cfg(test)]
+mod tests;

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::*;
 use crate::output::device::clock::DeviceClock;
-use crate::output::device::clock::tests::{Device, LATENCY_US, Noise, PERIOD, known};
+use crate::output::device::clock::model::{Device, LATENCY_US, Noise, PERIOD, known};
 
 /// Pinned: how far what is heard is off.
 const TABLE: &str = include_str!("../servo_table.txt");

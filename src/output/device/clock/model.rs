@@ -1,0 +1,272 @@
+//! A simulated sound device for tests. It takes whole periods, and its timestamps have the errors of real sound servers.
+
+use super::{Learned, PAUSE_US, Tick};
+use lanradio_core::station::random::Random;
+
+/// Frames of a period.
+pub(in crate::output::device) const PERIOD: u64 = 2_048;
+pub(super) const RATE: u32 = 48_000;
+/// From the callback until its first frame leaves, in µs.
+pub(in crate::output::device) const LATENCY_US: f64 = 110_000.0;
+
+/// How what a device tells is off, in µs.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::output::device) enum Noise {
+    /// By this standard deviation, each time anew.
+    White(f64),
+    /// By 30 µs, and now and then by up to this for some seconds.
+    Excursions(f64),
+    /// As PulseAudio's library smooths what its server tells: an answer is off by 20 µs, or, this often, by up to this, and those
+    /// that follow soon with it.
+    Smoothed(f64, f64),
+    /// As that library does since version 16 if the first answer is late by this.
+    LateAtFirst(f64),
+}
+
+/// How PulseAudio's library does it since version 16, for small errors: all is counted from the first answer, at a rate that follows the
+/// mean rate since then through three low-pass filters. After five seconds that origin slides along. In s, µs off the truth, and ppm.
+#[derive(Clone, Debug, Default)]
+struct RateFilter {
+    origin: (f64, f64),
+    stages: [f64; 3],
+    answered_s: f64,
+    every_s: f64,
+}
+
+impl RateFilter {
+    fn at(&mut self, s: f64) -> f64 {
+        const WINDOW_S: f64 = 5.0;
+        const SLOW_S: f64 = WINDOW_S / std::f64::consts::TAU;
+        // Those of the first tenth of a second are not used.
+        self.every_s = self.every_s.max(0.16);
+        while self.answered_s + self.every_s <= s {
+            let step_s = self.every_s;
+            self.answered_s += step_s;
+            self.every_s = self.answered_s.min(Smoother::LAST_S);
+            let mean_ppm = -self.origin.1 / (self.answered_s - self.origin.0);
+            let [fast, slow] = [SLOW_S / 8.0, SLOW_S].map(|over_s| step_s / (step_s + over_s));
+            let [first, second, rate] = &mut self.stages;
+            *first += fast * (f64::midpoint(mean_ppm, *second) - *first);
+            *second += fast * (*first - *second);
+            *rate += slow * (*second - *rate);
+            if self.answered_s > WINDOW_S {
+                self.origin = (self.origin.0 + step_s, self.origin.1 + mean_ppm * step_s);
+            }
+        }
+        self.origin.1 + self.stages[2] * (s - self.origin.0)
+    }
+}
+
+/// How PulseAudio's library, before version 16, makes one curve of the server's answers (its `time-smoother`): it asks after 10 ms, 20, 40, … 1,500 and aims at
+/// where the stream will be in a second, by the last answer and by the slope of those of the last five seconds. So an answer
+/// that is wrong leads astray twice: at once, and as long as it is remembered. All in s and in µs off the truth.
+#[derive(Clone, Debug, Default)]
+struct Smoother {
+    from: (f64, f64),
+    from_slope: f64,
+    to: (f64, f64),
+    to_slope: f64,
+    answers: Vec<(f64, f64)>,
+    asks_s: f64,
+    every_s: f64,
+    /// What the last answer was off by, if it was wrong.
+    wrong_us: Option<f64>,
+}
+
+impl Smoother {
+    const FIRST_S: f64 = 0.01;
+    const LAST_S: f64 = 1.5;
+    const ADJUSTS_S: f64 = 1.0;
+    const REMEMBERS_S: f64 = 5.0;
+    const LEAST: usize = 4;
+
+    /// Where it is, and how steep.
+    fn at(&self, s: f64) -> (f64, f64) {
+        if s >= self.to.0 {
+            return (self.to.1 + self.to_slope * (s - self.to.0), self.to_slope);
+        }
+        // A cubic from here to there, with both slopes.
+        let (span, rise) = (self.to.0 - self.from.0, self.to.1 - self.from.1);
+        let b = (3.0 * rise / span - self.to_slope - 2.0 * self.from_slope) / span;
+        let c = (self.to_slope + self.from_slope - 2.0 * rise / span) / (span * span);
+        let t = s - self.from.0;
+        (
+            self.from.1 + t * (self.from_slope + t * (b + t * c)),
+            self.from_slope + t * (2.0 * b + 3.0 * t * c),
+        )
+    }
+
+    fn answer(&mut self, s: f64, off_us: f64) {
+        let is_first = self.answers.is_empty();
+        (self.from, self.from_slope) = {
+            let (us, slope) = self.at(s);
+            ((s, if is_first { off_us } else { us }), slope)
+        };
+        self.answers.push((s, off_us));
+        self.answers
+            .retain(|(then_s, _)| s - then_s <= Smoother::REMEMBERS_S);
+        self.to_slope = self.slope();
+        self.to = (
+            s + Smoother::ADJUSTS_S,
+            off_us + self.to_slope * Smoother::ADJUSTS_S,
+        );
+        self.every_s = (2.0 * self.every_s).clamp(Smoother::FIRST_S, Smoother::LAST_S);
+        self.asks_s = s + self.every_s;
+    }
+
+    fn slope(&self) -> f64 {
+        let count = self.answers.len() as f64;
+        if self.answers.len() < Smoother::LEAST {
+            return 0.0;
+        }
+        let s = self.answers.iter().map(|(s, _)| s).sum::<f64>() / count;
+        let us = self.answers.iter().map(|(_, us)| us).sum::<f64>() / count;
+        let product = |(a, b): &(f64, f64)| (a - s) * (b - us);
+        let square = |(a, _): &(f64, f64)| (a - s) * (a - s);
+        self.answers.iter().map(product).sum::<f64>() / self.answers.iter().map(square).sum::<f64>()
+    }
+}
+
+/// A device, which is the truth.
+pub(in crate::output::device) struct Device {
+    pub(in crate::output::device) slow_ppm: f64,
+    noise: Noise,
+    random: Random,
+    /// Frames that it took, and when the next one leaves.
+    pub(in crate::output::device) frames: u64,
+    pub(in crate::output::device) leaves_us: f64,
+    latency_us: f64,
+    callbacks: u32,
+    /// The excursion that goes on.
+    excursion_us: f64,
+    smoother: Smoother,
+    rate_filter: RateFilter,
+}
+
+impl Device {
+    pub(in crate::output::device) fn new(slow_ppm: f64, noise: Noise, seed: u64) -> Device {
+        Device {
+            slow_ppm,
+            noise,
+            random: Random::new(seed),
+            frames: 0,
+            leaves_us: 5e12 + LATENCY_US,
+            latency_us: LATENCY_US,
+            callbacks: 0,
+            excursion_us: 0.0,
+            smoother: Smoother::default(),
+            rate_filter: RateFilter::default(),
+        }
+    }
+
+    fn unit(&mut self) -> f64 {
+        ((self.random.bits() >> 11) as f64 + 0.5) / (1u64 << 53) as f64
+    }
+
+    fn normal(&mut self) -> f64 {
+        (0..12).map(|_| self.unit()).sum::<f64>() - 6.0
+    }
+
+    /// When the next callback comes.
+    pub(in crate::output::device) fn calls_us(&self) -> f64 {
+        self.leaves_us - self.latency_us
+    }
+
+    /// When frame `frames` leaves, in truth.
+    pub(in crate::output::device) fn truth_us(&self, frames: u64) -> f64 {
+        let ahead = frames as f64 - self.frames as f64;
+        self.leaves_us + ahead / f64::from(RATE) * (1e6 + self.slow_ppm)
+    }
+
+    /// The next callback.
+    pub(in crate::output::device) fn call(&mut self) -> Tick {
+        self.callbacks += 1;
+        let off_us = match self.noise {
+            Noise::White(sigma) => sigma * self.normal(),
+            Noise::Excursions(most) => {
+                // Once in half a minute; it dies away in some seconds.
+                self.excursion_us *= 0.992;
+                if self.unit() < PERIOD as f64 / f64::from(RATE) / 30.0 {
+                    self.excursion_us = most * (2.0 * self.unit() - 1.0);
+                }
+                self.excursion_us + 30.0 * self.normal()
+            }
+            Noise::Smoothed(often, most) => {
+                let s = (self.calls_us() - 5e12) / 1e6;
+                while self.smoother.asks_s <= s {
+                    let asks_s = self.smoother.asks_s;
+                    // Whatever made the last one wrong goes on for a while.
+                    let is_soon = self.smoother.every_s < 0.2;
+                    let before_us = self.smoother.wrong_us.filter(|_| is_soon);
+                    let often = if before_us.is_some() { 0.5 } else { often };
+                    let wrong_us = (self.unit() < often).then(|| {
+                        let us = most * self.unit();
+                        let early = before_us.map_or_else(|| self.unit() < 0.5, |us| us < 0.0);
+                        if early { -us } else { us }
+                    });
+                    self.smoother.wrong_us = wrong_us;
+                    let off_us = wrong_us.unwrap_or_else(|| 20.0 * self.normal());
+                    self.smoother.answer(asks_s, off_us);
+                }
+                self.smoother.at(s).0
+            }
+            Noise::LateAtFirst(us) => {
+                // The first callbacks come at once.
+                let s = (self.calls_us() - 5e12 - 85_000.0) / 1e6;
+                if self.callbacks == 1 {
+                    self.rate_filter.origin = (0.0, -us);
+                }
+                self.rate_filter.at(s) + 20.0 * self.normal()
+            }
+        };
+        let wrong_us = if self.callbacks <= 3 { -25_000.0 } else { 0.0 };
+        // Called when there is room, or a little later.
+        let late_us = -200.0 * self.unit().ln();
+        let tick = Tick {
+            frames: self.frames,
+            called_us: self.calls_us() + late_us,
+            leaves_us: self.leaves_us + off_us + wrong_us,
+        };
+        self.leaves_us = self.truth_us(self.frames + PERIOD);
+        self.frames += PERIOD;
+        tick
+    }
+
+    /// Everything that follows leaves so much later, and callbacks come that much later.
+    pub(in crate::output::device) fn stand_still(&mut self, us: f64) {
+        self.leaves_us += us;
+        if us > PAUSE_US {
+            self.callbacks = 0;
+        }
+    }
+
+    /// It ran empty, and begins anew after so long: it asks three times at once for what it holds, and tells each time too little.
+    pub(super) fn run_empty(&mut self, us: f64) -> Vec<Tick> {
+        let called_us = self.leaves_us + us;
+        let first = self.frames;
+        self.frames += 3 * PERIOD;
+        self.leaves_us = called_us + 3.0 * PERIOD as f64 / f64::from(RATE) * 1e6;
+        self.latency_us = self.leaves_us - called_us - 1_000.0;
+        let tick = |n: u64| Tick {
+            frames: first + n * PERIOD,
+            called_us: called_us + 50.0 * n as f64,
+            leaves_us: called_us + (n * PERIOD) as f64 / f64::from(RATE) * 1e6
+                - 20_000.0 * n as f64,
+        };
+        (0..3).map(tick).collect()
+    }
+
+    /// The way out has become longer, and callbacks come as before.
+    pub(super) fn lengthen(&mut self, us: f64) {
+        self.leaves_us += us;
+        self.latency_us += us;
+    }
+}
+
+/// What is known from the last time.
+pub(in crate::output::device) fn known(slow_ppm: f64) -> Learned {
+    Learned {
+        slow_ppm,
+        sigma_ppm: 3.0,
+    }
+}
