@@ -192,6 +192,11 @@ impl Weekdays {
         self.0.count_ones()
     }
 
+    /// Whether the two have a day in common.
+    pub(crate) fn overlaps(self, other: Weekdays) -> bool {
+        self.0 & other.0 != 0
+    }
+
     fn has(self, day: usize) -> bool {
         self.0 >> day & 1 == 1
     }

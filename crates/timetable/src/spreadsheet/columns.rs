@@ -7,7 +7,7 @@ use super::days::{self, DayText, Unreadable};
 use super::grid::Row;
 use super::headings::{Column, declares_24_hours};
 use super::times::{Dial, Entry, mentions_time};
-use crate::days::DayType;
+use crate::days::{DayType, Weekdays};
 use crate::refusal::{Refusal, quoted};
 use crate::table::BUILT_IN_SOUNDS;
 
@@ -164,27 +164,30 @@ impl<'a> Table<'a> {
                 _ => {}
             }
         }
-        self.check_overlapping_days()
+        Ok(())
     }
 
-    /// Refuses a column such as "Friday" beside "Regular". The author means Friday as an exception, but both columns would ring.
-    fn check_overlapping_days(&self) -> Result<(), Refusal> {
+    /// Refuses a column such as "Friday" beside "Regular", unless `default_days` leave Friday out. The author means it as an exception,
+    /// but both columns would ring.
+    pub(super) fn check_overlapping_days(&self, default_days: &str) -> Result<(), Refusal> {
         if self.columns.contains(&Column::Start) {
             return Ok(());
         }
-        let find = |has_days: bool| {
-            self.columns.iter().position(|column| {
+        let normal_columns = || {
+            self.columns.iter().enumerate().filter_map(|(at, column)| {
                 let Column::On(DayText { day_type, days }) = column else {
-                    return false;
+                    return None;
                 };
                 let is_normal = day_type
                     .as_deref()
                     .is_none_or(|name| name == DayType::normal().as_str());
-                let is_weekend = matches!(days.as_deref(), Some("sat" | "sun" | "sat,sun"));
-                is_normal && !is_weekend && days.is_some() == has_days
+                is_normal.then_some((at, days.as_deref()))
             })
         };
-        match (find(false), find(true)) {
+        let regular = normal_columns().find_map(|(at, days)| days.is_none().then_some(at));
+        let exception =
+            normal_columns().find_map(|(at, days)| may_overlap(days?, default_days).then_some(at));
+        match (regular, exception) {
             (Some(all), Some(some)) => {
                 Err(self.header.unwrap_or(self.rows[0]).refuse(format_args!(
                     "{} may include the days of {}; put the days in both headings, such as Mon-Thu and Fri",
@@ -406,6 +409,14 @@ fn skipped_warning(rows: &[&Row]) -> Option<String> {
 
 fn is_time(cell: &str) -> bool {
     Entry::parse(cell).is_some()
+}
+
+/// False only for two sets of weekdays with no day in common.
+fn may_overlap(one: &str, other: &str) -> bool {
+    match (one.parse::<Weekdays>(), other.parse()) {
+        (Ok(one), Ok(other)) => one.overlaps(other),
+        _ => true,
+    }
 }
 
 fn has_time(row: &Row) -> bool {

@@ -37,10 +37,12 @@ pub(super) fn read(
     defaults: &Defaults,
     warnings: &mut Vec<String>,
 ) -> Result<Vec<(usize, Rule)>, Refusal> {
+    let default_days = default_days(defaults)?;
+    table.check_overlapping_days(default_days.days.as_deref().unwrap_or(SCHOOL_DAYS))?;
     let mut reader = Reader {
         table,
         defaults,
-        default_days: default_days(defaults)?,
+        default_days,
         dial: table.dial(),
         previous: vec![None; table.columns.len()],
         has_seen_days: false,

@@ -283,6 +283,11 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
         ),
         ("period,times 2023-24\n1,11:00\n2,1:15", 3, "13:15"),
         ("time,play\n05:00-09:00 PM,Jazz", 2, "17:00"),
+        (
+            "time,play\n03:00-05:30 PM,Jazz\n18:00-22:00,Rock",
+            2,
+            "15:00",
+        ),
         ("time,volume\n08:00-09:00 PM,50", 2, "20:00"),
         ("days,time\nmon,8:00\n,9:00", 3, "merged cells"),
         ("day type,time\nshort,8:00\n,9:00", 3, "day type is missing"),
@@ -321,6 +326,24 @@ fn whatever_is_assumed_or_skipped_gets_a_warning() {
         sheet("Bells\ndays,time\nmon,8:00").unwrap().warnings,
         [""; 0]
     );
+}
+
+#[test]
+fn a_weekday_beside_regular_must_be_outside_the_default_days() {
+    let import = |weekday: &str, days: &str| {
+        let defaults = Defaults {
+            days: Some(days.into()),
+            ..Defaults::default()
+        };
+        let text = format!("period,regular,{weekday}\n1,8:00,9:00");
+        read(text.as_bytes(), utf_8, &defaults)
+    };
+    let sheet = import("friday", "mon-thu").unwrap();
+    assert_eq!(whens(&sheet), "mon-thu 08:00|fri 09:00");
+    for days in ["mon-sat", "daily"] {
+        let refusal = import("saturday", days).unwrap_err().to_string();
+        assert!(refusal.contains("may include the days"), "{refusal}");
+    }
 }
 
 #[test]

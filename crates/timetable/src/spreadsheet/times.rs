@@ -98,7 +98,7 @@ impl Clock {
     /// Like [`Clock::alternative`], for the start of a span whose end has AM or PM. It is in doubt if the span would be shorter from PM.
     pub(super) fn alternative_start(self, end: Clock, dial: Dial) -> Option<Time> {
         let later = self.time.wrapping_add(HALF_DAY);
-        let is_bare = !self.has_am_pm && !self.is_on(dial);
+        let is_bare = !self.has_am_pm && dial != Dial::Declared;
         let is_shorter = end.time > later || end.time <= self.time;
         let is_doubtful = is_bare && (1..12).contains(&self.time.hour()) && is_shorter;
         (is_doubtful && end.has_am_pm).then_some(later)
