@@ -49,12 +49,17 @@ pub fn merge(
         .iter()
         .enumerate()
         .filter(|(_, log)| log.entries.is_none());
+    let hidden = lines
+        .values()
+        .flatten()
+        .filter(|line| !line.was_due())
+        .count();
     // Most rooms hear the same rules, and then share one search.
     let mut searches = BTreeMap::new();
     for ((index, log), time) in missing.filter_map(|log| Some((log, time?))) {
         let hears = |rule: &Rule| log.room.hears(rule);
         let key: Vec<_> = table.rules.iter().map(hears).collect();
-        let search = || search::latest(table, (Timestamp::MIN, time), limit, hears);
+        let search = || search::latest(table, (Timestamp::MIN, time), limit + hidden, hears);
         for bell in searches.entry(key).or_insert_with(search) {
             if let Some(line) = line_of(&mut lines, bell, limit) {
                 line.add(index, None);

@@ -29,19 +29,19 @@ fn the_merged_log_has_the_rooms_that_do_not_answer() {
 #[test]
 fn site_log_has_a_silenced_bell_only_if_another_room_rang_it() {
     let [early, late] = ["07:59:50", "08:00:10"].map(|silence_ends| {
-        let mut rig = Rig::new(&["08:00"]);
+        let mut rig = Rig::new(&["2027-03-01 08:00"]);
         rig.edit(|table| table.calendar.silent = vec![jiff::civil::date(2027, 3, 1)]);
         rig.run_to(silence_ends);
         rig.edit(|table| table.calendar.silent.clear());
         rig.run_to("08:01:00");
         rig.bells.log(10)
     });
-    let (name, id, station) = ("Hall", SpeakerId(1), None);
+    let (name, id, station) = ("Hall", SpeakerId(1), Some(""));
     let logs = [Some(&early[..]), Some(&late[..]), None].map(|entries| RoomLog {
         room: Room { name, id, station },
         entries,
     });
-    let lines = |logs| merge(&table(&["08:00"]), logs, Some(at("08:01:00")), 1);
+    let lines = |logs| merge(&table(&["2027-03-01 08:00"]), logs, Some(at("08:01:00")), 1);
     assert_eq!(
         lines(&logs[..2])[0].rooms,
         [(0, Some(Rang)), (1, Some(Outcome::NotDue))]
@@ -61,12 +61,13 @@ fn silenced_bells_do_not_count_against_the_limit() {
     let entries = rig.bells.log(1);
     let outcomes = Vec::from_iter(entries.iter().map(|entry| entry.outcome));
     assert_eq!(outcomes, [Outcome::NotDue, Rang]);
-    let (name, id, station) = ("Hall", SpeakerId(1), None);
-    let log = RoomLog {
+    let (name, id, station) = ("Hall", SpeakerId(1), Some(""));
+    let logs = [Some(&entries[..]), None].map(|entries| RoomLog {
         room: Room { name, id, station },
-        entries: Some(&entries),
-    };
-    let lines = merge(&rig.table, &[log], None, 1);
+        entries,
+    });
+    let lines = merge(&rig.table, &logs, Some(at("08:11:00")), 1);
     let times = Vec::from_iter(lines.iter().map(|line| line.bell.at));
     assert_eq!(times, [at("08:05:00")]);
+    assert_eq!(lines[0].rooms, [(0, Some(Rang)), (1, None)]);
 }
