@@ -224,3 +224,24 @@ fn label(name: &str, value: &str) -> String {
     let value = sanitize(value).replace('\\', "\\\\").replace('"', "\\\"");
     format!("{name}=\"{value}\"")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missed_bell_counts_under_its_own_reason() {
+        for reason in Reason::ALL {
+            let mut counts = BellCounts::default();
+            counts.add(Outcome::Missed(reason));
+            let (text, name) = (counts.text(), reason.as_str());
+            let counted = Vec::from_iter(text.lines().filter(|line| line.ends_with(" 1")));
+            assert_eq!(
+                counted,
+                [format!(
+                    "lanradio_bells_missed_total{{reason=\"{name}\"}} 1"
+                )]
+            );
+        }
+    }
+}
