@@ -324,8 +324,8 @@ fn read_body(
     job: &Job,
     bytes_per_second: u32,
 ) -> Result<Vec<u8>, FetchError> {
-    let announced = body.content_length().unwrap_or(0);
-    let mut bytes = Vec::with_capacity(announced.min(MAX_RESERVED_BYTES) as usize);
+    let announced = body.content_length().unwrap_or(0).min(MAX_RESERVED_BYTES);
+    let mut bytes = Vec::with_capacity(job.limit_bytes.min(announced as usize));
     let mut reader = body.as_reader();
     loop {
         let mut chunk = reader.by_ref().take(CHUNK_BYTES);
