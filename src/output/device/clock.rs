@@ -67,7 +67,7 @@ const KNOWN_SKEW_PPM: f64 = 10.0;
 pub const MAX_SKEW_PPM: f64 = 1_000.0;
 /// After this many windows, the skew is known well enough to be stored.
 const KNOWN_AFTER: u32 = 15;
-/// The first fits are checked after this many windows. A window ends with the first callback after a second, so that is within 15 s.
+/// The first fits are checked after this many windows. Each lasts up to a period more than a second, so that is usually just under 15 s.
 const CHECKED_AFTER: u32 = 14;
 /// The number of callbacks that determine the current position.
 const RECENT: usize = 12;
@@ -134,7 +134,7 @@ pub struct DeviceClock {
     line: Option<Line>,
     windows: VecDeque<Window>,
     /// The first fits, each as a position in seconds and the line's value there.
-    lay: Vec<(f64, f64)>,
+    first_fits: Vec<(f64, f64)>,
     /// The stream has restarted, and has no new anchor yet.
     is_anew: bool,
     /// When to check whether the anchor was early (`None` once that is done), and the result.
@@ -167,7 +167,7 @@ impl DeviceClock {
             ticks: 0,
             line: None,
             windows: VecDeque::with_capacity(WINDOWS + 1),
-            lay: Vec::new(),
+            first_fits: Vec::new(),
             is_anew: false,
             check_s: None,
             was_early: false,
@@ -253,7 +253,7 @@ impl DeviceClock {
             self.skew = learned.some_time_ago();
         }
         (self.origin, self.line, self.latency_us) = (None, None, None);
-        self.lay.clear();
+        self.first_fits.clear();
         (self.ticks, self.seen, self.from_s) = (0, 0, 0.0);
         (self.elsewhere, self.is_anew) = (None, false);
         self.windows.clear();
@@ -296,7 +296,7 @@ impl DeviceClock {
                     next = Line::through(&self.windows, next, self.skew);
                 }
                 let leap_us = next.leaves_us - line.at(next.at_s).leaves_us;
-                let has_moved = leap_us.abs() > LEAP_US || self.lay_elsewhere(&next);
+                let has_moved = leap_us.abs() > LEAP_US || self.was_misplaced(&next);
                 self.moves += u32::from(has_moved);
                 self.line = Some(next);
             }
@@ -304,13 +304,13 @@ impl DeviceClock {
     }
 
     /// True if one of the first fits is far from `line`. That is checked once, after [`CHECKED_AFTER`] windows.
-    fn lay_elsewhere(&mut self, line: &Line) -> bool {
+    fn was_misplaced(&mut self, line: &Line) -> bool {
         if self.seen < CHECKED_AFTER {
-            self.lay.push((line.at_s, line.leaves_us));
+            self.first_fits.push((line.at_s, line.leaves_us));
             return false;
         }
-        let mut lay = self.lay.drain(..);
-        lay.any(|(at_s, leaves_us)| (leaves_us - line.at(at_s).leaves_us).abs() > ELSEWHERE_US)
+        let mut fits = self.first_fits.drain(..);
+        fits.any(|(at_s, leaves_us)| (leaves_us - line.at(at_s).leaves_us).abs() > ELSEWHERE_US)
     }
 
     /// Anchors the line at the first usable callbacks.
@@ -340,7 +340,7 @@ impl DeviceClock {
             anchor.told_sigma_us = MOVED_SIGMA_US;
         }
         self.was_early = true;
-        self.lay.clear();
+        self.first_fits.clear();
         // The servo corrects a smaller error inaudibly and in time.
         self.moves += u32::from(later_us > MOVED_US);
     }
@@ -371,8 +371,8 @@ impl DeviceClock {
             told_us: line.leaves_us,
             told_sigma_us,
         });
-        self.lay.clear();
-        self.lay.push((line.at_s, line.leaves_us));
+        self.first_fits.clear();
+        self.first_fits.push((line.at_s, line.leaves_us));
         self.open.clear();
         self.recent.clear();
     }

@@ -352,7 +352,7 @@ fn the_model_of_a_late_first_answer_tells_what_pulseaudio_16_told() {
     }
 }
 
-/// The manual promises that time for the correcting cut.
+/// The periods are those of WASAPI and ALSA.
 #[test]
 fn a_wrong_first_position_is_detected_within_15_seconds() {
     for period in [480, 2_048] {
