@@ -45,7 +45,7 @@ pub(crate) fn scene() -> Vec<Figure> {
         method: method.into(),
     };
     let method = "A lone resident with a sound device, over 60 s in which nothing is on air or due. The rules are 1,800 bells, 100 volumes \
-                  and 100 spans of music on four stations. The bound is that of a listener without rules.";
+                  and 100 spans of music on four stations. The bound is the goal for any idle listener.";
     let beside = "The same on another network, during the same 60 s.";
     let switches = "Voluntary context switches of all its threads. The bound is one more in five seconds than without rules.";
     vec![
