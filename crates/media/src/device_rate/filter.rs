@@ -69,23 +69,59 @@ impl Filter {
         fraction: u32,
     ) -> [f32; 2] {
         let (phase, between) = (fraction / PHASE_STEP, fraction % PHASE_STEP);
-        let weight = f32x8::splat(simd, between as f32 / PHASE_STEP as f32);
+        let weight = between as f32 / PHASE_STEP as f32;
         let (below, above) = self.table[phase as usize * N..][..2 * N].split_at(N);
         let (left, right) = (&left[(SPAN - N) / 2..][..N], &right[(SPAN - N) / 2..][..N]);
-        let (mut left_sum, mut right_sum) = (f32x8::splat(simd, 0.0), f32x8::splat(simd, 0.0));
-        for first in (0..N).step_by(LANES) {
-            let lanes = first..first + LANES;
-            let below = f32x8::from_slice(simd, &below[lanes.clone()]);
-            let taps =
-                (f32x8::from_slice(simd, &above[lanes.clone()]) - below).mul_add(weight, below);
-            left_sum = taps.mul_add(f32x8::from_slice(simd, &left[lanes.clone()]), left_sum);
-            right_sum = taps.mul_add(f32x8::from_slice(simd, &right[lanes]), right_sum);
+        if cfg!(target_arch = "arm") {
+            scalar_sums::<N>([below, above], weight, [left, right])
+        } else {
+            vector_sums::<S, N>(simd, [below, above], weight, [left, right])
         }
-        let ((a, b), (c, d)) = (left_sum.split(), right_sum.split());
-        let (left, right) = (a + b, c + d);
-        let pairs = left.zip_low(right) + left.zip_high(right);
-        [pairs[0] + pairs[2], pairs[1] + pairs[3]]
     }
+}
+
+/// The dot product of each channel with `N` taps, which are interpolated between two phases.
+#[inline(always)]
+fn vector_sums<S: Simd, const N: usize>(
+    simd: S,
+    [below, above]: [&[f32]; 2],
+    weight: f32,
+    [left, right]: [&[f32]; 2],
+) -> [f32; 2] {
+    let weight = f32x8::splat(simd, weight);
+    let (mut left_sum, mut right_sum) = (f32x8::splat(simd, 0.0), f32x8::splat(simd, 0.0));
+    for first in (0..N).step_by(LANES) {
+        let lanes = first..first + LANES;
+        let below = f32x8::from_slice(simd, &below[lanes.clone()]);
+        let taps = (f32x8::from_slice(simd, &above[lanes.clone()]) - below).mul_add(weight, below);
+        left_sum = taps.mul_add(f32x8::from_slice(simd, &left[lanes.clone()]), left_sum);
+        right_sum = taps.mul_add(f32x8::from_slice(simd, &right[lanes]), right_sum);
+    }
+    let ((a, b), (c, d)) = (left_sum.split(), right_sum.split());
+    let (left, right) = (a + b, c + d);
+    let pairs = left.zip_low(right) + left.zip_high(right);
+    [pairs[0] + pairs[2], pairs[1] + pairs[3]]
+}
+
+/// Like [`vector_sums`], for 32-bit ARM. Stable Rust has no NEON there, and emulated vectors do not fit into the registers.
+#[inline(always)]
+fn scalar_sums<const N: usize>(
+    [below, above]: [&[f32]; 2],
+    weight: f32,
+    [left, right]: [&[f32]; 2],
+) -> [f32; 2] {
+    // Two sums per channel, so that an addition need not wait for the previous one.
+    let (mut even, mut odd) = ([0.0; 2], [0.0; 2]);
+    let add = |sums: &mut [f32; 2], at: usize| {
+        let tap = below[at] + (above[at] - below[at]) * weight;
+        sums[0] += tap * left[at];
+        sums[1] += tap * right[at];
+    };
+    for pair in 0..N / 2 {
+        add(&mut even, 2 * pair);
+        add(&mut odd, 2 * pair + 1);
+    }
+    [even[0] + odd[0], even[1] + odd[1]]
 }
 
 fn sinc(x: f64) -> f64 {
@@ -109,4 +145,28 @@ fn bessel_i0(x: f64) -> f64 {
         term
     });
     1.0 + terms.sum::<f64>()
+}
+
+#[cfg(test)]
+mod tests {
+    use fearless_simd::{Level, dispatch};
+
+    use super::*;
+
+    #[test]
+    fn scalar_and_vector_sums_agree() {
+        let filter = Filter::new(SAMPLE_RATE);
+        let tones =
+            [0.3, 2.1].map(|step| Vec::from_iter((0..TAPS).map(|at| (at as f32 * step).sin())));
+        let input = [&tones[0][..], &tones[1][..]];
+        for phase in 0..PHASES {
+            let phases = [phase, phase + 1].map(|at| &filter.table[at * TAPS..][..TAPS]);
+            let scalar = scalar_sums::<TAPS>(phases, 0.3, input);
+            let vector =
+                dispatch!(Level::new(), simd => vector_sums::<_, TAPS>(simd, phases, 0.3, input));
+            for (scalar, vector) in scalar.into_iter().zip(vector) {
+                assert!((scalar - vector).abs() < 1e-6, "{scalar} and {vector}");
+            }
+        }
+    }
 }
