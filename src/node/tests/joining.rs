@@ -56,6 +56,24 @@ fn leader_leaves_after_its_own_files_and_the_songs_of_others_continue() {
 }
 
 #[test]
+fn leader_leaves_after_its_own_files_while_another_sender_is_still_encoding() {
+    let mut world = World::new();
+    world.disk.put("a", 10);
+    let list = ["b", "c", "d", "e", "f", "g"];
+    list.iter().for_each(|song| world.disk.put(song, 200));
+    let room = world.listen("room", &flags());
+    let leader = world.send("kitchen", &["a"], &flags());
+    world.wait_event(room, "tuned_in");
+    world.send("hall", &list, &flags());
+    world.wait_success(leader);
+    let queue = world[room].member().engine.node.plan().queue();
+    assert!(queue.encoded().any(|entry| entry.frames().is_none()));
+    world.run(210.0);
+    assert_eq!(world[room].runs()[..2], [("a", 0, 500), ("b", 0, 10_000)]);
+    assert!(world[room].heard.iter().all(Option::is_some));
+}
+
+#[test]
 fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
     let mut world = World::new();
     world.disk.put("a", 8);
@@ -102,7 +120,7 @@ fn station_with_a_quorum_plays_only_while_enough_nodes_agree() {
 }
 
 #[test]
-fn leader_that_is_leaving_lets_a_sender_finish_the_song_that_it_is_encoding() {
+fn leader_and_a_sender_that_is_encoding_do_not_keep_each_other_from_leaving() {
     for does_sender_leave in [true, false] {
         let mut world = World::new();
         world.disk.put("a", 300);

@@ -45,6 +45,30 @@ fn picks_play_on_without_a_gap_when_their_owner_dies_or_leaves() {
 }
 
 #[test]
+fn leader_hands_over_while_another_node_is_encoding_a_long_list() {
+    for when in [When::End, When::Next] {
+        let (mut world, hall, bar, sender) = on_air(60, &flags());
+        let files = offer_many(&mut world, hall, 100);
+        let list = Enqueue {
+            when,
+            ..everything(1)
+        };
+        world.enqueue(bar, list).unwrap();
+        world.pick(hall, &[files[99].as_str()], When::End);
+        world.run(10.0);
+        world[sender].is_stopping = true;
+        world.run(10.0);
+        assert_eq!(world[sender].events("handed_over").len(), 1, "{when:?}");
+        assert!(world[sender].exit.is_some());
+        let queue = world[hall].member().engine.node.plan().queue();
+        assert!(queue.encoded().any(|entry| entry.frames().is_none()));
+        world.run(280.0);
+        assert_unbroken(&world, hall, &files, 2);
+        assert_eq!(world.queue(hall)["unavailable"]["songs"], 0);
+    }
+}
+
+#[test]
 fn a_follower_adopts_what_the_leader_cannot_play() {
     let (mut world, hall, bar, sender) = on_air(60, &flags());
     let files = offer_many(&mut world, hall, 100);

@@ -34,11 +34,7 @@ impl Node {
                         .own_encoded()
                         .all(|entry| self.session.holdings.holders(entry) > doubtful)
             }
-            Role::Leading(_) => roster
-                .heirs()
-                .iter()
-                .filter_map(|heir| roster.get(*heir))
-                .any(|heir| self.could_go_on(heir)),
+            Role::Leading(_) => roster.heirs().iter().any(|heir| self.could_go_on(*heir)),
             _ => false,
         }
     }

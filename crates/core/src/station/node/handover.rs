@@ -65,13 +65,16 @@ impl Node {
         })
     }
 
-    /// Whether another node holds all that is listed. (Others may still add to the list.)
-    pub(super) fn could_go_on(&self, peer: &Peer) -> bool {
+    /// Whether another node holds enough to lead without this one.
+    pub(super) fn could_go_on(&self, heir: NodeId) -> bool {
+        let Some(peer) = self.session.roster.get(heir) else {
+            return false;
+        };
         let queue = self.session.plan.queue();
         let has_only_picks_to_adopt =
             queue.encoded().next().is_none() && queue.pick_owners().next().is_some();
-        let holds_all = peer.standing.complete
-            || self.session.holdings.is_last(peer.held_to)
+        let holds_enough = peer.standing.complete
+            || (self.session.holdings).holds_enough(heir, &self.session.plan, self.peers())
             || has_only_picks_to_adopt;
         // Who has only made way for live sound needs nothing from here.
         let predecessor = self
@@ -82,7 +85,7 @@ impl Node {
             .supplier
             .has_songs_to_come(&self.session.plan, self.next())
             && predecessor.is_some_and(|before| before.addr == peer.addr);
-        peer.standing.eligible && (holds_all || has_led)
+        peer.standing.eligible && (holds_enough || has_led)
     }
 
     /// Whether this node led, and stays for a moment as the first to cover for its successor.
@@ -151,7 +154,7 @@ impl Node {
                             .confirmed
                             .filter(|last| last.term == term && last.plan == plan);
                         last.is_some_and(|last| now.since(last.at) < Duration::from_millis(500))
-                            && self.could_go_on(peer)
+                            && self.could_go_on(*id)
                     };
                     !leaving.tried.contains(id)
                         && self.session.roster.get(*id).is_some_and(confirmed)

@@ -65,7 +65,7 @@ impl Node {
         let only_adds =
             !proposal.ops.is_empty() && proposal.ops.iter().all(|op| matches!(op, Op::Add(..)));
         let is_full = only_adds && queue.len() >= MAX_ENTRIES;
-        // A leader that waits to leave needs its heir to hold every encoded song, so their encoders must be able to finish them. A sender
+        // A leader that waits to leave may need its heir to hold a growing song, so the encoder must be able to finish it. A sender
         // that is leaving too needs its songs in the queue, or nobody would copy them.
         let is_awaited =
             || proposal.leaves || (queue.encoded()).any(|entry| entry.is_encoded_by(proposal.node));

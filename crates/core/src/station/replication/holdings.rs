@@ -154,15 +154,11 @@ impl Holdings {
         }
         let places: BTreeMap<TrackId, usize> =
             order.iter().map(|entry| entry.encoding).zip(0..).collect();
-        let fresh_for = 3 * peers.roster.hello_every().max(LOOK_EVERY * self.weight());
         let has_guests = order
             .iter()
             .any(|entry| is_own(entry) && plan.queue().is_guest(entry));
         let reached = |(node, peer): (NodeId, &Peer)| {
-            let own = peer
-                .own_held_to
-                .filter(|(_, at)| now.since(*at) <= fresh_for);
-            let named = peer.held_to.into_iter().chain(own.map(|(id, _)| id));
+            let named = (peer.held_to.into_iter()).chain(self.owner_watermark(peer, peers));
             let named = named.filter_map(|id| places.get(&id).copied());
             let place = named
                 .filter(|place| !has_guests || is_own(order[*place]))
@@ -209,9 +205,42 @@ impl Holdings {
         }
     }
 
-    /// Whether an entry is the last encoded one, so that a node with that watermark holds all that can be copied.
-    pub fn is_last(&self, watermark: Option<TrackId>) -> bool {
-        watermark.is_some() && watermark == self.order.last().copied()
+    /// Whether `heir` holds every encoded song that is worth waiting for. False if no song is encoded.
+    ///
+    /// A node with a long list always has a growing song, and no watermark passes that. From there on, the songs of other nodes that
+    /// are still encoding are left to them: they supply the next leader too.
+    pub fn holds_enough(&self, heir: NodeId, plan: &Plan, peers: Peers<'_>) -> bool {
+        let Some(peer) = peers.roster.get(heir) else {
+            return false;
+        };
+        let order = plan.holdings_order();
+        let is_growing = |entry: &Entry| entry.frames().is_none();
+        let still_encoding: BTreeSet<NodeId> = (order.iter())
+            .filter(|entry| is_growing(entry))
+            .map(|entry| entry.supplier())
+            .filter(|node| *node != peers.me && !peers.has_dropped_out(*node))
+            .collect();
+        let reachable = order.iter().take_while(|entry| !is_growing(entry)).count();
+        let count_up_to = |watermark: Option<TrackId>| {
+            let place = (order.iter()).position(|entry| Some(entry.encoding) == watermark);
+            place.map_or(0, |place| place + 1)
+        };
+        let held = count_up_to(peer.held_to);
+        let own_held = count_up_to(self.owner_watermark(peer, peers));
+        !order.is_empty()
+            && held >= reachable
+            && order.iter().enumerate().skip(held).all(|(place, entry)| {
+                entry.is_encoded_by(heir)
+                    || entry.owner == peers.me && place < own_held
+                    || still_encoding.contains(&entry.supplier())
+            })
+    }
+
+    /// The watermark that `peer` has sent for this node's songs, unless it has expired.
+    fn owner_watermark(&self, peer: &Peer, peers: Peers<'_>) -> Option<TrackId> {
+        let (watermark, heard_at) = peer.own_held_to?;
+        let fresh_for = 3 * peers.roster.hello_every().max(LOOK_EVERY * self.weight());
+        (peers.now.since(heard_at) <= fresh_for).then_some(watermark)
     }
 }
 
