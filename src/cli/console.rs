@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use anstream::adapter::strip_str;
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
@@ -69,8 +70,12 @@ impl StderrConsole {
             }
         };
         let mut out = AutoStream::new(std::io::stderr(), choice);
-        // Nobody can be told that standard error is gone.
-        let lines = Lines::start("stderr", move |text| _ = out.write_all(text.as_bytes()))?;
+        let lines = Lines::start("stderr", move |text| {
+            // `out` would strip escapes by writing the pieces between them, and standard output could get in between.
+            let plain = (choice == ColorChoice::Never).then(|| strip_str(text).to_string());
+            // Nobody can be told that standard error is gone.
+            let _ = out.write_all(plain.as_deref().unwrap_or(text).as_bytes());
+        })?;
         Ok(StderrConsole {
             lines,
             live: None,
