@@ -268,15 +268,19 @@ impl Day {
 }
 
 impl Event {
-    /// The next event of the rules that `keep` accepts, if the time is trusted.
+    /// The next event of the rules that `keep` accepts, if the time is trusted. Where one rule ends as another starts, it is the start.
     pub(crate) fn next(
         situation: &Situation,
         keep: impl Fn(&timetable::Rule) -> bool,
     ) -> Option<Event> {
         let now = situation.trusted_time()?;
         let until = now.checked_add(LOOK_AHEAD).ok()?;
-        let next = situation.table.between(now, until, keep).next()?;
-        Some(Event::new(&next, &situation.zone()))
+        let mut events = situation.table.between(now, until, keep);
+        let first = events.next()?;
+        let successor = events
+            .take_while(|event| first.edge == timetable::Edge::End && event.at == first.at)
+            .find(|event| event.edge == timetable::Edge::Start && event.rule.id != first.rule.id);
+        Some(Event::new(&successor.unwrap_or(first), &situation.zone()))
     }
 
     fn new(occurrence: &Occurrence<'_>, zone: &TimeZone) -> Event {

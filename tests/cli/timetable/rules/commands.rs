@@ -34,6 +34,17 @@ fn a_rule_whose_weekdays_all_have_another_type_gets_a_remedy() {
 }
 
 #[test]
+fn next_event_is_the_rule_that_starts_as_another_ends() {
+    let studio = Studio::new();
+    let _hall = hall(&studio, "");
+    studio.run("schedule zone UTC").exits(0);
+    for rule in ["08:00-20:00 --volume 60", "20:00-08:00 --volume 30"] {
+        studio.run(&format!("schedule add daily {rule}")).exits(0);
+    }
+    assert_eq!(timetable(&studio)["next"]["edge"], "start");
+}
+
+#[test]
 fn rules_are_added_listed_disabled_and_removed() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
