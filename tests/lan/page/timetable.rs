@@ -53,7 +53,11 @@ fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
     phone.enter("[name=label]", "<b>Period 1");
     save(&phone);
     phone.tap("Rules");
-    let shown = ["08:05", "<b>Period 1", "Mon–Thu · ding.wav · <i>hall"];
+    let shown = [
+        "08:05",
+        "<b>Period 1",
+        "Normal days, Mon–Thu · ding.wav · <i>hall",
+    ];
     phone.shows("#rules :is(.time, b, small)", &shown);
     let added = schedule(&studio);
     assert_eq!(added["zone"], "Asia/Tokyo");
@@ -134,6 +138,11 @@ fn files_are_imported_and_a_bad_row_is_named() {
     choose(&phone, "good.csv", "Time,Label\n8:05,First\n9:00,Second\n");
     save(&phone);
     phone.shows("#rules b", &["First", "Second"]);
+    phone.tap("More for the timetable");
+    phone.tap("Import rules from a spreadsheet");
+    choose(&phone, "again.csv", "Time,Label\n8:05,First\n");
+    save(&phone);
+    phone.wait("document.body.textContent.includes('Added 0 rules, 1 already there')");
 
     phone.tap("Special days");
     phone.tap("Import holidays");
@@ -184,6 +193,18 @@ fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
     phone.tap("End the alarm");
     phone.tap("Yes, end the alarm");
     phone.wait("!$('#alarm')");
+}
+
+#[test]
+fn today_warns_of_a_room_that_is_down_while_bells_ring() {
+    let studio = Studio::new();
+    let [hall, gym] = ["hall", "gym"].map(|name| room(&studio, name, "--resident --clock trusted"));
+    add(&studio, "daily 00:00-23:59:50 every 10s", "--announce bell");
+    let phone = open(&studio, &hall, "log");
+    phone.wait("$('#log .rang').textContent.includes('gym')");
+    gym.signal(Signal::SIGKILL);
+    phone.tap("Today");
+    phone.wait("$('#missed').textContent.includes('1 room did not report')");
 }
 
 #[test]

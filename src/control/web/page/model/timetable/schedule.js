@@ -183,7 +183,9 @@ export async function importHolidays(file, type) {
  */
 export async function importRules(file, defaults, replaces) {
   const response = await upload('import', { ...defaults, zone: deviceZone(), ...replaces && { replace: '' } }, file);
-  return confirmChange(`Added ${count(response.added, 'rule')}${response.removed ? ` and removed ${response.removed}` : ''}`, response);
+  const existing = response.rules.length - response.added;
+  const parts = [`Added ${count(response.added, 'rule')}`, existing > 0 && `${existing} already there`, response.removed > 0 && `${response.removed} removed`];
+  return confirmChange(parts.filter(Boolean).join(', '), response);
 }
 
 /** A link would not do, because a signature is good for one request only. */

@@ -90,7 +90,7 @@ export function daysInWords(days) {
 export function whenInWords(text) {
   const { type, days = 'daily', start, end, interval } = split(text);
   if (!start) return { start: '', rest: '', days: text };
-  const kind = type === ANY ? 'special days too' : type && `${typeName(type)}s`;
+  const kind = type === ANY ? 'special days too' : type ? `${typeName(type)}s` : !parseDates(days) && 'Normal days';
   const parts = type === ANY ? [daysInWords(days), kind] : [kind, (!kind || days !== 'daily') && daysInWords(days)];
   return { start, rest: end && `${interval && `every ${interval} `}until ${end}`, days: parts.filter(Boolean).join(', ') };
 }

@@ -84,7 +84,7 @@ export function Today({ schedule }) {
       <h2>${dayName(day.date)} ${kindOf(day) && html`<mark>${kindOf(day)}</mark>`}</h2>
       ${hidden > 0 && button(null, `Show ${count(hidden, 'earlier event')}`, () => setShowsPast(true), { class: 'plain' })}
       ${eventList(schedule, day, day.events.slice(hidden))}
-      ${!day.events.length && html`<p class="hint">Nothing is planned for today.</p>`}
+      ${!day.events.length && html`<p class="hint">Nothing ${day.silent && 'else '}is planned for today.</p>`}
     </section>`;
 }
 

@@ -68,8 +68,14 @@ export function Log({ schedule }) {
 export function MissedToday({ schedule }) {
   /** @type {Bell[]} */
   const bells = useJson(`schedule/log?limit=${FEWEST}`, schedule).value?.bells ?? [];
-  const missed = bells.filter(bell => dateOf(bell.at) === schedule.today && isMissed(bell)).length;
-  return missed > 0 && html`<p id="missed" class="note alert">
-    ${count(missed, 'bell')} ${missed === 1 ? 'was' : 'were'} missed today. <a href=${linkTo('timetable', 'log')}>See the log</a>
+  const today = bells.filter(bell => dateOf(bell.at) === schedule.today);
+  const missed = today.filter(isMissed).length;
+  const unreported = new Set(today.flatMap(bell => bell.rooms).filter(room => room.outcome === 'unknown').map(room => room.name)).size;
+  const warnings = [
+    missed > 0 && `${count(missed, 'bell')} ${missed === 1 ? 'was' : 'were'} missed today.`,
+    unreported > 0 && `${count(unreported, 'room')} did not report all of today’s bells.`,
+  ].filter(Boolean);
+  return warnings.length > 0 && html`<p id="missed" class="note alert">
+    ${warnings.join(' ')} <a href=${linkTo('timetable', 'log')}>See the log</a>
   </p>`;
 }

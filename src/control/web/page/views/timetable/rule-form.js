@@ -80,7 +80,7 @@ function timeFields({ kind, start, end, every, repeats }, set, hasSeconds) {
   const isBell = kind === 'announce';
   return html`<div class="pair">
       ${input(isBell && !repeats ? 'Time' : 'From', start, start => set({ start }), { ...time, name: 'start', required: true })}
-      ${isBell ? checkbox('Repeat', repeats, repeats => set({ repeats })) : input('Until (optional)', end, end => set({ end }), { ...time, name: 'end' })}
+      ${isBell ? checkbox('At intervals', repeats, repeats => set({ repeats })) : input('Until (optional)', end, end => set({ end }), { ...time, name: 'end' })}
     </div>
     ${isBell && repeats && html`<div class="pair">
       ${input('Until', end, end => set({ end }), { ...time, name: 'end', required: true })}
@@ -111,7 +111,7 @@ function musicFields({ music, isTyped, shuffle }, set) {
   const choose = (/** @type {string} */ music) => set(music === TYPED ? { isTyped: true, music: '' } : { isTyped: false, music });
   return [
     savedMusic().length > 0 && select('Music', isTyped ? TYPED : music, choose, 'music', [...savedMusic().map(name => [name]), [TYPED, 'Something else…']]),
-    isTyped && input('Artist, album or other words to find in the library', music, music => set({ music }), { name: 'words', required: true }),
+    isTyped && input('Folder, artist, album or other words to find in the library', music, music => set({ music }), { name: 'words', required: true }),
     checkbox('Shuffle', shuffle, shuffle => set({ shuffle })),
   ];
 }
