@@ -1,6 +1,7 @@
 //! A sender that joins a running station: what it reports, and when it may exit.
 
 use super::{Flags, World, flags, no_standby};
+use lanradio_wire::Channel;
 
 #[test]
 fn music_for_a_leader_without_an_api_is_reported_and_plays_after_that_station() {
@@ -138,4 +139,37 @@ fn leader_and_a_sender_that_is_encoding_do_not_keep_each_other_from_leaving() {
         let have_left = [leader, sender].map(|id| world[id].exit.is_some());
         assert_eq!(have_left, [true, does_sender_leave]);
     }
+}
+
+#[test]
+fn leaving_sender_that_misses_a_successors_first_heartbeats_loses_no_song() {
+    let mut world = World::new();
+    world.disk.put("a", 60);
+    let list = ["b", "c", "d", "e", "f", "g"];
+    list.iter().for_each(|song| world.disk.put(song, 200));
+    let first_heir = Flags {
+        priority: flags().priority + 1,
+        ..flags()
+    };
+    let room = world.listen("room", &first_heir);
+    let leader = world.send("leader", &["a"], &flags());
+    world.run(20.0);
+    let sender = world.send("sender", &list, &flags());
+    world.until("a growing song", |world| {
+        let mut encoded = world[leader].member().engine.node.plan().queue().encoded();
+        encoded.any(|entry| entry.finished().is_none())
+    });
+    world[leader].is_stopping = true;
+    world[sender].is_stopping = true;
+    world.until("an offer", |world| {
+        world[leader].member().engine.node.is_handing_over()
+    });
+    world[sender].blocked = Some(Channel::Control);
+    world.run(0.6);
+    world[sender].blocked = None;
+    assert!(world[room].member().engine.node.term().is_some());
+    assert!(world[sender].exit.is_none(), "its songs are not copied yet");
+    world.wait_success(sender);
+    world.run(1_260.0);
+    assert_eq!(world[room].runs()[1..], list.map(|song| (song, 0, 10_000)));
 }

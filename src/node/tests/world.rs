@@ -1,4 +1,4 @@
-//! Participants on a lossless virtual network, in virtual time.
+//! Participants on a virtual network, in virtual time.
 //!
 //! This is a second driver. Datagrams and node API requests are passed in memory, a [`Disk`] stands in for files and encoders, and the
 //! loudspeaker records which frames it is given.
@@ -59,6 +59,8 @@ pub(super) struct Host {
     /// The frames that it has played; `None` is silence, concealment or a mix.
     pub(super) heard: Vec<Option<Frame>>,
     pub(super) is_stopping: bool,
+    /// Datagrams on this channel do not reach it.
+    pub(super) blocked: Option<Channel>,
     pub(super) residence: Residence,
     is_cut_off: bool,
     /// The test has acted on the participant, as another thread would.
@@ -166,6 +168,7 @@ impl World {
             outlook: Default::default(),
             heard: Vec::new(),
             is_stopping: false,
+            blocked: None,
             residence,
             is_cut_off: false,
             is_woken: false,
@@ -413,7 +416,8 @@ impl World {
         let from = self[sender].addr;
         for id in (0..self.hosts.len()).map(Id) {
             let is_addressed = to.is_none_or(|to| to == self[id].addr);
-            if is_addressed && self[id].participant.is_some() && self.is_connected(sender, id) {
+            let receives = self[id].participant.is_some() && self[id].blocked != Some(channel);
+            if is_addressed && receives && self.is_connected(sender, id) {
                 (self[id].inbox).push_back(Input::Datagram(channel, from, bytes.into()));
             }
         }

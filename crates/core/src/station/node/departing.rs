@@ -8,6 +8,9 @@ use crate::station::queue::{EntryId, SharedEntry};
 use lanradio_wire::FRAME;
 use lanradio_wire::ids::FRAME_MICROS;
 
+/// How long a leaving node waits for a new leader's first heartbeat. That is enough for heavy loss, or for another takeover.
+const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
+
 impl Node {
     /// Whether another node leads, and has played all of this node's songs.
     pub fn has_followed_to_own_end(&self) -> bool {
@@ -91,9 +94,19 @@ impl Node {
 
     /// Whether this follower has songs that others have yet to copy, and can.
     fn has_unsafe(&self) -> bool {
-        let can_copy = self.config.http_port != 0 && self.leader_api().is_some();
+        let can_copy = self.config.http_port != 0 && self.leader_may_have_api();
         can_copy
             && (self.supplier.is_adding() || self.supplier.is_active() && !self.is_dispensable())
+    }
+
+    /// Only heartbeats announce the API, and a new leader's frames can arrive before them.
+    fn leader_may_have_api(&self) -> bool {
+        match &self.role {
+            Role::Following(following) if following.addr.is_none() => {
+                self.latest.since(following.started_at) < FIRST_HEARTBEAT_TIMEOUT
+            }
+            _ => self.leader_api().is_some(),
+        }
     }
 
     fn own_encoded(&self) -> impl Iterator<Item = &SharedEntry> {

@@ -22,6 +22,8 @@ const CLAIM_AFTER_BRIDGED: Duration = Duration::from_secs(6);
 pub(super) struct Follower {
     /// The followed term. Media packets carry only the high half of the leader's id, so the rest is 0 until a heartbeat arrives.
     pub(super) term: Term,
+    /// When this node began to follow that term.
+    pub(super) started_at: Instant,
     pub(super) plausibility: Plausibility,
     /// When the heartbeat arrived with which this node joined the station.
     pub(super) joined_at: Option<Instant>,
@@ -69,6 +71,7 @@ impl Follower {
     pub(super) fn new(term: Term, now: Instant) -> Follower {
         Follower {
             term,
+            started_at: now,
             plausibility: Plausibility::default(),
             joined_at: None,
             has_deposed: false,
