@@ -215,6 +215,7 @@ impl<'a> Editor<'a> {
             ids.insert(identity(rule), RuleId(row));
             let rule = Rule {
                 since: self.now,
+                scheduled_since: None,
                 ..rule.clone()
             };
             self.put(RULES.key(row), rule.to_stored());
@@ -235,9 +236,8 @@ impl<'a> Editor<'a> {
     }
 
     fn change_rule(&mut self, old: &Rule, new: Rule) {
-        let is_same = old.meaning() == new.meaning() && old.is_enabled == new.is_enabled;
-        let since = if is_same { old.since } else { self.now };
-        self.put(RULES.key(old.id.0), Rule { since, ..new }.to_stored());
+        let changed = old.changed_to(new, self.now);
+        self.put(RULES.key(old.id.0), changed.to_stored());
     }
 
     fn rename_room(&mut self, old: &str, new: &str) -> Result<(), Refusal> {

@@ -1,6 +1,7 @@
 //! A rule of the timetable: what happens, when and where.
 
 use std::fmt;
+use std::mem::discriminant;
 use std::str::FromStr;
 
 use jiff::Timestamp;
@@ -46,6 +47,8 @@ pub struct Rule {
     pub is_enabled: bool,
     /// When it was last changed, if the site's time was known then.
     pub since: Option<Timestamp>,
+    /// If only its music, volume or sound changed then: since when it has been enabled with these times and rooms.
+    pub scheduled_since: Option<Timestamp>,
 }
 
 /// What a rule does.
@@ -81,6 +84,8 @@ struct Stored {
     disabled: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     since_us: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scheduled_us: Option<i64>,
 }
 
 impl Rule {
@@ -95,6 +100,7 @@ impl Rule {
             label: String::new(),
             is_enabled: true,
             since: None,
+            scheduled_since: None,
         }
     }
 
@@ -108,6 +114,7 @@ impl Rule {
         let longest = Rule {
             is_enabled: false,
             since: Some(Timestamp::MIN),
+            scheduled_since: Some(Timestamp::MIN),
             ..self.clone()
         };
         match longest.to_stored().len() <= MAX_VALUE_BYTES {
@@ -156,6 +163,24 @@ impl Rule {
         )
     }
 
+    /// `new`, with the timestamps that it gets by replacing this rule at `now`.
+    pub(crate) fn changed_to(&self, new: Rule, now: Option<Timestamp>) -> Rule {
+        let keeps_schedule = (&self.when, &self.rooms, &self.station)
+            == (&new.when, &new.rooms, &new.station)
+            && self.is_enabled == new.is_enabled
+            && discriminant(&self.action) == discriminant(&new.action);
+        let (since, scheduled_since) = match keeps_schedule {
+            true if self.action == new.action => (self.since, self.scheduled_since),
+            true => (now, self.scheduled_since.or(self.since)),
+            false => (now, None),
+        };
+        Rule {
+            since,
+            scheduled_since,
+            ..new
+        }
+    }
+
     pub(crate) fn to_stored(&self) -> String {
         let rule = self.clone();
         let stored = Stored {
@@ -166,12 +191,14 @@ impl Rule {
             label: rule.label,
             disabled: !rule.is_enabled,
             since_us: rule.since.map(Timestamp::as_microsecond),
+            scheduled_us: rule.scheduled_since.map(Timestamp::as_microsecond),
         };
         serde_json::to_string(&stored).unwrap_or_default()
     }
 
     pub(crate) fn from_stored(id: RuleId, text: &str) -> Option<Rule> {
         let stored: Stored = serde_json::from_str(text).ok()?;
+        let time = |us| Timestamp::from_microsecond(us).ok();
         let rule = Rule {
             id,
             when: stored.when,
@@ -180,7 +207,8 @@ impl Rule {
             station: stored.station,
             label: stored.label,
             is_enabled: !stored.disabled,
-            since: (stored.since_us).and_then(|us| Timestamp::from_microsecond(us).ok()),
+            since: stored.since_us.and_then(time),
+            scheduled_since: stored.scheduled_us.and_then(time),
         };
         rule.check_parts().is_ok().then_some(rule)
     }

@@ -27,7 +27,7 @@ pub(super) struct State {
     pub(super) action: Option<Action>,
     /// It is an open span.
     pub(super) is_span: bool,
-    /// The boundary, or the rule's last change if that is later.
+    /// The boundary. For a start, the rule's last change if that is later.
     pub(super) at: Timestamp,
     /// Names the boundary and its action on every node. An edit of the rule's label or of its end keeps it.
     pub(super) id: u64,
@@ -47,10 +47,11 @@ impl State {
 
     fn new(rule: &Rule, edge: Edge, boundary: Timestamp, time: Timestamp) -> State {
         let action = (edge == Edge::Start).then(|| rule.action.clone());
+        let changed_at = plausible(rule.since, time).filter(|_| edge == Edge::Start);
         State {
             rule: rule.id,
             is_span: action.is_some() && is_span(rule),
-            at: since(rule, time).map_or(boundary, |since| since.max(boundary)),
+            at: changed_at.map_or(boundary, |at| at.max(boundary)),
             id: hash(&(rule.id.0, boundary.as_second(), &action)),
             action,
         }
@@ -106,13 +107,14 @@ fn precedence(rule: &Rule) -> impl Ord + use<> {
     (Reverse((place, days, length)), rule.since)
 }
 
-/// Leaves out the spans that were over when their rule was last changed, and the single times before that day.
+/// Leaves out the spans that were over when their rule was scheduled, and the single times before that day.
 fn in_force<'a>(
     table: &Timetable,
     mut occurrences: Vec<Occurrence<'a>>,
     time: Timestamp,
 ) -> Vec<Occurrence<'a>> {
-    let is_past = |one: &Occurrence<'_>| since(one.rule, time).is_some_and(|since| one.at <= since);
+    let since = |rule: &Rule| plausible(rule.scheduled_since.or(rule.since), time);
+    let is_past = |one: &Occurrence<'_>| since(one.rule).is_some_and(|since| one.at <= since);
     let past_ends = occurrences
         .iter()
         .filter(|one| one.edge == Edge::End && is_past(one));
@@ -125,7 +127,7 @@ fn in_force<'a>(
         Edge::Start if is_span(one.rule) => {
             (last_past_end.get(&one.rule.id)).is_none_or(|end| one.at >= *end)
         }
-        Edge::Start => date(one.at) == one.rule.since.and_then(date),
+        Edge::Start => date(one.at) == since(one.rule).and_then(date),
     });
     occurrences
 }
@@ -156,8 +158,8 @@ fn replay(occurrences: Vec<Occurrence<'_>>, time: Timestamp) -> Option<State> {
     latest.map(|(rule, edge, boundary)| State::new(rule, edge, boundary, time))
 }
 
-fn since(rule: &Rule, time: Timestamp) -> Option<Timestamp> {
-    rule.since.filter(|since| !is_far_ahead(*since, time))
+fn plausible(at: Option<Timestamp>, time: Timestamp) -> Option<Timestamp> {
+    at.filter(|at| !is_far_ahead(*at, time))
 }
 
 fn is_span(rule: &Rule) -> bool {

@@ -163,10 +163,11 @@ impl Site {
     }
 
     fn change(&mut self, rule: usize, change: impl FnOnce(&mut Rule)) {
-        let since = Some(self.time.at(self.now));
+        let now = Some(self.time.at(self.now));
         self.edit(|table| {
-            table.rules[rule].since = since;
-            change(&mut table.rules[rule]);
+            let mut new = table.rules[rule].clone();
+            change(&mut new);
+            table.rules[rule] = table.rules[rule].changed_to(new, now);
         });
     }
 

@@ -129,6 +129,29 @@ fn alarm_that_nobody_would_hear_is_refused() {
 }
 
 #[test]
+fn rule_keeps_its_past_until_more_than_its_volume_changes() {
+    let at_volume = |percent| Rule {
+        action: Action::Volume(percent),
+        ..bell("08:00")
+    };
+    let mut site = Site::new("UTC", [at_volume(10)]);
+    let Rule { id, since, .. } = site.table().rules[0];
+    assert!(since.is_some());
+    site.now = Some(at("2027-04-01T00:00Z"));
+    for percent in [20, 30] {
+        site.edit(Edit::ChangeRule(Rule {
+            id,
+            ..at_volume(percent)
+        }))
+        .unwrap();
+        let stored = &site.table().rules[0];
+        assert_eq!((stored.since, stored.scheduled_since), (site.now, since));
+    }
+    site.edit(Edit::EnableRules(vec![id], false)).unwrap();
+    assert_eq!(site.table().rules[0].scheduled_since, None);
+}
+
+#[test]
 fn since_changes_only_with_what_a_rule_does() {
     let rooms = vec!["Hall".into(), "Gym".into()];
     let mut site = Site::new(

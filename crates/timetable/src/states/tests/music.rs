@@ -305,3 +305,18 @@ fn a_clock_that_was_far_ahead_does_not_silence_the_site() {
         &["1 12:10:03 0 plays jazz", "1 23:00:00 0 pauses"],
     );
 }
+
+#[test]
+fn changing_the_music_at_night_neither_repeats_nor_forgets_the_closing() {
+    let mut site = cafe();
+    site.expect("1 23:30", &["1 23:00:00 0 pauses"]);
+    site.by_hand(Fate::Playing);
+    site.change(0, |rule| rule.action = play("soul"));
+    site.expect("2 12:00", &["2 08:00:00 0 plays soul"]);
+
+    site.cut_power();
+    site.expect("3 02:00", &[]);
+    site.change(0, |rule| rule.action = play("folk"));
+    resume(&mut site);
+    site.expect("3 04:00", &["3 02:00:00 0 pauses"]);
+}

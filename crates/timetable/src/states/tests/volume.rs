@@ -152,3 +152,20 @@ fn the_newer_of_two_equally_specific_rules_wins() {
     site.change(0, |rule| rule.action = Volume(30));
     site.expect("1 09:00", &["1 08:00:00 0 volume 30"]);
 }
+
+#[test]
+fn a_new_volume_applies_at_once_although_its_rule_started_yesterday() {
+    let rules = [("08:00", Volume(60)), ("22:00", Volume(30))];
+    let mut site = Site::new(1, "1 07:00", &rules);
+    site.nodes[0].presence.is_resident = false;
+    site.expect(
+        "2 00:30",
+        &["1 08:00:00 0 volume 60", "1 22:00:00 0 volume 30"],
+    );
+    site.change(1, |rule| rule.action = Volume(20));
+    site.expect("2 01:00", &["2 00:30:00 0 volume 20"]);
+    site.change(0, |rule| rule.action = Volume(70));
+    site.expect("2 02:00", &[]);
+    site.boot(0);
+    site.expect("2 03:00", &["2 02:00:00 0 volume 20"]);
+}
