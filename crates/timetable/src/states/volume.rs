@@ -42,6 +42,7 @@ impl RoomVolume {
                 && rule.addresses(&own.name, speaker.id, own.station.as_deref())
         };
         rules.is_edited |= has_moved;
+        let was_running = self.tracker.known_for().is_some();
         self.tracker.follow(rules, keep);
         let key = Mark::volume_key(speaker.id);
         if around.keeps_volume && self.tracker.mark().is_none() {
@@ -49,7 +50,7 @@ impl RoomVolume {
         }
         let earlier = self.tracker.mark();
         if !self.tracker.is_early(time) {
-            self.apply(speaker.volume.percent, time, outputs);
+            self.apply(speaker.volume.percent, was_running, time, outputs);
         }
         if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
             && around.keeps_volume
@@ -58,7 +59,13 @@ impl RoomVolume {
         }
     }
 
-    fn apply(&mut self, current: u16, time: Timestamp, outputs: &mut VecDeque<Output>) {
+    fn apply(
+        &mut self,
+        current: u16,
+        was_running: bool,
+        time: Timestamp,
+        outputs: &mut VecDeque<Output>,
+    ) {
         let is_due = self.tracker.is_due(time);
         let before = (self.tracker.mark())
             .and_then(|mark| u16::try_from(mark.detail?).ok())
@@ -66,8 +73,11 @@ impl RoomVolume {
         let state = match self.tracker.state() {
             Some(state) if is_due => state.clone(),
             Some(state) if state.is_span => return,
-            // The rule of a span was removed, so its end will not come.
-            _ => return self.tracker.forget_detail(),
+            // The span's rule was removed or moved, so its end will not come. A room that was off has probably missed that end.
+            _ => {
+                outputs.extend(before.filter(|_| !was_running).map(Output::Volume));
+                return self.tracker.forget_detail();
+            }
         };
         let percent = match state.action {
             Some(Action::Volume(percent)) => Some(percent),

@@ -169,3 +169,22 @@ fn a_new_volume_applies_at_once_although_its_rule_started_yesterday() {
     site.boot(0);
     site.expect("2 03:00", &["2 02:00:00 0 volume 20"]);
 }
+
+#[test]
+fn a_room_that_was_off_ends_a_span_whose_rule_has_since_been_moved_or_removed() {
+    for is_removed in [false, true] {
+        let mut site = Site::new(1, "1 12:00", &[("20:00-23:00", Volume(40))]);
+        *site.volume(0) = 70;
+        site.expect("1 22:30", &["1 20:00:00 0 volume 40"]);
+        site.cut_power();
+        site.expect("2 09:00", &[]);
+        match is_removed {
+            true => site.edit(|table| table.rules.clear()),
+            false => site.change(0, |rule| rule.when = "21:00-23:00".parse().unwrap()),
+        }
+        site.boot(0);
+        site.expect("2 10:00", &["2 09:00:00 0 volume 70"]);
+        site.boot(0);
+        site.expect("2 11:00", &[]);
+    }
+}
