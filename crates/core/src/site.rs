@@ -246,9 +246,12 @@ impl Site {
         let repeated = self.pending.poll_repeats(&self.document, self.process);
         self.publish(&repeated);
         self.store();
-        let done = self
-            .pending
-            .poll_done(self.own(), &self.neighbours, self.now);
+        let done = self.pending.poll_done(
+            self.own(),
+            &self.neighbours,
+            self.is_settled(self.now),
+            self.now,
+        );
         self.outputs.extend(
             done.into_iter()
                 .map(|(ticket, confirmation)| Output::Done(ticket, confirmation)),

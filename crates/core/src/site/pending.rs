@@ -125,6 +125,7 @@ impl Pending {
         &mut self,
         own: Own,
         neighbours: &Neighbours,
+        is_settled: bool,
         now: Instant,
     ) -> Vec<(u64, Confirmation)> {
         if self.edits.is_empty() {
@@ -137,7 +138,9 @@ impl Pending {
                 .any(|node| has_all(node) && node.storage == Storage::Stored);
         let can_store = own.storage != Storage::None
             || neighbours.iter().any(|node| node.storage != Storage::None);
-        let is_shared = neighbours.iter().next().is_none() || neighbours.iter().any(has_all);
+        // A node that has just started may not have heard the others yet.
+        let is_alone = is_settled && neighbours.iter().next().is_none();
+        let is_shared = is_alone || neighbours.iter().any(has_all);
         let done = self.edits.extract_if(.., |edit| {
             edit.is_shared |= is_shared;
             edit.is_stored |= is_stored;

@@ -68,6 +68,19 @@ fn edit_of_a_node_that_has_missed_earlier_ones_still_wins() {
 }
 
 #[test]
+fn edit_of_a_node_that_has_not_heard_the_others_yet_still_wins() {
+    let mut world = World::of(&["bar", "hall"]);
+    for number in 0..10 {
+        world.edit(0, Edit::SiteName(Some(format!("old {number}"))));
+    }
+    let guest = world.add("guest", false);
+    world.start(guest);
+    world.edit(guest, Edit::SiteName(Some("new".into())));
+    world.run(10 * SECOND);
+    assert_eq!(world.site(0).view().name.unwrap(), "new");
+}
+
+#[test]
 fn simultaneous_edits_of_one_field_end_with_one_of_them() {
     let mut world = World::of(&["bar", "hall", "yard"]);
     for editor in 0..2 {
