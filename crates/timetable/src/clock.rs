@@ -5,11 +5,13 @@
 //!
 //! * `machine`: [`SiteClock`], which chooses the role; `peers`: what beacons say, and the ranks
 //! * `follower`; `keeper`, with its `round` of readings
+//! * `next_bell`: when the time must be precise and steady
 //! * `time`, `problems`: the results
 
 mod follower;
 mod keeper;
 mod machine;
+mod next_bell;
 mod peers;
 mod problems;
 mod round;
@@ -18,6 +20,7 @@ mod tests;
 mod time;
 
 pub use machine::SiteClock;
+pub use next_bell::NextBell;
 pub use peers::Peer;
 pub use problems::{NotSet, Problem, WRONG_FROM_S};
 pub use time::{Demand, SiteTime};

@@ -13,7 +13,7 @@ pub(super) const AGREE_US: u64 = 2_000_000;
 /// Followers probe often from this long before a bell. It leaves time to replace a dead keeper before steps are forbidden.
 const PRECISE_BEFORE: Duration = Duration::from_secs(12);
 /// A bell counts as near for this long after its time.
-const PRECISE_AFTER: Duration = Duration::from_secs(1);
+pub(super) const PRECISE_AFTER: Duration = Duration::from_secs(1);
 
 /// The site's time, as one node knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

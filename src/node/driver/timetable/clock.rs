@@ -3,11 +3,9 @@
 mod sentences;
 
 use std::net::SocketAddr;
-use std::ops::Range;
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use super::super::{Driver, NodeConfig};
 use crate::control::error::RequestError;
@@ -15,8 +13,7 @@ use crate::node::session::Session;
 use crate::notice::{Notice, TimetableNotice};
 use lanradio_core::site::Destination;
 use lanradio_sys::clock::Trust;
-use lanradio_timetable::Timetable;
-use lanradio_timetable::clock::{Demand, Peer, Problem, SiteClock, SiteTime};
+use lanradio_timetable::clock::{Demand, NextBell, Peer, Problem, SiteClock, SiteTime};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::Body;
 use lanradio_wire::site::time::{ClockOffer, Message, Source};
@@ -26,8 +23,6 @@ use lanradio_wire::time::Instant;
 const HEARS_OTHERS_WITHIN: Duration = Duration::from_secs(1);
 /// The peers' ages are renewed and the problems checked this often, in turns that happen anyway.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
-/// How far ahead the next bell is looked for. Without one, the search is repeated after half of this.
-const HORIZON: SignedDuration = SignedDuration::from_hours(1);
 /// The most problems that are reported at once.
 const MAX_PROBLEMS: usize = 5;
 
@@ -53,14 +48,6 @@ pub(in super::super) struct Clock {
 enum System {
     Flag(Source),
     Detected(Trust),
-}
-
-/// The next bell of any room, and for how long that answer holds.
-#[derive(Default)]
-struct NextBell {
-    table: Weak<Timetable>,
-    holds: Range<Timestamp>,
-    at: Option<Timestamp>,
 }
 
 impl Clock {
@@ -103,7 +90,7 @@ impl Driver<'_> {
             _ if table.alarm.is_some() => Demand::Alarm,
             _ if table.rules.is_empty() => Demand::Idle,
             time => Demand::Rules {
-                next_bell: time.and_then(|time| clock.next_bell.after(time.at(now), table)),
+                next_bell: time.and_then(|time| clock.next_bell.find(time.at(now), table)),
             },
         };
         machine.set_demand(demand, now);
@@ -249,21 +236,5 @@ impl Driver<'_> {
     fn describe(&self, problem: Problem) -> String {
         let source = self.site_time().map(|time| time.source).unwrap_or_default();
         sentences::of_problem(problem, source, &self.site)
-    }
-}
-
-impl NextBell {
-    /// Searches only when the table has changed, or the time has left the span for which the answer holds.
-    fn after(&mut self, now: Timestamp, table: &Arc<Timetable>) -> Option<Timestamp> {
-        if self.table.as_ptr() != Arc::as_ptr(table) || !self.holds.contains(&now) {
-            let later = |by| now.saturating_add(by).unwrap_or(now);
-            let mut bells = table.between(now, later(HORIZON), |rule| rule.sound().is_some());
-            self.at = bells.next().map(|bell| bell.at);
-            // A follower's time may go back a little with each reply.
-            self.holds =
-                later(-SignedDuration::from_secs(1))..self.at.unwrap_or(later(HORIZON / 2));
-            self.table = Arc::downgrade(table);
-        }
-        self.at
     }
 }
