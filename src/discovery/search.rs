@@ -42,7 +42,7 @@ const YOUNG_EVERY: Duration = Duration::from_millis(250);
 const YOUNG_REPEATS: u8 = 3;
 /// A waiting node broadcasts a query every this many ticks.
 const WAITING_TICKS: u64 = 2;
-/// That interval is added once more for every so many computers of its site, which keeps the traffic of an idle building constant.
+/// That interval is added once more for every so many computers of its site, which limits the traffic of an idle building.
 const CROWD: u64 = 3;
 /// Ticks between the repetitions that are least urgent.
 const SLOW_TICKS: u64 = 5;
@@ -246,16 +246,7 @@ impl Search {
             .retain(|_, leader| now.since(leader.heard_at) < FORGET_AFTER);
         let is_slow_tick = self.ticks.is_multiple_of(SLOW_TICKS);
         match self.activity {
-            Activity::Waiting => {
-                let crowd = 1 + self.hosts.waiting_with.len() as u64 / CROWD;
-                // Rooms start together after a power cut, and must not all broadcast in the same second.
-                let own_tick = WAITING_TICKS * (self.token % crowd);
-                self.query(
-                    self.ticks % (WAITING_TICKS * crowd) == own_tick,
-                    is_slow_tick,
-                    now,
-                );
-            }
+            Activity::Waiting => self.query(self.is_broadcast_due(now), is_slow_tick, now),
             Activity::Leading {
                 doubts_multicast, ..
             } => {
@@ -298,6 +289,17 @@ impl Search {
     pub(crate) fn leaders_of_group(&self) -> impl Iterator<Item = (SocketAddr, Here)> {
         let all = self.leaders.iter().map(|(at, leader)| (*at, leader.here));
         all.filter(|(_, here)| here.group == self.group)
+    }
+
+    /// Whether a waiting node broadcasts a query in this tick.
+    fn is_broadcast_due(&self, now: Instant) -> bool {
+        let crowd = 1 + self.hosts.waiting_with.len() as u64 / CROWD;
+        let interval = WAITING_TICKS * crowd;
+        // Rooms start together after a power cut, and must not all broadcast in the same second.
+        let own_tick = WAITING_TICKS * (self.token % crowd);
+        // The node's periodic hellos come with a broadcast too, however large the site is.
+        let pause = Duration::from_secs(interval - WAITING_TICKS);
+        self.ticks % interval == own_tick && self.asked_at.is_none_or(|at| now.since(at) >= pause)
     }
 
     fn query(&mut self, broadcasts: bool, asks_remembered: bool, now: Instant) {

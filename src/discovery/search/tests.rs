@@ -188,6 +188,23 @@ fn waiting_nodes_that_start_together_spread_their_broadcasts() {
 }
 
 #[test]
+fn hello_replaces_the_next_broadcast_in_a_large_site() {
+    for (others, expected) in [(0, vec![2, 3, 4, 6, 8, 10, 12]), (6, vec![3, 12])] {
+        let mut search = Search::new(here(1).group, 0);
+        search.set_activity(Activity::Waiting, at(0));
+        search.hosts.waiting_with = (10..10 + others).map(host).collect();
+        let seconds = Vec::from_iter((1..=12).filter(|second| {
+            search.handle_tick(at(second * 1_000));
+            if *second == 3 {
+                search.handle_own_hello(&hello(), at(3_000));
+            }
+            !sent(&mut search).is_empty()
+        }));
+        assert_eq!(seconds, expected, "with {others} other computers");
+    }
+}
+
+#[test]
 fn leader_announces_often_at_first_and_where_multicast_is_doubtful() {
     for (doubts_multicast, expected) in [(false, [2, 0, 0]), (true, [10, 0, 2])] {
         let mut search = search(leading(doubts_multicast));
