@@ -96,14 +96,15 @@ fn other_players_play_a_station_with_a_passphrase_through_a_takeover() {
 }
 
 /// Drops each incoming media packet whose RTP sequence number has been seen before.
+///
+/// The limit is atomic. A lookup followed by an insertion would pass two copies that arrive at once on two cores.
 fn drop_repeated_frames(host: &Host) {
     host.nft(
         "table ip once {
             set seen { typeof @th,80,16; flags dynamic; size 65536; }
             chain input {
                 type filter hook input priority 0
-                udp dport 5004 @th,80,16 @seen drop
-                udp dport 5004 add @seen { @th,80,16 }
+                udp dport 5004 add @seen { @th,80,16 limit rate over 1/day burst 1 packets } drop
             }
         }",
     );
