@@ -299,7 +299,10 @@ impl Search {
         let own_tick = WAITING_TICKS * (self.token % crowd);
         // The node's periodic hellos come with a broadcast too, however large the site is.
         let pause = Duration::from_secs(interval - WAITING_TICKS);
-        self.ticks % interval == own_tick && self.asked_at.is_none_or(|at| now.since(at) >= pause)
+        let has_asked = self.asked_at.is_some_and(|at| now.since(at) < pause);
+        // A node that has just started may not have heard an announcement yet, and must find its leader before it resumes a station.
+        let is_starting = self.ticks <= SLOW_TICKS;
+        self.ticks % interval == own_tick && (is_starting || !has_asked)
     }
 
     fn query(&mut self, broadcasts: bool, asks_remembered: bool, now: Instant) {

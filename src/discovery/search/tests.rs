@@ -179,6 +179,8 @@ fn waiting_nodes_that_start_together_spread_their_broadcasts() {
         let mut search = Search::new(here(1).group, token);
         search.set_activity(Activity::Waiting, at(0));
         search.hosts.waiting_with = (10..16).map(host).collect();
+        search.handle_own_hello(&hello(), at(0));
+        sent(&mut search);
         Vec::from_iter((1..=12).filter(|second| {
             search.handle_tick(at(second * 1_000));
             !sent(&mut search).is_empty()
