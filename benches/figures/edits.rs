@@ -171,7 +171,7 @@ fn figure(
     let [short, middle] = [short, middle].map(|figure| figure.median().unwrap());
     let digits = usize::from(unit != "B");
     let bound = factor.map_or(String::new(), |factor| {
-        format!(" The bound is {factor} times the former.")
+        format!(" The bound is {factor} times the figure for 1,000 songs.")
     });
     Figure {
         goal: factor.map(|factor| Goal::AtMost((factor * short).floor())),

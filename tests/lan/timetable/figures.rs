@@ -82,7 +82,7 @@ fn start_of_a_bell() {
     let method = "Four listeners with their own networks and clocks play on one PulseAudio null sink: two on one station, one on another, \
                   and one with nothing on air. They trust no clock of their own, and get the time from the senders. Each bell is found in \
                   the sink's recording.";
-    let after_crash = "As above. A second before each bell, the leaders of both stations are killed, which are sources of the time too.";
+    let after_crash = "As above. The leaders of both stations, which also supply the time, are killed a second before each bell.";
     record_all(figures(calm, "", method).into_iter().chain(figures(
         crashed,
         ", after a crash",
