@@ -18,6 +18,8 @@ use testkit::sound_server::Server;
 const DOCTOR: &str = "doctor --json --duration 2s";
 /// The doctor's host.
 const HERE: usize = 1;
+/// The first two bytes of a ping: protocol version 1 and message type 19.
+const PING_PREFIX: u16 = 0x0113;
 
 struct Diagnosis(Value);
 
@@ -159,14 +161,14 @@ fn each_hole_that_a_firewall_lacks_is_found_by_what_arrives() {
     examine(&lan)
         .fails(&["loss"])
         .says("problem", "audio packets");
-    drop_at(
-        &lan,
-        0,
-        "ip daddr 10.77.0.1 ip protocol udp numgen inc mod 3 0",
-    );
+    // Pings get their own counter. With a shared one, the timing of other datagrams would decide how many pings are lost.
+    for is in ["==", "!="] {
+        let packets = format!("ip daddr 10.77.0.1 ip protocol udp @th,64,16 {is} {PING_PREFIX}");
+        drop_at(&lan, 0, &format!("{packets} numgen inc mod 3 0"));
+    }
     let loss =
         examine(&lan).says("problem", "round-trip loss").0["nodes"][0]["loss_percent"].as_f64();
-    assert!((25.0..45.0).contains(&loss.unwrap()));
+    assert!((25.0..45.0).contains(&loss.unwrap()), "{loss:?}");
 }
 
 #[test]
