@@ -34,7 +34,6 @@ help:
 	@echo "make packages       build the .deb, .tar.gz and Windows .zip in dist/; SYSTEMS='arm64 windows' builds only those"
 	@echo "make bench          run the criterion benchmarks"
 	@echo "make instructions   count the instructions per frame on amd64, arm64 and armhf, under qemu"
-	@echo "make function-order record which functions nodes run, for the linker; needs root"
 	@echo "make music          compose the demo's music again"
 	@echo "make clean          remove everything that was built"
 
@@ -98,11 +97,6 @@ bench:
 instructions:
 	@scripts/setup.sh release-check
 	@scripts/instructions.sh
-
-function-order:
-	@scripts/setup.sh figures
-	cargo build --release --locked
-	@scripts/function-order.sh
 
 music:
 	@scripts/setup.sh test

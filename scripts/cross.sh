@@ -37,8 +37,6 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
     ;;
 *:arm*)
     fetch_alsa
-    # build.rs needs lld, which Debian's toolchain lacks.
-    export COMPILER_PATH=$(rustc --print target-libdir)/../bin/gcc-ld
     export "${of_cargo}_LINKER=$(gnu_of "$system")-gcc" "${of_cargo}_RUNNER=$PWD/scripts/emulate.sh $system"
     export "PKG_CONFIG_SYSROOT_DIR_$name=$cross/alsa-$system" "PKG_CONFIG_LIBDIR_$name=$cross/alsa-$system/usr/lib/$(gnu_of "$system")/pkgconfig"
     # Without fused multiply-add libopus rounds as it does on amd64, so that all rooms decode the same samples.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures every figure with the optimised program, and rewrites docs/measurements.md from this one run.
+# Measures every figure with the program as it is packaged, and rewrites docs/measurements.md from this one run.
 # A missed bound fails the job. Nothing else should run on the machine meanwhile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -7,10 +7,11 @@ cd "$(dirname "$0")/.."
 . scripts/steps.sh
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-export LANRADIO_BINARY=$target/release/lanradio FIGURES_OUT=$target/figures.jsonl
+export LANRADIO_BINARY=$target/dist/lanradio FIGURES_OUT=$target/figures.jsonl
 commit=$(git describe --always --dirty --exclude '*')
 
 # Compile first, so that no compiler runs beside a measurement.
+cargo build --locked --profile dist
 cargo bench --locked --bench figures --no-run
 cargo test --workspace --locked --test lan --test files --no-run
 : >"$FIGURES_OUT"

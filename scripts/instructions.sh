@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 . scripts/systems.sh
 [ $# -gt 0 ] || set -- amd64 arm64 armhf
 
-build=(build --quiet --release --package lanradio-media --example frame_cost)
+build=(build --quiet --profile "$profile" --package lanradio-media --example frame_cost)
 for system; do
     if [ "$system" = amd64 ]; then
         cargo "${build[@]}" --locked
@@ -22,7 +22,7 @@ for system; do
     fi
     # qemu 8.1 renamed the first variable to the second.
     QEMU_SINGLESTEP=1 QEMU_ONE_INSN_PER_TB=1 QEMU_LOG=exec,nochain QEMU_CPU=max \
-        scripts/emulate.sh "$system" "$folder/release/examples/frame_cost" 2>&1 |
+        scripts/emulate.sh "$system" "$folder/$profile/examples/frame_cost" 2>&1 |
         awk -v name="$system" -v frames=10 '
             !/^Trace/ {
                 if (stage != "") printf "%s %s: %d instructions a frame, %d %% in SIMD functions\n", name, stage, all / frames, 100 * simd / all

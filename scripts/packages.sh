@@ -72,7 +72,7 @@ windows() {
     zip -q -9 -X -j "$dist/lanradio-$version-windows-amd64.zip" "$root"/*
 }
 
-cargo build --release --locked # whatever is asked for: it writes the man pages
+cargo build --profile "$profile" --locked # whatever is asked for: it writes the man pages
 rm -rf "$work" "$dist" && mkdir -p "$dist"
 env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
@@ -80,7 +80,7 @@ install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md
 install -D -m 644 -t "$work/share/doc/lanradio/docs" docs/*.md
 licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/copyright"
 for system; do
-    [ "$system" = amd64 ] || scripts/cross.sh "$system" build --release
+    [ "$system" = amd64 ] || scripts/cross.sh "$system" build --profile "$profile"
     if [ "$system" = windows ]; then windows; else linux "$system"; fi
 done
 cd "$dist" && sha256sum lanradio* >SHA256SUMS && ls -lh

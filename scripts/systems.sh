@@ -4,6 +4,7 @@
 target=${CARGO_TARGET_DIR:-target}
 case $target in /*) ;; *) target=$PWD/$target ;; esac
 cross=$target/cross
+profile=${PACKAGE_PROFILE:-dist} # `release` builds in half the time
 
 triple_of() { # Rust's name
     case $1 in
@@ -26,9 +27,9 @@ gnu_of() { # what the names of its compiler and binutils begin with
 
 program_of() { # the optimised one
     case $1 in
-    amd64) echo "$target/release/lanradio" ;;
-    windows) echo "$cross/$(triple_of "$1")/release/lanradio.exe" ;;
-    *) echo "$cross/$(triple_of "$1")/release/lanradio" ;;
+    amd64) echo "$target/$profile/lanradio" ;;
+    windows) echo "$cross/$(triple_of "$1")/$profile/lanradio.exe" ;;
+    *) echo "$cross/$(triple_of "$1")/$profile/lanradio" ;;
     esac
 }
 

@@ -11,7 +11,9 @@ use std::thread::{sleep, spawn};
 use std::time::{Duration, Instant};
 
 use lanradio::media::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, MAX_PACKET_BYTES};
-use lanradio::output::device::sound::{self, DeviceChoice};
+use lanradio::output::device::selection::Substitution;
+use lanradio::output::device::sound::DeviceChoice;
+use lanradio::output::device::stream::{self, Options};
 use lanradio::wire::FRAME;
 use ringbuf::traits::Producer;
 
@@ -64,7 +66,14 @@ fn listen(kind: Kind, address: Ipv4Addr, plays: bool) {
     let (mut datagram, mut samples) = ([0; 1_600], [0.0; FRAME_VALUES]);
     media.peek(&mut datagram).unwrap();
     media.set_nonblocking(true).unwrap();
-    let mut device = plays.then(|| sound::open(&DeviceChoice::Default, None, None).unwrap());
+    let open = || {
+        stream::open(
+            &DeviceChoice::Default,
+            Substitution::IfMissing,
+            Options::default(),
+        )
+    };
+    let mut device = plays.then(|| open().unwrap().device);
     if let Some((_, feed)) = &mut device {
         feed.ring.push_slice(&vec![0.0; CUSHION]);
     }

@@ -13,7 +13,8 @@ const TOPICS: [(Topic, &str); 5] = [
 ];
 
 const INTRODUCTION: &str = "\
-- Everything runs on one machine, with the optimised build. Hosts are network namespaces on a virtual switch, and sound devices are
+- The program is built as in the packages, with link-time optimisation; only the figures measured \"in one process\" are without it.
+- Everything runs on one machine. Hosts are network namespaces on a virtual switch, and sound devices are
   PulseAudio null sinks. Real Wi-Fi, sound cards and small boards are not measured here.
 - A value is a median. The brackets give the range and the number of measurements.
 - CPU is in per cent of one core, and memory is the peak resident size unless stated. Both depend on the machine, so compare them only with Snapcast's

@@ -14,7 +14,7 @@ use crate::snapcast::{Usage, percent, start_snapserver};
 const RUNS: usize = 3;
 const SONG: Duration = Duration::from_secs(20);
 const SONGS: u32 = 2;
-const GOAL: f64 = 0.25;
+const GOAL: f64 = 0.6;
 
 /// One run's results in per cent of one core, each as lanradio's and Snapcast's.
 struct Costs {

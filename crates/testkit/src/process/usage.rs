@@ -67,9 +67,20 @@ impl Process {
     /// The most memory that the running process has ever had resident, in KiB.
     #[track_caller]
     pub fn peak_memory_kib(&self) -> u64 {
+        self.memory_kib("VmHWM:")
+    }
+
+    /// The resident memory of the running process that no file backs, in KiB.
+    #[track_caller]
+    pub fn anonymous_memory_kib(&self) -> u64 {
+        self.memory_kib("RssAnon:")
+    }
+
+    #[track_caller]
+    fn memory_kib(&self, field: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid));
         let status = status.unwrap_or_default();
-        let line = status.lines().find(|line| line.starts_with("VmHWM:"));
+        let line = status.lines().find(|line| line.starts_with(field));
         match line.and_then(|line| line.split_whitespace().nth(1)?.parse().ok()) {
             Some(kib) => kib,
             None => self.fail("has ended, so its memory cannot be read"),
