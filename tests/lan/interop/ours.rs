@@ -89,8 +89,8 @@ fn other_players_play_our_station_by_its_sdp_without_a_hole() {
 #[test]
 fn other_players_play_a_station_with_a_passphrase_through_a_takeover() {
     let lan = Lan::new(8);
-    // If a busy machine stalls a node just as it sends, the leader and a standby both send that frame, and ffmpeg plays it twice. The
-    // same test runs without this filter on a quiet machine, in `figures`.
+    // A takeover sends each frame once if no node is delayed by 2 ms, which the simulator checks (L8). A busy machine stalls nodes for
+    // longer, and ffmpeg plays a repeated frame twice. The same test runs without this filter on a quiet machine, in `figures`.
     lan.hosts[1..=5].iter().for_each(drop_repeated_frames);
     play_to_others(&lan, true, 4);
 }

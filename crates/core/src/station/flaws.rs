@@ -43,6 +43,8 @@ pub enum Flaw {
     VotesAtOnce,
     /// A new leader goes on when it was elected, not on the old leader's grid.
     OwnGrid,
+    /// An heir covers at a change of term, while the new leader's first frames are on their way (trace 15).
+    CoversBesideWinner,
     /// What is asked for is answered, whether it was on air or not.
     RepairsTheFuture,
     /// A holder repairs with its plan, however long ago it heard the leader.

@@ -6,6 +6,7 @@
 use lanradio_core::station::node::Flaw;
 use lanradio_wire::command::Change;
 
+use crate::delays;
 use crate::directed;
 use crate::model;
 use crate::seeds;
@@ -122,6 +123,11 @@ fn when_the_higher_term_is_right_a_lone_node_deposes() {
 #[test]
 fn takeovers_that_keep_no_grid_move_the_timeline() {
     catches(Flaw::OwnGrid, "L7", directed::takeovers, 0);
+}
+
+#[test]
+fn covers_beside_the_winner_repeat_frames() {
+    catches(Flaw::CoversBesideWinner, "L8", delays::short_delays, 0);
 }
 
 #[test]

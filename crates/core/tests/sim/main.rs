@@ -4,6 +4,7 @@
 //!
 //! * `simulator`: the hosts, their network, and the invariants
 //! * `directed`: runs that aim at one invariant: crash after crash, a hundred takeovers
+//! * `delays`: takeovers on computers whose scheduler is slow to run a node
 //! * `adapting`: how long a buffer that adapts becomes
 //! * `forged`: somebody sends in an open station's name; `keyed`: somebody does his worst to one with a passphrase
 //! * `scenarios`: named runs; `agreement`: those with a quorum
@@ -24,6 +25,7 @@
 mod adapting;
 mod agreement;
 mod commands;
+mod delays;
 mod directed;
 #[cfg(debug_assertions)]
 mod flaws;

@@ -61,6 +61,8 @@ pub(in crate::station) enum Action {
     TooFew(usize),
     /// Nobody answered, and the quorum is 1. Take over, or call [`Election::handle_solo`].
     Alone,
+    /// Lead the term with this counter. The voters are bound from `asked_at`.
+    Lead { counter: u32, asked_at: Instant },
 }
 
 /// What a response has led to.
@@ -68,8 +70,8 @@ pub(in crate::station) enum Action {
 pub(in crate::station) enum Outcome {
     /// The voter holds a newer plan, which the candidate has to fetch.
     NewerPlan,
-    /// This node leads the term with this counter. Its voters are bound from `asked_at`.
-    Won { counter: u32, asked_at: Instant },
+    /// This node has enough votes. It listens for [`SETTLING`], and then gets [`Action::Lead`].
+    Won,
 }
 
 #[derive(Debug, Default)]
@@ -82,6 +84,11 @@ enum Phase {
         until: Instant,
     },
     Asking(Ballot),
+    /// The vote is won, and covers of the old term may still be in transit.
+    Won {
+        counter: u32,
+        asked_at: Instant,
+    },
 }
 
 /// One round and its responses.
@@ -106,6 +113,7 @@ impl Election {
         now: Instant,
     ) -> Option<Action> {
         let is_vote = match &self.phase {
+            &Phase::Won { counter, asked_at } => return Some(Action::Lead { counter, asked_at }),
             Phase::Asking(ballot) if now < ballot.ends_at(followed.quorum) => {
                 return self.repeat_request(view, followed, now);
             }
@@ -179,7 +187,8 @@ impl Election {
         match ballot.round {
             Round::Vote { counter } if ballot.agreed() >= usize::from(followed.quorum.max(2)) => {
                 let asked_at = ballot.asked_at;
-                Some(Outcome::Won { counter, asked_at })
+                self.phase = Phase::Won { counter, asked_at };
+                Some(Outcome::Won)
             }
             _ => None,
         }
@@ -204,8 +213,8 @@ impl Election {
 
     /// Forgets the current round and its responses.
     pub(in crate::station) fn abandon_round(&mut self) {
-        if let Phase::Asking(ballot) = &self.phase {
-            self.rest(ballot.asked_at);
+        if let Phase::Asking(Ballot { asked_at, .. }) | Phase::Won { asked_at, .. } = self.phase {
+            self.rest(asked_at);
         }
     }
 

@@ -29,6 +29,8 @@ use lanradio_wire::{FRAME, FrameIndex};
 pub(super) const COVERERS: usize = 3;
 /// How much later than on the leader's grid a frame has to be before it is missing.
 pub(super) const GUARD: Duration = Duration::from_millis(4);
+/// A voter sends no covers for this long, because they would cross the winner's first frames.
+pub(super) const WINNER_SPEAKS_WITHIN: Duration = Duration::from_millis(20);
 
 impl Node {
     /// One wake of a follower; answers when to come back.
@@ -62,7 +64,11 @@ impl Node {
         let due = following
             .clock()?
             .local(self.session.plan.timeline.slot(index)?);
-        Some(due + late + RANK_STEP * self.rank() as u32)
+        let mut at = due + late;
+        if !self.has(Flaw::CoversBesideWinner) {
+            at = at.max(following.covers_from);
+        }
+        Some(at + RANK_STEP * self.rank() as u32)
     }
 
     /// Sends what is missing, if it is for this node to do so; answers when to come back.

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
+use super::covering::WINNER_SPEAKS_WITHIN;
 use super::follower::CoverState;
 use super::leader::Lease;
 use super::roles::Role;
 use super::{Frames, Node, PLANNED_FRAMES};
 use crate::station::election::{Action, Outcome, SETTLING, Stance, View};
 use lanradio_wire::control::Message;
-use lanradio_wire::election::{VoteRequest, VoteResponse};
+use lanradio_wire::election::{Round, VoteRequest, VoteResponse};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, at_port};
 
@@ -48,6 +49,10 @@ impl Node {
         match action {
             Some(Action::Send(request)) => self.send_vote_request(request, leader),
             Some(Action::TooFew(agreed)) => self.tell_of_too_few(agreed),
+            Some(Action::Lead { counter, asked_at }) => {
+                self.take_over(counter, "elected", asked_at);
+                return Some(now);
+            }
             Some(Action::Alone) => {
                 self.begin_solo();
                 if self.has_to_plan_alone(frames)
@@ -83,6 +88,9 @@ impl Node {
             Ok(Some(response)) => {
                 if let (None, Some(following)) = (response.refusal, self.role.follower_mut()) {
                     following.election.handle_granted(request, view.rank, now);
+                    if request.round != Round::PreVote {
+                        following.covers_from = now + WINNER_SPEAKS_WITHIN;
+                    }
                 }
                 self.send_control(Some(from), Message::Reply(response));
             }
@@ -101,9 +109,10 @@ impl Node {
                 let at = at_port(from, response.http_port);
                 self.fetch_candidate_plan(at, response.plan);
             }
-            Some(Outcome::Won { counter, asked_at }) => {
-                self.take_over(counter, "elected", asked_at);
+            // It stays a follower meanwhile, so that its term begins after the last cover.
+            Some(Outcome::Won) => {
                 self.timers.listen_until = self.latest + SETTLING;
+                self.timers.is_due = true;
             }
             Some(Outcome::NewerPlan) | None => {}
         }

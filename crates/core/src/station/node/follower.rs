@@ -62,6 +62,8 @@ pub(super) struct Follower {
     pub(super) rival: Option<Rival>,
     pub(super) told_stale_at: Option<Instant>,
     pub(super) cover_state: CoverState,
+    /// No frame is covered before this, because a new leader is about to send those that are overdue.
+    pub(super) covers_from: Instant,
     pub(super) election: Election,
     /// The edition of the plan in the leader's last heartbeat.
     pub(super) edition: u64,
@@ -95,6 +97,7 @@ impl Follower {
             rival: None,
             told_stale_at: None,
             cover_state: CoverState::Listening,
+            covers_from: now,
             election: Election::default(),
             edition: 0,
         }

@@ -4,6 +4,7 @@
 //! otherwise when it has been heard, from its leader itself, for a grace time: covers of a dead leader must not depose a live one
 //! (trace 9).
 
+use super::covering::GUARD;
 use super::follower::{CLAIM_AFTER_IDLE, Follower, Rival};
 use super::roles::Role;
 use super::{Event, Node, Verdict};
@@ -105,6 +106,8 @@ impl Node {
         let old = std::mem::replace(&mut **following, Follower::new(term, now));
         (following.quorum, following.buffer) = (old.quorum, old.buffer);
         following.is_bridged = old.is_bridged;
+        // A new leader's first frames are right behind its first heartbeat.
+        following.covers_from = now + GUARD;
         // The station clock goes on, and its grid: the new leader's first packet may be a late one.
         if let Some((shown, arrives)) = synced.zip(old.frame_arrivals.clock()) {
             let arrives_us = arrives.station_us(now);

@@ -47,6 +47,8 @@ pub(crate) struct Checks {
     votes: BTreeMap<(NodeId, StationId, u32), NodeId>,
     /// When each frame was first on air.
     pub(crate) first: BTreeMap<(StationId, FrameIndex), u64>,
+    /// How often each frame was on the media port.
+    pub(crate) times_sent: BTreeMap<(StationId, FrameIndex), u32>,
     /// Frames with which a sequence number or a timestamp begins again, by station.
     wraps: BTreeMap<StationId, Vec<FrameIndex>>,
     /// Since when some part of the network has not one leader: what it has, since when.
@@ -104,6 +106,7 @@ impl World {
             .first
             .entry((packet.station, index))
             .or_insert(at_us);
+        *(self.checks.times_sent.entry((packet.station, index))).or_default() += 1;
         self.is_on_air(number, &packet);
         let flags = packet.element.flags;
         if flags.has(Flags::SOLO) {

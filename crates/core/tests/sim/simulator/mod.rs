@@ -18,6 +18,8 @@ pub(crate) mod host;
 pub(crate) mod liveness;
 pub(crate) mod multicast;
 pub(crate) mod network;
+pub(crate) mod outputs;
+pub(crate) mod scheduler;
 pub(crate) mod source;
 pub(crate) mod teller;
 pub(crate) mod telling;

@@ -3,15 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use lanradio_core::engine;
 use lanradio_core::engine::gate::Gate;
-use lanradio_core::station::multicast_health::{self, Told};
-use lanradio_core::station::node::{Event, Fetch, Output, ProposalFormat};
+use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::random::Random;
 use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
 use lanradio_wire::command::Outcome;
-use lanradio_wire::control::Message;
 use lanradio_wire::keys::Key;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
 
@@ -22,6 +19,7 @@ use crate::simulator::faults::Fault;
 use crate::simulator::host::{GROUP, Host, LocalClock, config};
 use crate::simulator::multicast::Multicast;
 use crate::simulator::network::Network;
+use crate::simulator::scheduler::Scheduler;
 pub(crate) use crate::simulator::source::Feed;
 use crate::simulator::source::Streamed;
 
@@ -41,6 +39,7 @@ pub(crate) struct Packet {
 pub(crate) enum What {
     Arrive(usize, Packet),
     Wake(usize),
+    Run(usize),
     Fault(Fault),
     Look,
     Beacon {
@@ -60,6 +59,7 @@ pub(crate) struct World {
     pub(crate) now_us: u64,
     pub(crate) hosts: Vec<Host>,
     pub(crate) network: Network,
+    pub(crate) scheduler: Scheduler,
     /// That of all hosts, if the station has a passphrase.
     pub(crate) key: Option<Key>,
     pub(crate) adversary: Option<Adversary>,
@@ -134,6 +134,7 @@ impl World {
                 duplicate_permille: 0,
                 delay_us: (50, 400),
             },
+            scheduler: Scheduler::default(),
             checks: Checks::default(),
             key: None,
             adversary: None,
@@ -311,7 +312,7 @@ impl World {
                     let wakes = packet.channel != Channel::Media || engine.is_media_urgent();
                     self.hosts[to].inbox.push(packet);
                     if wakes && self.hosts[to].is_awake(self.now_us) {
-                        self.turn(to, true);
+                        self.make_runnable(to);
                     }
                 }
             }
@@ -327,12 +328,13 @@ impl World {
                         .poll_timeout()
                         .is_some_and(|at| at <= local)
                     {
-                        self.turn(host, true);
+                        self.make_runnable(host);
                     } else if self.now_us == paused_until {
                         self.schedule(host); // its clock stood still, too
                     }
                 }
             }
+            What::Run(host) => self.run_delayed(host),
             What::Fault(fault) => self.strike(&fault),
             What::Look => {
                 self.look();
@@ -374,7 +376,7 @@ impl World {
     }
 
     /// One turn of a host's run loop: all packets, then all deadlines.
-    fn turn(&mut self, number: usize, may_be_short: bool) {
+    pub(crate) fn turn(&mut self, number: usize, may_be_short: bool) {
         self.hosts[number].wakes += 1;
         let inbox = std::mem::take(&mut self.hosts[number].inbox);
         for packet in inbox {
@@ -390,99 +392,6 @@ impl World {
         self.act(number);
         self.woken(number);
         self.schedule(number);
-    }
-
-    /// Does what an engine has decided.
-    pub(crate) fn act(&mut self, number: usize) {
-        while let Some(output) = self.hosts[number].engine.poll_output() {
-            if !self.hosts[number].up {
-                continue; // it has just crashed
-            }
-            match output {
-                engine::Output::Node(output) => self.carry_out(number, output),
-                engine::Output::Player(decision) => self.hosts[number].listen(&decision),
-                engine::Output::OtherRelease(error) => panic!("our own message: {error}"),
-                engine::Output::Unicast { to, message } => self.unicast(number, &to, &message),
-                engine::Output::Multicast(multicast_health::Output::Tell(told)) => {
-                    self.count("multicast outages", (told == Told::Outage).into());
-                    self.say(&format!("{number} reports {told:?}"));
-                    self.hosts[number].watch.told.push(told);
-                }
-                _ => {}
-            }
-        }
-    }
-
-    fn carry_out(&mut self, number: usize, output: Output) {
-        match output {
-            Output::Media(frame) => {
-                let bytes = frame.to_bytes();
-                self.count("multicast frames", 1);
-                self.sent_media(number, &bytes);
-                self.multicast(number, Channel::Media, &bytes);
-                self.kill_if_new(number);
-            }
-            Output::Control { to: None, message } => {
-                let bytes = message.to_bytes();
-                self.sent_control(number, &bytes);
-                self.multicast(number, Channel::Control, &bytes);
-                if matches!(message, Message::Hello(hello) if hello.station.is_none()) {
-                    self.search(number);
-                }
-            }
-            Output::Control {
-                to: Some(to),
-                message,
-            } => {
-                let bytes = message.to_bytes();
-                self.sent_control(number, &bytes);
-                let to = self.host_at(to);
-                let bytes = self.seal(number, Channel::Unicast, Some(to), &bytes);
-                self.send(number, to, Channel::Unicast, &bytes);
-            }
-            Output::Repair(frame) => self.has_repaired(number, &frame.packet()),
-            Output::Rtcp(_) => {}
-            Output::Fetch(Fetch::Plan { from, request }) => {
-                self.count("plan requests", 1);
-                let errand = self.errand(number, from);
-                self.later(What::Plan(errand, request));
-            }
-            Output::Fetch(Fetch::Frames { from, track, first }) => {
-                let errand = self.errand(number, from);
-                self.later(What::Frames(errand, track, first));
-            }
-            Output::Propose { to, format, bytes } => {
-                let errand = self.errand(number, to);
-                self.later(What::Proposal(errand, format, bytes));
-            }
-            Output::Event(event) => self.note(number, &event),
-        }
-    }
-
-    fn kill_if_new(&mut self, number: usize) {
-        let leads = self.hosts[number].engine.node.term().is_some();
-        if leads && self.kill_new_leaders > 0 && self.hosts[number].watch.has_taken_over {
-            self.kill_new_leaders -= 1;
-            self.strike(&Fault::Crash(number));
-        }
-    }
-
-    fn note(&mut self, number: usize, event: &Event) {
-        let count = match event {
-            Event::Covering { .. } => "covers",
-            Event::TookOver { .. } => "claims",
-            Event::Solo { .. } => "solos",
-            Event::SteppedDown { reason } if reason.contains("quorum") => "leases lost",
-            Event::SteppedDown { .. } => "merges",
-            Event::HandedOver { .. } => "hand-overs",
-            Event::Idle => "idle times",
-            _ => "other events",
-        };
-        self.count(count, 1);
-        if let Some(line) = self.describe(event) {
-            self.say(&format!("{number} {line}"));
-        }
-        self.noted(number, event);
     }
 
     /// The hosts that lead.

@@ -1,0 +1,104 @@
+//! The execution of what the hosts' engines decide: packets go onto the network, requests become errands, and events are noted.
+
+use lanradio_core::engine;
+use lanradio_core::station::multicast_health::{self, Told};
+use lanradio_core::station::node::{Event, Fetch, Output};
+use lanradio_wire::control::Message;
+
+use crate::simulator::faults::Fault;
+use crate::simulator::world::{Channel, What, World};
+
+impl World {
+    /// Does what an engine has decided.
+    pub(crate) fn act(&mut self, number: usize) {
+        while let Some(output) = self.hosts[number].engine.poll_output() {
+            if !self.hosts[number].up {
+                continue; // it has just crashed
+            }
+            match output {
+                engine::Output::Node(output) => self.carry_out(number, output),
+                engine::Output::Player(decision) => self.hosts[number].listen(&decision),
+                engine::Output::OtherRelease(error) => panic!("our own message: {error}"),
+                engine::Output::Unicast { to, message } => self.unicast(number, &to, &message),
+                engine::Output::Multicast(multicast_health::Output::Tell(told)) => {
+                    self.count("multicast outages", (told == Told::Outage).into());
+                    self.say(&format!("{number} reports {told:?}"));
+                    self.hosts[number].watch.told.push(told);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn carry_out(&mut self, number: usize, output: Output) {
+        match output {
+            Output::Media(frame) => {
+                let bytes = frame.to_bytes();
+                self.count("multicast frames", 1);
+                self.sent_media(number, &bytes);
+                self.multicast(number, Channel::Media, &bytes);
+                self.kill_if_new(number);
+            }
+            Output::Control { to: None, message } => {
+                let bytes = message.to_bytes();
+                self.sent_control(number, &bytes);
+                self.multicast(number, Channel::Control, &bytes);
+                if matches!(message, Message::Hello(hello) if hello.station.is_none()) {
+                    self.search(number);
+                }
+            }
+            Output::Control {
+                to: Some(to),
+                message,
+            } => {
+                let bytes = message.to_bytes();
+                self.sent_control(number, &bytes);
+                let to = self.host_at(to);
+                let bytes = self.seal(number, Channel::Unicast, Some(to), &bytes);
+                self.send(number, to, Channel::Unicast, &bytes);
+            }
+            Output::Repair(frame) => self.has_repaired(number, &frame.packet()),
+            Output::Rtcp(_) => {}
+            Output::Fetch(Fetch::Plan { from, request }) => {
+                self.count("plan requests", 1);
+                let errand = self.errand(number, from);
+                self.later(What::Plan(errand, request));
+            }
+            Output::Fetch(Fetch::Frames { from, track, first }) => {
+                let errand = self.errand(number, from);
+                self.later(What::Frames(errand, track, first));
+            }
+            Output::Propose { to, format, bytes } => {
+                let errand = self.errand(number, to);
+                self.later(What::Proposal(errand, format, bytes));
+            }
+            Output::Event(event) => self.note(number, &event),
+        }
+    }
+
+    fn kill_if_new(&mut self, number: usize) {
+        let leads = self.hosts[number].engine.node.term().is_some();
+        if leads && self.kill_new_leaders > 0 && self.hosts[number].watch.has_taken_over {
+            self.kill_new_leaders -= 1;
+            self.strike(&Fault::Crash(number));
+        }
+    }
+
+    fn note(&mut self, number: usize, event: &Event) {
+        let count = match event {
+            Event::Covering { .. } => "covers",
+            Event::TookOver { .. } => "claims",
+            Event::Solo { .. } => "solos",
+            Event::SteppedDown { reason } if reason.contains("quorum") => "leases lost",
+            Event::SteppedDown { .. } => "merges",
+            Event::HandedOver { .. } => "hand-overs",
+            Event::Idle => "idle times",
+            _ => "other events",
+        };
+        self.count(count, 1);
+        if let Some(line) = self.describe(event) {
+            self.say(&format!("{number} {line}"));
+        }
+        self.noted(number, event);
+    }
+}
