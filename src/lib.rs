@@ -48,3 +48,4 @@ mod notice;
 mod resident;
 mod storage;
 mod timetable;
+mod version;

@@ -68,6 +68,7 @@ fn flags_that_the_manual_names_exist() {
         .get_subcommands()
         .flat_map(|command| command.get_arguments())
         .filter_map(|flag| Some(format!("--{}", flag.get_long()?)))
+        .chain(["--version".into()])
         .collect();
     let mut unknown = BTreeSet::new();
     for (page, text) in pages() {

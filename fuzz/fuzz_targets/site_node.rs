@@ -70,6 +70,7 @@ struct Node {
 impl Node {
     fn new(file: &[u8]) -> Node {
         let config = Config {
+            version: "0.1.3",
             process: NodeId(1),
             is_resident: true,
             flags: Flags {

@@ -37,7 +37,7 @@ pub use timetable::{AlarmArgs, ScheduleArgs, ScheduleWhat};
 
 /// A radio station on the local network that nobody can knock off the air.
 #[derive(Debug, Parser)]
-#[command(name = "lanradio", version, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
+#[command(name = "lanradio", version = crate::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]

@@ -143,7 +143,7 @@ fn version_is_the_package_version() {
     for flag in ["--version", "-V"] {
         assert_eq!(
             text(&studio, flag).trim(),
-            concat!("lanradio ", env!("CARGO_PKG_VERSION"))
+            concat!("lanradio ", env!("BUILD_VERSION"))
         );
     }
 }

@@ -122,6 +122,7 @@ impl Site {
                 is_host: false,
                 clock: Default::default(),
                 sounds: 0,
+                version: config.version.into(),
             },
             flags,
             neighbours: Neighbours::default(),

@@ -95,7 +95,7 @@ pub struct Beacon {
     pub digest: u64,
     /// Whether that document is on its disk.
     pub storage: Storage,
-    /// What it is and does.
+    /// What it is and does. This stays the last field, so that it can grow at its end.
     pub presence: Presence,
 }
 
@@ -194,6 +194,37 @@ mod tests {
             let bytes = [packet(body.clone()).to_bytes(), b"later".to_vec()].concat();
             assert_eq!(Packet::parse(&bytes), Ok(packet(body)));
         }
+    }
+
+    #[test]
+    fn beacon_of_16134ff4_is_one_without_a_version() {
+        let beacon = |version: &str| {
+            packet(Body::Beacon(Beacon {
+                route: Route::Group,
+                wants_reply: false,
+                interval_s: 3,
+                age_ms: 1,
+                digest: 2,
+                storage: Storage::None,
+                presence: Presence {
+                    name: "bar".into(),
+                    http_port: 7_777,
+                    is_resident: true,
+                    station: None,
+                    playback: Playback::Waiting,
+                    speaker: None,
+                    library: 3,
+                    is_host: false,
+                    clock: time::ClockOffer::default(),
+                    sounds: 4,
+                    version: version.into(),
+                },
+            }))
+        };
+        let current = beacon("0.1.3").to_bytes();
+        assert_eq!(Packet::parse(&current), Ok(beacon("0.1.3")));
+        let released = current.strip_suffix(b"\x050.1.3").unwrap();
+        assert_eq!(Packet::parse(released), Ok(beacon("")));
     }
 
     #[test]

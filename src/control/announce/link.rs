@@ -26,6 +26,7 @@ impl<'a> Link<'a> {
     /// Joins the site as a node without a speaker.
     pub(super) fn new(session: &'a mut Session) -> Result<Link<'a>, AppError> {
         let config = Config {
+            version: crate::version::VERSION,
             process: session.node,
             is_resident: false,
             flags: Flags {

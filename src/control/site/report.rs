@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 
 use crate::control::timetable::report::Summary;
+use crate::version::EARLY_RELEASES;
 use lanradio_core::site::{self, Kind, Member, Site, View};
 use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
@@ -110,6 +111,8 @@ pub struct Speaker {
     pub resident: bool,
     /// It runs an earlier release, which knows nothing of the site.
     pub outdated: bool,
+    /// Its version of lanradio; `None` while it is offline.
+    pub version: Option<String>,
     /// Its computer, unless it is offline or outdated.
     pub address: Option<IpAddr>,
     /// `None` for the first release.
@@ -266,6 +269,9 @@ impl Speaker {
             online: member.is_online(),
             resident: member.kind == Kind::Resident,
             outdated: member.is_released(),
+            version: member
+                .is_online()
+                .then(|| sanitize(member.version.as_deref().unwrap_or(EARLY_RELEASES))),
             address: member
                 .node
                 .map(|node| node.addr.map_or(own, |addr| addr.ip())),

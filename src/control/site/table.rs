@@ -18,7 +18,7 @@ pub(super) fn table(report: &Report) -> String {
     }
     let mut rows = vec![
         [
-            "room", "station", "volume", "channel", "delay", "id", "state",
+            "room", "station", "volume", "channel", "delay", "id", "version", "state",
         ]
         .map(String::from),
     ];
@@ -32,7 +32,7 @@ pub(super) fn table(report: &Report) -> String {
     name.collect::<String>() + &aligned(&rows) + &stations(report)
 }
 
-fn row(room: &Room, speaker: &Speaker) -> [String; 7] {
+fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
     let volume = match (speaker.muted, speaker.volume_percent) {
         (true, _) => "muted".into(),
         (false, Some(percent)) => format!("{percent} %"),
@@ -55,6 +55,7 @@ fn row(room: &Room, speaker: &Speaker) -> [String; 7] {
         speaker.channel.as_str().into(),
         format!("{} ms", speaker.delay_ms),
         sanitize(&speaker.id).chars().take(ID_DIGITS).collect(),
+        sanitize(speaker.version.as_deref().unwrap_or("?")),
         state,
     ]
 }
@@ -101,7 +102,7 @@ mod tests {
 
     #[test]
     fn pairs_offline_rooms_and_stations_are_listed() {
-        let speaker = |id, channel| json!({ "id": id, "address": "10.0.0.2", "volume_percent": 80, "channel": channel });
+        let speaker = |id, channel| json!({ "id": id, "address": "10.0.0.2", "volume_percent": 80, "channel": channel, "version": "0.1.3" });
         let report = json!({
             "rooms": [
                 { "name": "Café\u{1b}[31m", "station": "jazz", "speakers": [speaker("0123456789", "left"), speaker("abcdef0123", "right")] },
@@ -110,10 +111,10 @@ mod tests {
             "stations": [{}, { "name": "jazz", "on_air": true, "title": "So What" }],
         });
         let expected = "\
-room  station  volume  channel  delay     id        state
-Café  jazz     80 %    left     0 ms      01234567  online at 10.0.0.2
-Café  jazz     80 %    right    0 ms      abcdef01  online at 10.0.0.2
-hall  off      muted   stereo   -20.5 ms  ffff0000  offline
+room  station  volume  channel  delay     id        version  state
+Café  jazz     80 %    left     0 ms      01234567  0.1.3    online at 10.0.0.2
+Café  jazz     80 %    right    0 ms      abcdef01  0.1.3    online at 10.0.0.2
+hall  off      muted   stereo   -20.5 ms  ffff0000  ?        offline
 
 station  playing
 -        (not on air)

@@ -175,7 +175,7 @@ impl Driver<'_> {
         let about = vec![
             format!("station={name}"),
             format!("group={}", session.group),
-            format!("version={}", env!("CARGO_PKG_VERSION")),
+            format!("version={}", crate::version::VERSION),
             format!("role={role}"),
             format!("key={}", session.target.passphrase.is_some()),
         ];

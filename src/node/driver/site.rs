@@ -57,6 +57,7 @@ pub(super) fn join(
     let can_move = speaker.is_some() && !role.sends();
     let config = site::Config {
         process: session.node,
+        version: crate::version::VERSION,
         is_resident: options.is_resident,
         flags: Flags {
             host: host::name(),

@@ -142,7 +142,7 @@ impl Session {
         let pong = Message::Pong(Pong {
             number: ping.number,
             name: self.name.clone(),
-            version: env!("CARGO_PKG_VERSION").into(),
+            version: crate::version::VERSION.into(),
             wall_s: self.clock.wall_seconds(),
             http_port,
             listens,

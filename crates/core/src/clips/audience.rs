@@ -169,6 +169,7 @@ mod tests {
 
     fn member(name: &str, id: u64) -> Member {
         Member {
+            version: None,
             name: name.into(),
             speaker: Speaker {
                 id: SpeakerId(id),

@@ -21,6 +21,8 @@ pub struct Config {
     pub flags: Flags,
     /// `None` if it plays no sound.
     pub speaker: Option<SpeakerConfig>,
+    /// The version of lanradio that it runs.
+    pub version: &'static str,
     /// For random waits.
     pub seed: u64,
 }

@@ -53,6 +53,8 @@ pub struct Member {
     pub kind: Kind,
     /// `None` if it is offline or released.
     pub node: Option<Running>,
+    /// Its version of lanradio; `None` if it is offline or does not report one.
+    pub version: Option<String>,
 }
 
 /// The kinds of speaker.
@@ -225,6 +227,7 @@ impl Member {
                 Kind::Visitor
             },
             node: Some(node),
+            version: Some(presence.version.clone()).filter(|version| !version.is_empty()),
         })
     }
 
@@ -240,6 +243,7 @@ impl Member {
             },
             kind: Kind::Resident,
             node: None,
+            version: None,
         }
     }
 
@@ -267,6 +271,7 @@ impl Member {
                 has_volume: room.volume.is_some(),
             },
             node: None,
+            version: None,
         }
     }
 }

@@ -91,6 +91,7 @@ fn presence(n: usize) -> Presence {
         fixed: Default::default(),
     };
     Presence {
+        version: String::new(),
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,

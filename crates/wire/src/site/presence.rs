@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::time::ClockOffer;
 use crate::NodeId;
@@ -36,6 +36,9 @@ pub struct Presence {
     pub clock: ClockOffer,
     /// The digest of the timetable's sounds that it holds; 0 if it holds none.
     pub sounds: u64,
+    /// Its version of lanradio; empty for 16134ff4, whose beacons end before this field.
+    #[serde(deserialize_with = "appended")]
+    pub version: String,
 }
 
 /// What a node's station is doing.
@@ -119,6 +122,13 @@ pub fn is_name(text: &str) -> bool {
     text.len() <= MAX_NAME_BYTES
 }
 
+/// Reads a field at the end of a datagram, which an older release does not send.
+fn appended<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(deserializer).unwrap_or_default())
+}
+
 impl Presence {
     pub(super) fn is_valid(&self) -> bool {
         let is_in_range = |speaker: Speaker| {
@@ -126,6 +136,7 @@ impl Presence {
                 && (-MAX_DELAY_US..=MAX_DELAY_US).contains(&speaker.delay_us)
         };
         is_name(&self.name)
+            && is_name(&self.version)
             && self.station.as_deref().is_none_or(is_name)
             && self.speaker.is_none_or(is_in_range)
             && self.clock.is_valid()

@@ -121,6 +121,7 @@ impl World {
         let (host, port) = (&mut self.hosts[number], self.random.bits() as u16);
         assert!(host.process.is_none());
         let config = Config {
+            version: "0.1.3+0123abcd",
             process: NodeId(self.random.bits()),
             is_resident: host.is_resident,
             flags: host.flags.clone(),

@@ -11,8 +11,8 @@
  *
  * @typedef {{ id: string, name: string, page: string | null, is_here: boolean, suffers: boolean, delivery: string | null }} Peer
  * @typedef {{ id: string, name: string, online: boolean, station: string | null, off: boolean, movable: boolean,
- *   volume_percent: number | null, muted: boolean, speakers: { id: string, outdated: boolean, address: string | null }[],
- *   isGone?: boolean }} Room
+ *   volume_percent: number | null, muted: boolean, speakers: { id: string, outdated: boolean, address: string | null,
+ *   version?: string | null }[], isGone?: boolean }} Room
  * @typedef {{ name: string | null, on_air: boolean, paused: boolean, title: string, artist: string, page: string | null,
  *   is_here: boolean }} Station
  * @typedef {{ name: string, songs: number, revision: number }} Playlist

@@ -98,6 +98,17 @@ function stationCard(site, station) {
   </section>`;
 }
 
+/**
+ * One line for each version of lanradio in the site. If there are several, each names its rooms.
+ * @param {Site} site
+ */
+function versions({ rooms }) {
+  const all = [...new Set(rooms.flatMap(room => room.speakers.flatMap(speaker => speaker.version ?? [])))].sort();
+  const roomsWith = (/** @type {string} */ version) =>
+    rooms.filter(room => room.speakers.some(speaker => speaker.version === version)).map(room => room.name).join(', ');
+  return all.map(version => html`<p key=${version} class="version"><small>lanradio ${version}${all.length > 1 && `: ${roomsWith(version)}`}</small></p>`);
+}
+
 export function Rooms() {
   const site = expected('site');
   const off = site.rooms.filter(room => room.off);
@@ -113,5 +124,6 @@ export function Rooms() {
       ${stations.map(station => stationCard(site, station))}
       ${off.length > 0 && html`<section class="card station" aria-label="Rooms that are off"><h2>Off</h2><ul>${off.map(roomRow)}</ul></section>`}
       ${isStaff() && html`<${Announce} key="announce" />`}
-    </div>`;
+    </div>
+    ${isStaff() && versions(site)}`;
 }

@@ -1,0 +1,13 @@
+//! The version that tells one build from another.
+
+/// This build's version. In an optimised build from a git checkout, the commit follows after a `+`.
+pub(crate) const VERSION: &str = env!("BUILD_VERSION");
+/// What the releases 6c19b42, b316df9 and 16134ff4 all call themselves. Their beacons have no version.
+pub(crate) const EARLY_RELEASES: &str = "0.1.0";
+
+/// A version without its commit.
+pub(crate) fn release_of(version: &str) -> &str {
+    version
+        .split_once('+')
+        .map_or(version, |(release, _)| release)
+}
