@@ -166,6 +166,7 @@ fn repeat_and_single_are_three_ways_to_play() {
     let mut view = view("abCde");
     for (repeat, line, expected) in [
         (Repeat::All, "single 1", Some(Repeat::One)),
+        (Repeat::All, "single oneshot", Some(Repeat::One)),
         (Repeat::All, "repeat 1", None),
         (Repeat::All, "repeat 0", Some(Repeat::Off)),
         (Repeat::One, "single 0", Some(Repeat::All)),

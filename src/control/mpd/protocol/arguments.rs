@@ -75,6 +75,15 @@ impl<'a> Arguments<'a> {
         }
     }
 
+    /// The argument of `single`. A station has no mode that ends by itself, so `oneshot` counts as on.
+    pub(super) fn single_mode(&mut self) -> Result<bool, Ack> {
+        match self.word()? {
+            "0" => Ok(false),
+            "1" | "oneshot" => Ok(true),
+            other => Err(Ack::argument(format!("{other} is not 0, 1 or oneshot"))),
+        }
+    }
+
     /// A position in the queue.
     pub(super) fn position(&mut self) -> Result<Songs, Ack> {
         let at = self.number()? as usize;

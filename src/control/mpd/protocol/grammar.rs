@@ -146,7 +146,7 @@ const COMMANDS: &[(&str, Reader)] = &[
             )),
         }
     }),
-    ("single", |words| order(Order::Single(words.switch()?))),
+    ("single", |words| order(Order::Single(words.single_mode()?))),
     ("stats", |_| look_up(Lookup::Statistics)),
     ("status", |_| Ok(Command::Status)),
     ("stop", |_| plain(Change::Pause)),
