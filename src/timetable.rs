@@ -4,9 +4,30 @@ pub(crate) mod bell_file;
 pub(crate) mod clock_words;
 pub(crate) mod sounds;
 
-use jiff::tz::TimeZone;
+use jiff::tz::{TimeZone, TimeZoneDatabase};
 
-/// The time zone with this IANA name.
+/// The time zone with this IANA name. The system's rules come first, because they are updated more often than the program's.
 pub(crate) fn find_zone(name: &str) -> Option<TimeZone> {
-    TimeZone::get(name).ok()
+    find_zone_in(jiff::tz::db(), name)
+}
+
+/// Browsers report old names such as `Asia/Calcutta`, which Debian 13 has only in an optional package.
+fn find_zone_in(system: &TimeZoneDatabase, name: &str) -> Option<TimeZone> {
+    let from_bundle = |_| TimeZoneDatabase::bundled().get(name);
+    system.get(name).or_else(from_bundle).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn name_that_the_system_lacks_is_found_in_the_bundle() {
+        let find = |name| find_zone_in(&TimeZoneDatabase::none(), name);
+        let offset = find("Asia/Calcutta")
+            .unwrap()
+            .to_offset(jiff::Timestamp::UNIX_EPOCH);
+        assert_eq!(offset.seconds(), 5 * 3_600 + 30 * 60);
+        assert!(find("Asia/Atlantis").is_none());
+    }
 }

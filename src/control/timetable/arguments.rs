@@ -5,6 +5,8 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use crate::control::error::RequestError;
+use lanradio_sys::terminal::sanitize;
+use lanradio_timetable::Timetable;
 use lanradio_timetable::{Action, Rule, When};
 
 /// The arguments of all commands.
@@ -102,7 +104,7 @@ impl Words {
 /// # Errors
 /// If there is none.
 pub(crate) fn zone(name: &str) -> Result<TimeZone, RequestError> {
-    let zone = TimeZone::get(name.trim()).ok();
+    let zone = crate::timetable::find_zone(name.trim());
     zone.filter(|zone| zone.iana_name().is_some()).ok_or_else(|| {
         invalid(format!(
             "there is no time zone named {name}; use a name such as Europe/Berlin or America/New_York"
@@ -115,6 +117,16 @@ pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
     let known = |name: &str| zone(name).ok();
     let own = || known(&lanradio_sys::clock::zone_name()?);
     client.and_then(known).or_else(own).unwrap_or(TimeZone::UTC)
+}
+
+/// The warning for a client whose zone a site without one cannot adopt.
+pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<String> {
+    let name = client.filter(|name| table.zone_name.is_none() && zone(name).is_err())?;
+    let (name, adopted) = (sanitize(name), first_zone(None));
+    let adopted = adopted.iana_name().unwrap_or("UTC");
+    Some(format!(
+        "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"
+    ))
 }
 
 pub(crate) fn invalid(why: impl Into<String>) -> RequestError {

@@ -10,7 +10,9 @@ use super::super::commands::{json_body, number};
 use super::super::{Client, RequestKind, refused};
 use super::work;
 use crate::control::error::RequestError;
-use crate::control::timetable::arguments::{Arguments, Words, first_zone, invalid, zone};
+use crate::control::timetable::arguments::{
+    Arguments, Words, first_zone, invalid, unadopted_zone, zone,
+};
 use crate::control::timetable::request::TimetableRequest;
 use crate::control::timetable::warnings;
 use lanradio_timetable::{Alarm, DayType, Edit, Rule, RuleId, SpecialDay};
@@ -93,7 +95,7 @@ async fn carry_out(
         }
         _ => {
             let edit = edit(command, &given)?;
-            let notes = review(client, &edit).await?;
+            let notes = review(client, &edit, given.zone.as_deref()).await?;
             return work::edit(client, given.id.as_deref(), edit, notes).await;
         }
     };
@@ -101,13 +103,17 @@ async fn carry_out(
 }
 
 /// Holds an edit against the timetable as it is before it, and returns the warnings.
-async fn review(client: &Client, edit: &Edit) -> Result<Vec<String>, RequestError> {
+async fn review(
+    client: &Client,
+    edit: &Edit,
+    client_zone: Option<&str>,
+) -> Result<Vec<String>, RequestError> {
     match edit {
         // Only an import may introduce a day type. Here, an unknown one is a typo.
         Edit::AddRules { rules, .. } => {
             let (table, _) = work::table(client).await?;
             (rules.iter()).try_for_each(|rule| table.check_day_type(rule))?;
-            Ok(Vec::new())
+            Ok(Vec::from_iter(unadopted_zone(&table, client_zone)))
         }
         Edit::RemoveRules(ids) | Edit::EnableRules(ids, false) => {
             let (table, now) = work::table_at(client).await?;

@@ -12,7 +12,7 @@ use super::super::upload::is_on;
 use super::super::{Client, content, refused};
 use super::work::{self, off_thread};
 use crate::control::error::RequestError;
-use crate::control::timetable::arguments::{first_zone, invalid};
+use crate::control::timetable::arguments::{first_zone, invalid, unadopted_zone};
 use crate::control::timetable::warnings;
 use lanradio_media::text::as_text;
 use lanradio_timetable::spreadsheet::{self, Defaults};
@@ -68,6 +68,7 @@ async fn add_rules(
         rooms: given.all("room").map(Into::into).collect(),
     };
     let (table, _) = work::table(client).await?;
+    let zone_warning = unadopted_zone(&table, given.get("zone"));
     let sheet = off_thread(move || {
         let sheet = spreadsheet::read(&file, as_text, &defaults)?;
         for (line, rule) in &sheet.rules {
@@ -76,7 +77,8 @@ async fn add_rules(
         }
         Ok::<_, RequestError>(sheet)
     });
-    let sheet = sheet.await??;
+    let mut sheet = sheet.await??;
+    sheet.warnings.extend(zone_warning);
     let edit = Edit::AddRules {
         rules: sheet.rules.into_iter().map(|(_, rule)| rule).collect(),
         replaces: given.is_on("replace"),

@@ -78,6 +78,16 @@ fn repeated_command_is_carried_out_once() {
 }
 
 #[test]
+fn first_rule_from_an_unknown_zone_comes_with_a_warning() {
+    let studio = Studio::new();
+    let room = hall(&studio, "");
+    let add = json!({ "when": "mon 08:00", "announce": "bell", "zone": "Mars/Olympus" });
+    let added = post(page(&room), "schedule/add", &add);
+    let warning = added["warnings"][0].as_str().unwrap();
+    assert!(warning.contains("Mars/Olympus, is unknown here"), "{added}");
+}
+
+#[test]
 fn invalid_requests_are_refused_with_a_reason() {
     let studio = Studio::new();
     let room = hall(&studio, "");
