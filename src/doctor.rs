@@ -16,6 +16,7 @@ mod finding;
 mod network;
 mod rooms;
 mod site;
+mod sound_device;
 mod sounding;
 mod stream;
 mod timetable;
@@ -71,7 +72,7 @@ pub fn run(
         ),
         Err(error) => return Err(error),
     }
-    computer::sound(output, is_playing_here, &mut findings)?;
+    sound_device::check(output, is_playing_here, &mut findings)?;
     computer::clock(&mut findings);
     computer::disk(&mut findings);
     Ok(findings)

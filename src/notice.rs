@@ -392,8 +392,13 @@ fn device_line(news: &DeviceNews, was_missing: bool, remedy: &str) -> Line {
         "lost" => Line::Warning(format!(
             "no sound: the sound device {name} is gone; playback resumes as soon as the device is back"
         )),
-        _ if was_missing => Line::Note(format!("there is sound again, on {name}")),
-        _ => Line::Detail(format!("playing on {name}")),
+        _ => match &news.reason {
+            Some(reason) => Line::Warning(format!(
+                "{reason}; playing on {name} instead (to choose a device, see `lanradio devices` and --output)"
+            )),
+            None if was_missing => Line::Note(format!("there is sound again, on {name}")),
+            None => Line::Detail(format!("playing on {name}")),
+        },
     }
 }
 

@@ -256,7 +256,7 @@ pub struct AddArgs {
 /// `lanradio listen`.
 #[derive(Debug, Args)]
 pub struct ListenArgs {
-    /// Where to play: a sound device (its name or the start of its name, see `lanradio devices`), a WAV file, - for standard output (s16le,
+    /// Where to play: a sound device (its name, or a word of its description; see `lanradio devices`), a WAV file, - for standard output (s16le,
     /// 48 kHz, stereo), or null to discard the sound.
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "default|NAME|null|file:PATH.wav|-", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,

@@ -126,7 +126,10 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
                 health,
             }
         };
-    let (me, own_health) = (node.config(), health(Some((&node.report(), 0.0))));
+    let (me, own_health) = (
+        node.config(),
+        health(Some((&node.report(), 0.0)), node.cuts()),
+    );
     let own = describe(
         me.node,
         &me.name,
@@ -139,7 +142,8 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
     let others = others.map(|(id, peer)| {
         // Only the leader receives reports. Those of a former leader are stale.
         let report = peer.report.as_ref().filter(|_| node.term().is_some());
-        let health = health(report.map(|(report, at)| (report, view.now.since(*at).as_secs_f64())));
+        let report = report.map(|(report, at)| (report, view.now.since(*at).as_secs_f64()));
+        let health = health(report, peer.cuts);
         describe(
             id,
             &peer.name,

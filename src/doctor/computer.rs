@@ -1,23 +1,16 @@
-//! Local checks of `doctor`: interfaces, socket buffers, sound device, clock and disk.
-
-use std::time::Duration;
+//! Local checks of `doctor`: interfaces, socket buffers, clock and disk.
 
 use super::finding::Findings;
 use crate::error::AppError;
 use crate::node::session::{CommonConfig, Session};
-use crate::output::device::sound;
-use crate::output::room_memory::RoomMemory;
-use crate::output::writer::OutputConfig;
 use crate::sources::upload::spool::Spool;
 use lanradio_core::station::multicast_health::Link;
-use lanradio_sys::clock::{Clock, Trust};
+use lanradio_sys::clock::{Clock, HARDWARE_CLOCK_TOLERANCE_S, Trust};
+use lanradio_sys::interface;
 use lanradio_sys::sockets::RECEIVE_BUFFER_BYTES;
 use lanradio_sys::system::files;
-use lanradio_sys::{interface, thread};
 use lanradio_wire::site::time::Source;
 
-/// A sound server that takes longer hangs.
-const SOUND_TIMEOUT: Duration = Duration::from_secs(5);
 /// A song that somebody might send.
 const SONG_BYTES: u64 = 16 << 20;
 
@@ -92,56 +85,15 @@ pub(super) fn buffers(session: &Session, findings: &mut Findings) {
     }
 }
 
-pub(super) fn sound(
-    output: &OutputConfig,
-    is_playing_here: bool,
-    findings: &mut Findings,
-) -> Result<(), AppError> {
-    const CHECK: &str = "sound";
-    let (OutputConfig::Device(choice), Some(name)) = (output.clone(), output.name()) else {
-        findings.ok(CHECK, "no sound device is needed with this --output");
-        return Ok(());
-    };
-    let (tell, told) = crossbeam_channel::bounded(1);
-    thread::spawn("sound", move || {
-        _ = tell.send(sound::rate(&choice).map(|hz| (hz, sound::is_muted(&choice))))
-    })?;
-    let device = format!("the sound device {name}");
-    match told.recv_timeout(SOUND_TIMEOUT) {
-        Ok(Ok((_, true))) => findings.problem(CHECK, format!("{device} is muted, or turned all the way down"), "turn it up in the sound settings, or with alsamixer"),
-        Ok(Ok((48_000, _))) => findings.ok(CHECK, format!("{device} is available, at 48000 Hz")),
-        Ok(Ok((hz, _))) => findings.note(
-            CHECK,
-            format!("{device} runs at {hz} Hz, so the music is resampled"),
-            "if it sounds dull, set it to 48000 Hz in the sound settings",
-        ),
-        Ok(Err(error)) if error.is_busy() && is_playing_here => findings.note(CHECK, error.to_string(), "that program may be `lanradio listen`; if the listener has no sound, close other players"),
-        Ok(Err(error)) if error.is_busy() => findings.problem(CHECK, error.to_string(), "close that program, or choose another device with --output"),
-        Ok(Err(error)) => findings.problem(
-            CHECK,
-            error.to_string(),
-            "plug it in, or choose another device with --output (see `lanradio devices`); if this computer needs no sound, use --output null",
-        ),
-        Err(_) => findings.problem(CHECK, format!("{device} does not respond"), "restart the sound server, or this computer"),
-    }
-    if RoomMemory::of_user(name)
-        .recall()
-        .is_some_and(|volume| volume.is_silent())
-    {
-        findings.problem(
-            CHECK,
-            "this room is muted in lanradio",
-            "turn it up on the web page, or with `lanradio volume ROOM 50`",
-        );
-    }
-    Ok(())
-}
-
 pub(super) fn clock(findings: &mut Findings) {
     let clock = Clock::new();
     let says = format!("the clock says {}", clock.wall_local());
     match clock.is_set() {
-        true => findings.ok("clock", format!("{says}, and {}", source_of(clock))),
+        true => {
+            let source = Trust::find(clock);
+            findings.ok("clock", format!("{says}, and {}", describe(source)));
+            hardware_clock(clock, source, findings);
+        }
         false => findings.problem(
             "clock",
             format!(
@@ -152,9 +104,29 @@ pub(super) fn clock(findings: &mut Findings) {
     }
 }
 
-/// What `--clock auto` finds.
-fn source_of(clock: Clock) -> &'static str {
-    match Trust::find(clock) {
+fn hardware_clock(clock: Clock, source: Source, findings: &mut Findings) {
+    let ahead_s = clock.hardware_clock_ahead_s();
+    let Some(ahead_s) = ahead_s.filter(|ahead_s| ahead_s.abs() > HARDWARE_CLOCK_TOLERANCE_S) else {
+        return;
+    };
+    let side = if ahead_s > 0 { "ahead of" } else { "behind" };
+    let minutes = (ahead_s.abs() + 30) / 60;
+    let text = format!("the hardware clock is {minutes} minutes {side} the system clock");
+    if source == Source::Untrusted {
+        let remedy = "if the hardware clock is right, run: sudo apt purge fake-hwclock && sudo hwclock --hctosys; if the system clock is, run: sudo hwclock --systohc (Debian 13 has hwclock in util-linux-extra)";
+        findings.problem("clock", text, remedy);
+    } else {
+        findings.note(
+            "clock",
+            text,
+            "set it with: sudo hwclock --systohc (Debian 13 has hwclock in util-linux-extra)",
+        );
+    }
+}
+
+/// What `--clock auto` has found, in words.
+fn describe(source: Source) -> &'static str {
+    match source {
         Source::Ntp => "has network time",
         Source::Battery | Source::Staff => "counts as a battery clock",
         Source::Untrusted => {

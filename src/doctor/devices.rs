@@ -32,11 +32,7 @@ pub fn run(group: IpAddr, wanted: Option<&str>) -> Result<String, AppError> {
 
 /// With what only a sound server has.
 fn with_sources(mut inputs: Vec<OutputDevice>) -> Vec<OutputDevice> {
-    let input = |id: &str, description: &str| OutputDevice {
-        id: id.into(),
-        description: description.into(),
-        is_default: false,
-    };
+    let input = |id: &str, description: &str| OutputDevice::new(id, description, &[]);
     let sources = capture::sources();
     inputs.extend(
         sources
@@ -105,9 +101,8 @@ mod tests {
 
     fn device(id: &str, description: &str, is_default: bool) -> OutputDevice {
         OutputDevice {
-            id: id.into(),
-            description: description.into(),
             is_default,
+            ..OutputDevice::new(id, description, &[])
         }
     }
 

@@ -343,11 +343,11 @@ impl Other<'_> {
     }
 
     fn differences(&self, findings: &mut Findings) {
-        let (who, here, version) = (&self.who, self.session.clock, env!("CARGO_PKG_VERSION"));
+        let (who, here, version) = (&self.who, self.session.clock, crate::version::VERSION);
         let Some((pong, at)) = &self.node.pong else {
             return;
         };
-        if pong.version != version {
+        if crate::version::release_of(&pong.version) != crate::version::release_of(version) {
             findings.problem(
                 "version",
                 format!(

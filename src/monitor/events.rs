@@ -111,7 +111,10 @@ impl Drop for Events {
 
 fn line(clock: Clock, event: &str, fields: Value) -> String {
     let mut object = Map::new();
-    object.insert("t_us".into(), clock.now().as_micros().into());
+    object.insert(
+        "t_us".into(),
+        (clock.since_boot().as_micros() as u64).into(),
+    );
     object.insert("at".into(), clock.wall_rfc3339().into());
     object.insert("event".into(), event.into());
     if let Value::Object(fields) = fields {
@@ -128,7 +131,10 @@ fn missed(clock: Clock, count: u64) -> String {
 
 /// The once-a-second `stats`: totals since start, the state of the buffer, and who leads.
 pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
-    let mut stats = json!(Counters::of(&statistics.report(Lately::default())));
+    let mut stats = json!(Counters::of(
+        &statistics.report(Lately::default()),
+        statistics.cuts
+    ));
     let more = json!({
         "rejected_by": statistics.rejected,
         "buffer_ms": state.buffer_ms,

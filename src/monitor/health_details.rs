@@ -61,14 +61,16 @@ pub(crate) fn lines(health: &Health) -> String {
         jitter.map(|ms| format!("jitter {}", of_ms(ms))),
     ];
     out += &line("packets", packets);
-    let dry = match counters.underruns {
-        None | Some(0) => None,
-        Some(1) => Some("stuttered once".into()),
-        Some(times) => Some(format!("stuttered {times} times")),
+    let times = |count: Option<u64>, what: &str| match count? {
+        0 => None,
+        1 => Some(format!("1 {what}")),
+        count => Some(format!("{count} {what}s")),
     };
+    let underruns = times(counters.underruns, "underrun");
+    let cuts = times(counters.cuts, "cut");
     let drift = health.drift_ppm.filter(|ppm| ppm.abs() >= 0.05);
     let drift = drift.map(|ppm| format!("drift {ppm:+.1} ppm"));
-    out += &line("sound device", [dry, drift]);
+    out += &line("sound device", [underruns, cuts, drift]);
     out
 }
 
@@ -180,23 +182,23 @@ mod tests {
 
     #[test]
     fn each_kind_of_figure_has_its_line() {
-        let said = lines(&health(Some((&suffering(), 1.0))));
+        let said = lines(&health(Some((&suffering(), 1.0)), 1));
         let expected = "    frames         30412 received, 3710 repaired
     repaired       12 from its own copy, 3600 by unicast, 98 by multicast
     repaired in    4.2 ms (median), 34 ms (99th percentile)
     lost in a row  3000 × 1, 300 × 2, 35 × 3-4, 1 × 5-8, longest 5 (100 ms)
     packets        3 duplicated, 2 out of order, 9 rejected, jitter 1.2 ms
-    sound device   stuttered 7 times, drift -12.3 ppm
+    sound device   7 underruns, 1 cut, drift -12.3 ppm
 ";
         assert_eq!(said, expected);
     }
 
     #[test]
     fn what_is_zero_or_not_told_is_left_out() {
-        let none = health(Some((&Report::default(), 1.0)));
+        let none = health(Some((&Report::default(), 1.0)), 0);
         let old = serde_json::from_value(json!({"name": "bar", "loss_bursts": {"1": 0, "x": 7}}))
             .unwrap();
-        for node in [none, old, health(None)] {
+        for node in [none, old, health(None, 0)] {
             assert_eq!(lines(&node), "", "{node:?}");
         }
         let one = serde_json::from_value(json!({"repaired_by": {"unicast": 1}})).unwrap();
@@ -215,7 +217,7 @@ mod tests {
         report.totals.repaired_by_replica = 1 << 47;
         report.totals.repaired_by_unicast = 1 << 47;
         report.totals.repaired_by_multicast = 1 << 47;
-        let said = lines(&health(Some((&report.bounded(), 1.0))));
+        let said = lines(&health(Some((&report.bounded(), 1.0)), u32::MAX));
         for line in said.lines() {
             assert!(line.chars().count() <= COLUMNS, "{line}");
         }

@@ -124,7 +124,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         &mut out,
         "build_info",
         "The version of lanradio.",
-        [(label("version", env!("CARGO_PKG_VERSION")), 1.0)],
+        [(label("version", crate::version::VERSION), 1.0)],
     );
     let unavailable = unavailable(node);
     let reasons = [
@@ -182,6 +182,12 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
             .filter_map(|(labels, (_, report))| Some((labels.clone(), of(report)?)));
         family(&mut out, name, help, samples);
     }
+    let cuts = reports.iter().map(|(labels, (id, _))| {
+        let total = node.roster().get(*id).map_or(node.cuts(), |peer| peer.cuts);
+        (labels.clone(), f64::from(total))
+    });
+    let help = "Cuts in the sound that brought the listener back in step.";
+    family(&mut out, "cuts_total", help, cuts);
     let unicast = reports.into_iter().filter_map(|(labels, (id, _))| {
         let is_unicast = Delivery::of(node, id)? == Delivery::Unicast;
         Some((labels, is_unicast.into()))

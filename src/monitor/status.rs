@@ -249,6 +249,7 @@ pub(crate) struct Counters {
     pub(crate) duplicate: Option<u64>,
     pub(crate) reordered: Option<u64>,
     pub(crate) underruns: Option<u64>,
+    pub(crate) cuts: Option<u64>,
     pub(crate) rejected: Option<u64>,
     /// A histogram over [`BURST_BUCKETS`].
     pub(crate) loss_bursts: Option<BTreeMap<String, u64>>,
@@ -267,7 +268,7 @@ pub(crate) struct RepairedBy {
 }
 
 impl Counters {
-    pub(crate) fn of(report: &Report) -> Counters {
+    pub(crate) fn of(report: &Report, cuts: u64) -> Counters {
         let (totals, repair) = (&report.totals, report.repair);
         let bursts = BURST_BUCKETS
             .map(String::from)
@@ -287,6 +288,7 @@ impl Counters {
             duplicate: Some(totals.duplicate),
             reordered: Some(totals.reordered),
             underruns: Some(totals.underruns),
+            cuts: Some(cuts),
             rejected: Some(totals.rejected),
             loss_bursts: Some(bursts.collect()),
             longest_burst: Some(report.longest_burst),

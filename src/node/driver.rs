@@ -316,6 +316,7 @@ impl<'a> Driver<'a> {
         self.participant.member.network = network(&self.session, &self.servers);
         self.participant.speaker = self.speaker.as_ref().map(|speaker| SpeakerState {
             underruns: speaker.output.underruns(),
+            cuts: speaker.output.cuts(),
             in_step: speaker.output.in_step(),
             is_silent: speaker.output.is_silent(),
         });

@@ -249,7 +249,8 @@ impl Output {
             return None;
         };
         let news = speaker.poll_news()?;
-        let was_missing = std::mem::replace(&mut self.missing_told, news.state != "opened");
+        let is_missing = news.state != "opened" || news.reason.is_some();
+        let was_missing = std::mem::replace(&mut self.missing_told, is_missing);
         Some(Notice::Device {
             news,
             was_missing,
@@ -286,6 +287,14 @@ impl Output {
         match &self.sink {
             Sink::Device(speaker) => speaker.underruns,
             _ => self.refused,
+        }
+    }
+
+    /// How often a device's sound was cut to get back in step.
+    pub(crate) fn cuts(&self) -> u64 {
+        match &self.sink {
+            Sink::Device(speaker) => speaker.cuts,
+            _ => 0,
         }
     }
 

@@ -143,6 +143,7 @@ fn check_figures(node: &Value) {
         "duplicate",
         "reordered",
         "underruns",
+        "cuts",
         "buffer_ms",
         "longest_burst",
         "rejected",

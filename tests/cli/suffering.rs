@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use lanradio::wire::control::{Hello, Message};
-use lanradio::wire::report::{Bursts, Lately, NodeReport, Report, Totals};
+use lanradio::wire::report::{Bursts, Cuts, Lately, NodeReport, Report, Totals};
 use lanradio::wire::{NodeId, StationId};
 use serde_json::Value;
 use testkit::{Process, Studio, TIMEOUT, named};
@@ -185,6 +185,28 @@ fn a_leader_says_who_suffers_in_its_status_and_on_its_live_line() {
     let events = sender.events();
     let last = named(&events, "stats").pop().unwrap();
     assert_eq!(last["rejected_by"]["report_stranger"], 1, "{last}");
+}
+
+#[test]
+fn status_shows_a_listeners_cuts() {
+    let studio = studio_with(&[("one", 440)]);
+    let line = format!("send one.wav --events - --http {}", api(&studio));
+    let sender = studio.start(&line);
+    sender.wait_event("track");
+    let attic = Made::new(&studio, &status(&studio)["station"], 7 << 32, "attic");
+    let _stays = attic.greets();
+    attic.reports(0, 0);
+    attic.says(&Message::Cuts(Cuts {
+        station: attic.station,
+        node: attic.id,
+        total: 3,
+    }));
+    status_when(&studio, |status| {
+        let nodes = status["nodes"].as_array().unwrap();
+        (nodes.iter()).any(|node| node["name"] == "attic" && node["cuts"] == 3)
+    });
+    let table = String::from_utf8(studio.run("status -v").exits(0).stdout).unwrap();
+    assert!(table.contains("sound device   3 cuts"), "{table}");
 }
 
 #[test]

@@ -13,7 +13,7 @@ use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
 use lanradio::wire::relay::Relaying;
 use lanradio::wire::repair::{Nack, Repair};
-use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
+use lanradio::wire::report::{Bursts, Cuts, Lately, NodeReport, RepairTimes, Report, Timing};
 use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange};
 use lanradio::wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
 use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
@@ -280,6 +280,12 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
             listens: true,
         })
         .to_bytes(),
+        Message::Cuts(Cuts {
+            station,
+            node,
+            total: 3,
+        })
+        .to_bytes(),
     ]
 }
 
@@ -346,6 +352,7 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Subscription(_)) => "subscription",
             Ok(Message::Frame(_)) => "frame",
             Ok(Message::Forwarded(_)) => "forwarded",
+            Ok(Message::Cuts(_)) => "cuts",
             Err(error) => error.reason(),
         })
         .collect();
@@ -359,6 +366,7 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "control_too_long",
         "control_unknown",
         "control_version",
+        "cuts",
         "done",
         "heartbeat",
         "held",

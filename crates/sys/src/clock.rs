@@ -1,7 +1,9 @@
 //! The local clock; no other module reads the time.
 //!
 //! The clock must keep counting during suspend: with Linux's `CLOCK_MONOTONIC`, a laptop would wake up trusting a lease that expired hours
-//! ago. Wall time is used in calculations only for the timetable, and to find the age of the kernel's receive timestamps.
+//! ago. NTP must not slew it, or the music would run away from the sound cards.
+//!
+//! Wall time is used in calculations only for the timetable, and to find the age of the kernel's receive timestamps.
 
 mod trust;
 
@@ -18,6 +20,9 @@ const STAMP_TOLERANCE: Duration = Duration::from_secs(1);
 
 /// Two readings of a clock that are further apart than this were interrupted.
 const SAME_MOMENT: Duration = Duration::from_micros(50);
+
+/// A hardware clock vouches for the system clock only if they differ by no more than this.
+pub const HARDWARE_CLOCK_TOLERANCE_S: i64 = 120;
 
 /// The local clock. Copies read the same clock.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +45,11 @@ impl Clock {
     /// Now, to the microsecond. Costs no system call where the kernel maps its clock (vDSO).
     pub fn now(&self) -> Instant {
         Instant::from_micros(system::uptime().as_micros() as u64)
+    }
+
+    /// The time since the boot as other programs read it, which differs from [`Clock::now`] by NTP's corrections.
+    pub fn since_boot(&self) -> Duration {
+        system::boot_time()
     }
 
     /// Wall time for people and logs: RFC 3339, UTC, microseconds.
@@ -70,6 +80,11 @@ impl Clock {
     /// The same for programs: seconds since 1970.
     pub fn wall_seconds(&self) -> u64 {
         since_1970().unwrap_or_default().as_secs()
+    }
+
+    /// How far the hardware clock is ahead of the wall clock; `None` if there is none that has been set.
+    pub fn hardware_clock_ahead_s(&self) -> Option<i64> {
+        system::time::hardware_clock_ahead_s(self.wall_seconds())
     }
 
     /// Now, and the wall time of that moment in microseconds since 1970.

@@ -14,6 +14,7 @@ pub mod querier;
 pub mod random;
 pub mod signals;
 pub mod sockets;
+pub mod sound;
 pub mod standard_error;
 pub mod system;
 pub mod terminal;

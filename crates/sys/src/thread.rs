@@ -15,6 +15,20 @@ pub struct ThreadError {
     source: io::Error,
 }
 
+/// A scheduling priority above that of other programs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Priority {
+    /// The thread gets most of a contested core.
+    High,
+    /// The thread preempts all ordinary threads, so it must never spin.
+    RealTime,
+}
+
+/// Raises the calling thread's priority as far towards `priority` as the system allows, which for most users is not at all.
+pub fn raise_priority(priority: Priority) {
+    crate::system::raise_priority(priority);
+}
+
 /// Lets a thread that has no deadlines, and nobody to wake it, wait before it tries something again.
 #[expect(clippy::disallowed_methods, reason = "never the main thread")]
 pub fn rest(time: std::time::Duration) {

@@ -59,7 +59,8 @@ impl Server {
                 socket.display()
             )
         };
-        let config = device("pcm") + &device("ctl");
+        // Without a driver for real cards, none of them can stand in for the server while it is down.
+        let config = device("pcm") + &device("ctl") + "pcm_type.hw.lib \"/nonexistent\"\n";
         fs::write(dir.join("asound.conf"), config).unwrap();
         Server {
             dir,

@@ -17,7 +17,7 @@ use super::probe::{Probe, Time};
 use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
-use super::report::NodeReport;
+use super::report::{Cuts, NodeReport};
 use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
 use super::subscription::{Forwarded, Subscribe, Subscription};
 
@@ -87,6 +87,8 @@ pub enum Message {
     Frame(Repair),
     /// Group messages of other nodes, passed on by the leader.
     Forwarded(Forwarded),
+    /// A listener's count of cuts, to the leader.
+    Cuts(Cuts),
 }
 
 /// How far a node holds the tracks of one owner, where that is further than its hello says of all tracks.
@@ -256,7 +258,7 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 27;
+    const VARIANTS: u32 = 28;
     /// Those that carry a media packet, and so may be longer than the others.
     const WITH_MEDIA: [u32; 2] = [7, 25];
 
@@ -317,7 +319,7 @@ impl Message {
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
             Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) | Message::Lead(_) => Ok(()),
             Message::Subscribe(_) | Message::Subscription(_) => Ok(()),
-            Message::Frame(_) | Message::Forwarded(_) => Ok(()),
+            Message::Frame(_) | Message::Forwarded(_) | Message::Cuts(_) => Ok(()),
             Message::Relaying(relaying) => {
                 within(relaying.target.len() <= MAX_TARGET_BYTES, "target")
             }

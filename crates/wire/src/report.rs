@@ -39,6 +39,17 @@ pub struct NodeReport {
     pub report: Report,
 }
 
+/// A listener's count of cuts, which follows each of its reports once there has been one. [`Report`] is released, and cannot grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cuts {
+    /// The listener's station.
+    pub station: StationId,
+    /// The listener.
+    pub node: NodeId,
+    /// How often its sound was cut to get back in step.
+    pub total: u32,
+}
+
 /// How a node fares.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
@@ -141,7 +152,7 @@ pub struct Lately {
     pub concealed: u32,
     /// First copies that came too late.
     pub late: u32,
-    /// How often the device wanted samples that were not there.
+    /// How often the sound was interrupted at the device, by an underrun or by a cut.
     pub underruns: u32,
 }
 

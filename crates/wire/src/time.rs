@@ -12,7 +12,7 @@ const BILLION: i128 = 1_000_000_000;
 /// No clock goes slower beside the local one, in parts per billion.
 const LEAST_SKEW_PPB: i32 = -500_000_000;
 
-/// A point on the local clock: microseconds of a clock that also counts while the machine sleeps (`CLOCK_BOOTTIME`).
+/// A point on the local clock: microseconds of a clock that also counts while the machine sleeps, and that NTP does not slew.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(u64);
 

@@ -25,6 +25,7 @@ const SAFE_BUFFER: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SpeakerState {
     pub(crate) underruns: u64,
+    pub(crate) cuts: u64,
     /// `None` while nothing plays.
     pub(crate) in_step: Option<InStep>,
     /// The device is missing, or the file cannot be written.
@@ -114,7 +115,9 @@ impl Participant {
             timing: player.and(self.in_step()).map(InStep::timing),
             ..statistics.report(lately)
         };
-        self.member.engine.node.set_report(report);
+        let node = &mut self.member.engine.node;
+        node.set_report(report);
+        node.set_cuts(u32::try_from(statistics.cuts).unwrap_or(u32::MAX));
     }
 
     fn report_unavailable(&mut self) {
@@ -191,6 +194,7 @@ impl Participant {
     fn statistics(&self) -> Statistics {
         let mut statistics = self.member.statistics();
         statistics.underruns += self.speaker.map_or(0, |speaker| speaker.underruns);
+        statistics.cuts += self.speaker.map_or(0, |speaker| speaker.cuts);
         statistics
     }
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{Flags, World, flags, no_standby};
 use lanradio_core::playout::player::BufferChoice;
 
-const COUNTERS: [&str; 9] = [
+const COUNTERS: [&str; 10] = [
     "received",
     "late",
     "lost",
@@ -16,6 +16,7 @@ const COUNTERS: [&str; 9] = [
     "duplicate",
     "reordered",
     "underruns",
+    "cuts",
     "rejected",
 ];
 const OTHER_KEYS: [&str; 11] = [

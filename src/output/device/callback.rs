@@ -1,18 +1,23 @@
 //! The audio callback, which runs on the sound device's thread.
 //!
-//! It pops samples, copies them (scaled by a [`Hush`]), zeroes the rest of the buffer, and adds to an atomic counter. The device's
-//! timestamps go unprocessed into a ring buffer, and are evaluated elsewhere.
+//! It pops samples, copies them (scaled by a [`Hush`]), zeroes the rest of the buffer, and adds to an atomic counter. Its own
+//! timing goes unfiltered into a ring buffer ([`TickSender`]), and is evaluated elsewhere.
 //!
-//! The callback never locks, allocates, logs, reads a clock or waits, because any delay here is audible. [`fill`] is a free function, so
+//! The callback never locks, allocates, logs or waits, because any delay here is audible. [`fill`] is a free function, so
 //! that it can be tested and measured without a device. Errors arrive on the same thread, up to a million times a second after a sound
 //! server dies; [`Trouble`] counts and throttles them.
 
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use cpal::{FromSample, Sample};
-use ringbuf::traits::Consumer;
+use ringbuf::HeapProd;
+use ringbuf::traits::{Consumer, Producer};
+
+use super::clock::Tick;
+use lanradio_sys::system;
+use lanradio_wire::time::Instant;
 
 /// Values of the ring that are copied at a time: pairs of left and right.
 const CHUNK: usize = 512;
@@ -24,7 +29,7 @@ const BROKEN_AFTER: u32 = 100;
 const BRAKE: Duration = Duration::from_millis(2);
 
 /// What a device's thread tells the others.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct DeviceHealth {
     /// How often samples were asked for.
     pub callbacks: AtomicU64,
@@ -32,8 +37,8 @@ pub struct DeviceHealth {
     pub missing: AtomicU64,
     /// There is nothing but errors.
     pub broken: AtomicBool,
-    /// The local clock less the device's, in µs; `i64::MIN` while that is not known.
-    pub clock_offset_us: AtomicI64,
+    /// The device's own buffer has run empty, because a callback came too late. The reader resets this.
+    pub has_underrun: AtomicBool,
     /// What of the ring is not to be heard after all.
     pub hush: Hush,
 }
@@ -77,27 +82,41 @@ impl Hush {
     }
 }
 
-impl Default for DeviceHealth {
-    fn default() -> DeviceHealth {
-        DeviceHealth {
-            callbacks: AtomicU64::new(0),
-            missing: AtomicU64::new(0),
-            broken: AtomicBool::new(false),
-            clock_offset_us: AtomicI64::new(i64::MIN),
-            hush: Hush::default(),
-        }
-    }
+/// Passes the timing of each callback to the device clock.
+///
+/// A tick is timed by the local clock, and takes only the latency from the device. The device's own clock cannot be compared with ours
+/// reliably. ALSA refreshes its timestamp only when a card's position moves, so a reading is up to a step old, and just after the start
+/// it is still zero. NTP slews the clock of a sound server. Any of these errors would look like a jump of the device, and cause a cut.
+pub struct TickSender {
+    ring: HeapProd<Tick>,
+    /// The frames that earlier callbacks have written.
+    frames: u64,
+    overstated_ns: u64,
 }
 
-/// What the device says when it asks for samples, on its own clock.
-#[derive(Clone, Copy, Debug)]
-pub struct Stamps {
-    /// Frames that it was given before.
-    pub frames: u64,
-    /// When it asked, in ns.
-    pub called_ns: u64,
-    /// When the next frame leaves, in ns.
-    pub leaves_ns: u64,
+impl TickSender {
+    /// Sends to `ring`. A tick for which it has no room is dropped.
+    pub fn new(ring: HeapProd<Tick>) -> TickSender {
+        TickSender {
+            ring,
+            frames: 0,
+            overstated_ns: 0,
+        }
+    }
+
+    /// Reports a callback that runs `now` and writes `frames`, of which the first leaves the device after `latency_ns`.
+    pub fn send(&mut self, now: Instant, latency_ns: u64, frames: usize) {
+        if self.frames == 0 {
+            self.overstated_ns = system::overstated_latency_ns(latency_ns);
+        }
+        let called_us = now.as_micros() as f64;
+        let _ = self.ring.try_push(Tick {
+            frames: self.frames,
+            called_us,
+            leaves_us: called_us + latency_ns.saturating_sub(self.overstated_ns) as f64 / 1e3,
+        });
+        self.frames += frames as u64;
+    }
 }
 
 /// Fills `out`, frames of `channels` values, from a ring of stereo pairs; what is not there becomes silence and is counted.
@@ -181,7 +200,7 @@ fn brake() {
 #[cfg(test)]
 mod tests {
     use ringbuf::HeapRb;
-    use ringbuf::traits::{Producer, Split};
+    use ringbuf::traits::Split;
 
     use super::*;
 

@@ -19,6 +19,9 @@
 //! ms (0.5 ms on a busy machine), whatever the timestamps say. The slope therefore comes from two parallel lines, one through the
 //! timestamps and one through the earliest callbacks. `tests/lan/insync` measures the result in a recording of four devices.
 //!
+//! A sound card is the other way round. Its timestamps are right, but if its position moves in steps, each callback waits for the next
+//! step. The callback times can then seem to drift for seconds and jump back, so a card's earliest timestamps take their place.
+//!
 //! After an underrun the stream restarts, and its first callback reports an empty queue. The old line holds until there is a new anchor. An
 //! unreported jump, as to another sink, is recognised in `moving`. After a pause in the callbacks, only the slope is kept.
 
@@ -33,6 +36,8 @@ use moving::{Elsewhere, MOVED_US};
 /// Callbacks to ignore when a stream starts, and the number after those that form the anchor.
 const WRONG: u32 = 3;
 const FIRST: usize = 5;
+/// A card's timestamps need less averaging, and each callback that is saved is 64 ms of the first song.
+const FIRST_OF_CARD: usize = 3;
 /// The length of a window, and the number of windows that are kept.
 const WINDOW_S: f64 = 1.0;
 const WINDOWS: usize = 100;
@@ -109,6 +114,15 @@ impl Learned {
     }
 }
 
+/// The source of a device's timestamps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeviceKind {
+    /// The kernel's driver for a sound card.
+    Card,
+    /// A sound server, or anything else that is not known to be a card.
+    Server,
+}
+
 /// The timing of one callback. Instants are in µs of the local clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Tick {
@@ -124,6 +138,7 @@ pub struct Tick {
 #[derive(Clone, Debug)]
 pub struct DeviceClock {
     rate_hz: f64,
+    kind: DeviceKind,
     /// The prior for the skew.
     skew: Learned,
     /// The first usable callback, from which positions and times are counted.
@@ -161,6 +176,7 @@ impl DeviceClock {
         let skew = learned.map_or(never, Learned::some_time_ago);
         DeviceClock {
             rate_hz: f64::from(rate_hz.max(1)),
+            kind: DeviceKind::Server,
             skew,
             origin: None,
             last: None,
@@ -179,6 +195,12 @@ impl DeviceClock {
             latency_us: None,
             moves: 0,
         }
+    }
+
+    /// The same clock for a device of this kind. A new one assumes a sound server.
+    #[must_use]
+    pub fn of_kind(self, kind: DeviceKind) -> DeviceClock {
+        DeviceClock { kind, ..self }
     }
 
     /// Updates the estimate with one callback.
@@ -215,7 +237,11 @@ impl DeviceClock {
         });
         let at_s = tick.frames.saturating_sub(origin.frames) as f64 / self.rate_hz;
         let nominal_us = origin.called_us + at_s * 1e6;
-        let (called_us, told_us) = (tick.called_us - nominal_us, tick.leaves_us - nominal_us);
+        let told_us = tick.leaves_us - nominal_us;
+        let called_us = match self.kind {
+            DeviceKind::Card => told_us,
+            DeviceKind::Server => tick.called_us - nominal_us,
+        };
         self.follow(at_s, called_us, told_us, period_us);
     }
 
@@ -267,7 +293,11 @@ impl DeviceClock {
                 self.check_s = Some(at_s + CAUGHT_UP_S);
             }
             self.open.push((called_us, told_us));
-            if self.open.len() == FIRST || (self.line.is_none() && at_s >= WINDOW_S) {
+            let anchor_ticks = match self.kind {
+                DeviceKind::Card => FIRST_OF_CARD,
+                DeviceKind::Server => FIRST,
+            };
+            if self.open.len() == anchor_ticks || (self.line.is_none() && at_s >= WINDOW_S) {
                 self.begin(at_s);
             }
             return;

@@ -12,10 +12,9 @@ use std::time::Duration;
 
 use ringbuf::traits::{Consumer, Observer, Producer};
 
-use crate::output::device::callback::Stamps;
-use crate::output::device::clock::{DeviceClock, Learned, Tick};
+use crate::output::device::clock::{DeviceClock, Learned};
 use crate::output::device::servo::{Placement, Servo, TAIL};
-use crate::output::device::sound::Feed;
+use crate::output::device::stream::Feed;
 use lanradio_media::device_rate::{DELAY, DeviceRate};
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_wire::fade;
@@ -102,7 +101,7 @@ impl DeviceFeed {
     pub(crate) fn new(feed: Feed, learned: Option<Learned>) -> Result<DeviceFeed, String> {
         Ok(DeviceFeed {
             rate: DeviceRate::new(feed.rate)?,
-            clock: DeviceClock::new(feed.rate, learned),
+            clock: DeviceClock::new(feed.rate, learned).of_kind(feed.kind),
             servo: Servo::default(),
             written: 0,
             output_latency: None,
@@ -143,11 +142,8 @@ impl DeviceFeed {
 
     /// Learns what the device has said since it was last asked.
     pub(crate) fn listen(&mut self) {
-        let offset_us = self.feed.health.clock_offset_us.load(Ordering::Relaxed);
-        while let Some(stamps) = self.feed.stamps.try_pop() {
-            if offset_us != i64::MIN {
-                self.clock.handle_tick(&tick(stamps, offset_us));
-            }
+        while let Some(tick) = self.feed.ticks.try_pop() {
+            self.clock.handle_tick(&tick);
         }
         if let Some(latency_us) = self.clock.latency_us() {
             let needed = Duration::from_micros(latency_us as u64) + self.feed.period + SLACK;
@@ -177,13 +173,19 @@ impl DeviceFeed {
         Duration::from_micros(frames * 1_000_000 / u64::from(self.feed.rate))
     }
 
-    /// Whether the device wanted samples while blocks were played one after the other.
+    /// Whether the ring or the device's own buffer has run empty in the middle of the sound, since the last call.
     pub(crate) fn found_missing(&mut self) -> bool {
-        let heard = self.has_run_dry() && self.servo.is_playing();
-        if heard {
+        let was_playing = self.servo.is_playing();
+        if self.has_run_dry() && was_playing {
             self.servo.handle_missing();
         }
-        heard
+        let has_underrun = self.feed.health.has_underrun.swap(false, Ordering::Relaxed);
+        was_playing && (has_underrun || !self.servo.is_playing())
+    }
+
+    /// How often the sound has been cut to get back in step.
+    pub(crate) fn cuts(&self) -> u64 {
+        self.servo.cuts()
     }
 
     /// Plays one block.
@@ -322,25 +324,16 @@ fn push(feed: &mut Feed, samples: &[f32]) -> u64 {
     (pushed / 2) as u64
 }
 
-/// What the device said, on the local clock.
-fn tick(stamps: Stamps, offset_us: i64) -> Tick {
-    let local_us = |ns: u64| ns as f64 / 1e3 + offset_us as f64;
-    Tick {
-        frames: stamps.frames,
-        called_us: local_us(stamps.called_ns),
-        leaves_us: local_us(stamps.leaves_ns),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
     use ringbuf::traits::Split;
-    use ringbuf::{HeapCons, HeapProd, HeapRb};
+    use ringbuf::{HeapCons, HeapRb};
 
     use super::*;
-    use crate::output::device::callback::{DeviceHealth, fill};
+    use crate::output::device::callback::{DeviceHealth, TickSender, fill};
+    use crate::output::device::clock::DeviceKind;
 
     const RATES: [u32; 3] = [44_100, 48_000, 96_000];
     /// A fade of 5 ms moves by 0.003 a sample at 48 kHz, at this volume; a cut by all of it.
@@ -355,7 +348,7 @@ mod tests {
     struct Device {
         feed: DeviceFeed,
         ring: HeapCons<f32>,
-        stamps: HeapProd<Stamps>,
+        ticks: TickSender,
         health: Arc<DeviceHealth>,
         rate: u32,
         /// Frames that it took before the first block was due.
@@ -369,12 +362,12 @@ mod tests {
     impl Device {
         fn new(rate: u32) -> Device {
             let (producer, ring) = HeapRb::new(2 * rate as usize).split();
-            let (stamps, told) = HeapRb::new(256).split();
+            let (tick_ring, ticks) = HeapRb::new(256).split();
             let health = Arc::new(DeviceHealth::default());
-            health.clock_offset_us.store(7_000_000, Ordering::Relaxed);
             let feed = Feed {
                 ring: producer,
-                stamps: told,
+                ticks,
+                kind: DeviceKind::Server,
                 rate,
                 period: Duration::from_millis(PERIOD_MS as u64),
                 health: health.clone(),
@@ -382,7 +375,7 @@ mod tests {
             let mut device = Device {
                 feed: DeviceFeed::new(feed, None).unwrap(),
                 ring,
-                stamps,
+                ticks: TickSender::new(tick_ring),
                 health,
                 rate,
                 before: 0,
@@ -430,14 +423,8 @@ mod tests {
         /// The device takes that much.
         fn take(&mut self, ms: usize) {
             for _ in 0..ms / PERIOD_MS {
-                let called_ns = self.taken * 1_000_000_000 / u64::from(self.rate);
-                let told = self.stamps.try_push(Stamps {
-                    frames: self.taken,
-                    called_ns,
-                    leaves_ns: called_ns + LATENCY_MS * 1_000_000,
-                });
-                told.unwrap();
                 let frames = PERIOD_MS * self.rate as usize / 1_000;
+                self.ticks.send(self.now(), LATENCY_MS * 1_000_000, frames);
                 let mut out = vec![0.0f32; 2 * frames];
                 fill(&mut self.ring, &mut out, 2, &self.health);
                 self.played.extend(out.iter().step_by(2));
@@ -507,6 +494,7 @@ mod tests {
             device.feed.realign();
             device.play(5);
             device.assert_smooth(0);
+            assert_eq!(device.feed.cuts(), 0, "the user has asked for this one");
             let sounds_at = device.play_a_click();
             device.assert_clicks_at(sounds_at, 1.0);
         }
@@ -583,6 +571,17 @@ mod tests {
     }
 
     #[test]
+    fn underrun_of_the_device_itself_is_counted_once_and_only_during_sound() {
+        let mut device = Device::new(48_000);
+        device.health.has_underrun.store(true, Ordering::Relaxed);
+        assert!(!device.feed.found_missing());
+        device.play(50);
+        device.health.has_underrun.store(true, Ordering::Relaxed);
+        assert!(device.feed.found_missing());
+        assert!(!device.feed.found_missing());
+    }
+
+    #[test]
     fn nothing_old_is_heard_after_an_underrun() {
         for rate in RATES {
             let mut device = Device::new(rate);
@@ -649,6 +648,7 @@ mod tests {
                     .iter()
                     .any(|x| x.abs() < 1e-3);
                 assert!(quiet, "{rate} Hz: there was no jump by {late_us} µs");
+                assert_eq!(device.feed.cuts(), 1);
                 device.assert_smooth(0);
             }
         }

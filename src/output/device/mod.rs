@@ -1,14 +1,16 @@
 //! Playback on a sound device, in step with the station.
 //!
 //! The [`clock`] estimates when a sample leaves the device, the [`servo`] corrects its drift, and the [`supervisor`] decides
-//! when to reopen it. Those three are pure, and are tested in virtual time.
+//! when to reopen it. Those three are pure, and are tested in virtual time. [`selection`] decides which device is opened.
 
 pub mod callback;
 pub mod clock;
 pub(crate) mod feed;
 pub mod memory;
 pub mod names;
+pub mod selection;
 pub mod servo;
 pub mod sound;
 pub mod speaker;
+pub mod stream;
 pub mod supervisor;

@@ -1,12 +1,15 @@
 //! Matching of a name given by the user to a sound device.
 //!
-//! Users type a name from the device list, or its beginning. ALSA lists one output of a card many times with the same description: as raw
+//! Users type a name from the device list or its beginning, a word of its description, or one of ALSA's short forms.
+//!
+//! ALSA lists one output of a card many times with the same description: as raw
 //! hardware (`hw:`), with conversions (`plughw:`), shared (`sysdefault:`, `dmix:`), by speaker layout (`front:`, `surround51:`), and by
 //! card number as well as card name. To a user these are one device, so entries with the same card and description count as one choice, and
 //! the entry that converts formats is used.
 
-use std::collections::BTreeSet;
 use std::fmt;
+
+use lanradio_sys::sound::Card;
 
 /// An output device.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,6 +20,8 @@ pub struct OutputDevice {
     pub description: String,
     /// The one that is used when nothing else was asked for.
     pub is_default: bool,
+    /// The card that its id names; `None` for a sound server or an alias.
+    pub card: Option<Card>,
 }
 
 /// Devices as a line of text.
@@ -28,7 +33,7 @@ pub struct DeviceList(pub Vec<OutputDevice>);
 pub enum NameError {
     /// More than one device is called so.
     #[error(
-        "several sound devices begin with `{wanted}`: {matching}; give more of the name (see `lanradio devices`)"
+        "several sound devices match `{wanted}`: {matching}; give more of the name (see `lanradio devices`)"
     )]
     Several {
         /// What was asked for.
@@ -38,7 +43,7 @@ pub enum NameError {
     },
     /// No device is called so.
     #[error(
-        "no sound device begins with `{wanted}`; available devices: {available} (see `lanradio devices`)"
+        "no sound device matches `{wanted}`; available devices: {available} (see `lanradio devices`)"
     )]
     NoneSuch {
         /// What was asked for.
@@ -63,20 +68,65 @@ const NO_DEVICES: [&str; 10] = [
     "usbstream",
 ];
 
-/// The entries of one output of a card that convert formats, the best one first. Speaker layouts come after them, and last the
-/// hardware itself, which takes only what it is built for.
-const CONVERTING: [&str; 5] = ["plughw", "sysdefault", "default", "front", "dmix"];
+/// The kinds of entry that play stereo on an output and convert formats, the best one first.
+const CONVERTING: [&str; 6] = ["plughw", "sysdefault", "default", "front", "dmix", "hdmi"];
+/// The ids of cards that no loudspeaker can be connected to.
+const VIRTUAL_CARDS: [&str; 3] = ["Loopback", "Dummy", "pcsp"];
+/// Words in the descriptions of outputs that a board has whether or not anything is plugged into them.
+const BUILT_IN: [&str; 2] = ["bcm2835", "hdmi"];
+
+impl OutputDevice {
+    /// A device that is not the default one. If its id names one of `cards`, it belongs to that card.
+    pub fn new(id: &str, description: &str, cards: &[Card]) -> OutputDevice {
+        let card = Address::parse(id).card;
+        let card = card.and_then(|name| cards.iter().find(|card| is_called(card, name)));
+        OutputDevice {
+            id: id.into(),
+            description: description.into(),
+            is_default: false,
+            card: card.cloned(),
+        }
+    }
+
+    fn address(&self) -> Address<'_> {
+        Address::parse(&self.id)
+    }
+
+    /// Only the hardware's entries use its numbers: `hdmi:CARD=PCH,DEV=0` is `hw:CARD=PCH,DEV=3`. So the description tells the outputs
+    /// of a card apart, and the number does only if two of them are described alike.
+    pub(super) fn is_same_output(&self, other: &OutputDevice) -> bool {
+        let (own, others) = (self.address(), other.address());
+        let are_hardware = own.is_hardware() && others.is_hardware();
+        self.card.is_some()
+            && self.card == other.card
+            && self.description == other.description
+            && (!are_hardware || own.output == others.output)
+    }
+
+    /// The best entry of an output has the lowest rank. Raw hardware takes few formats, and a card's number can change.
+    fn rank(&self) -> (bool, bool, usize) {
+        let address = self.address();
+        let converting = CONVERTING.iter().position(|kind| *kind == address.kind);
+        let is_numbered = address.card.is_some_and(|card| card.parse::<u32>().is_ok());
+        let position = converting.unwrap_or(CONVERTING.len());
+        (address.kind == "hw", is_numbered, position)
+    }
+
+    fn is_built_in(&self) -> bool {
+        let description = self.description.to_lowercase();
+        BUILT_IN.iter().any(|word| description.contains(word))
+    }
+}
 
 /// Whether a person would call it a device.
 pub fn is_device(device: &OutputDevice) -> bool {
-    !NO_DEVICES.contains(&Entry::of(device).kind)
+    !NO_DEVICES.contains(&device.address().kind)
 }
 
-/// The device of `all` that `wanted` names: in full, or by the beginning of its id or description. What is no device for a
-/// person does not stand in the way of one, and has to be named in full.
+/// The device of `all` that `wanted` names. An entry that is no device for a person has to be named in full.
 ///
 /// # Errors
-/// If several do, or none.
+/// If several devices match, or none does.
 pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevice, NameError> {
     let exact = |same: fn(&str, &str) -> bool| all.iter().find(|device| same(&device.id, wanted));
     if let Some(device) =
@@ -84,26 +134,18 @@ pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevic
     {
         return Ok(device);
     }
-    let devices: Vec<&OutputDevice> = all.iter().filter(|device| is_device(device)).collect();
-    let begins = |text: &str| {
-        let start = text.get(..wanted.len());
-        start.is_some_and(|start| start.eq_ignore_ascii_case(wanted))
-    };
-    let all = || devices.iter().copied();
-    let mut matching: Vec<_> = all()
-        .filter(|device| begins(&device.id) || begins(&device.description))
-        .collect();
-    if matching.is_empty() {
-        // Windows writes `Speakers (USB Audio)`.
-        matching.extend(all().filter(|device| device.description.split('(').any(begins)));
-    }
+    let devices = || all.iter().filter(|device| is_device(device));
+    let matching = (RULES.iter())
+        .map(|matches| outputs(devices().filter(|device| matches(device, wanted))))
+        .find(|matching| !matching.is_empty())
+        .unwrap_or_default();
     let list = |devices: Vec<&OutputDevice>| DeviceList(devices.into_iter().cloned().collect());
-    let (matching, wanted) = (choices(matching), wanted.to_owned());
+    let wanted = wanted.to_owned();
     match matching[..] {
         [only] => Ok(only),
         [] => Err(NameError::NoneSuch {
             wanted,
-            available: list(choices(devices)),
+            available: list(outputs(devices())),
         }),
         _ => Err(NameError::Several {
             wanted,
@@ -112,72 +154,101 @@ pub fn find<'a>(all: &'a [OutputDevice], wanted: &str) -> Result<&'a OutputDevic
     }
 }
 
-/// One of each output, in the order of the list.
-fn choices(devices: Vec<&OutputDevice>) -> Vec<&OutputDevice> {
-    let entries: Vec<Entry<'_>> = devices.into_iter().map(Entry::of).collect();
-    let named: BTreeSet<&str> = entries
-        .iter()
-        .filter(|entry| entry.card.is_some() && !entry.is_numbered())
-        .map(|entry| entry.device.description.as_str())
+/// The other entries of the same output that convert formats, the best one first.
+pub fn alternatives<'a>(all: &'a [OutputDevice], device: &OutputDevice) -> Vec<&'a OutputDevice> {
+    let mut others: Vec<_> = (all.iter())
+        .filter(|other| *other != device && other.is_same_output(device))
+        .filter(|other| CONVERTING.contains(&other.address().kind))
         .collect();
-    let mut chosen: Vec<Entry<'_>> = Vec::new();
+    others.sort_by_key(|other| other.rank());
+    others
+}
+
+/// The outputs that can stand in for the default device. Cards that somebody has added come before those that are built in.
+pub fn substitutes(all: &[OutputDevice]) -> Vec<&OutputDevice> {
+    let is_real = |card: &Card| !VIRTUAL_CARDS.contains(&card.id.as_str());
+    let on_cards = (all.iter().filter(|device| is_device(device)))
+        .filter(|device| device.card.as_ref().is_some_and(is_real));
+    let mut substitutes = outputs(on_cards);
+    substitutes.sort_by_key(|device| device.is_built_in());
+    substitutes
+}
+
+/// The ways in which a name can match a device. The first rule that matches any device decides.
+const RULES: [fn(&OutputDevice, &str) -> bool; 5] = [
+    |device, name| starts_with(&device.id, name) || starts_with(&device.description, name),
+    // Windows writes `Speakers (USB Audio)`.
+    |device, name| (device.description.split('(')).any(|part| starts_with(part, name)),
+    has_address,
+    |device, name| (device.card.as_ref()).is_some_and(|card| card.id.eq_ignore_ascii_case(name)),
+    has_word,
+];
+
+/// Whether `name` is ALSA's short form for the device, as `hw:1,0` or `plughw:Headphones` is.
+fn has_address(device: &OutputDevice, name: &str) -> bool {
+    let (own, wanted) = (device.address(), Address::parse(name));
+    let is_on_card = |(card, name)| is_called(card, name);
+    own.kind.eq_ignore_ascii_case(wanted.kind)
+        && own.output == wanted.output
+        && (device.card.as_ref().zip(wanted.card)).is_some_and(is_on_card)
+}
+
+/// Whether the card's id, or the description from one of its words on, begins with `name`.
+fn has_word(device: &OutputDevice, name: &str) -> bool {
+    let description = &device.description;
+    let separators = description.match_indices(|c: char| !c.is_alphanumeric());
+    let rests = separators.map(|(at, separator)| &description[at + separator.len()..]);
+    let card_id = device.card.iter().map(|card| card.id.as_str());
+    rests.chain(card_id).any(|text| starts_with(text, name))
+}
+
+fn starts_with(text: &str, start: &str) -> bool {
+    (text.get(..start.len())).is_some_and(|own| own.eq_ignore_ascii_case(start))
+}
+
+fn is_called(card: &Card, name: &str) -> bool {
+    card.id.eq_ignore_ascii_case(name) || name.parse() == Ok(card.number)
+}
+
+/// The best entry of each output, in the order of the list.
+fn outputs<'a>(entries: impl Iterator<Item = &'a OutputDevice>) -> Vec<&'a OutputDevice> {
+    let mut best: Vec<&OutputDevice> = Vec::new();
     for entry in entries {
-        // The same card by its number, which the entries by its name stand for.
-        if entry.is_numbered() && named.contains(entry.device.description.as_str()) {
-            continue;
-        }
-        match chosen.iter_mut().find(|other| other.is_same_output(&entry)) {
+        match best.iter_mut().find(|other| other.is_same_output(entry)) {
             Some(other) if entry.rank() < other.rank() => *other = entry,
             Some(_) => {}
-            None => chosen.push(entry),
+            None => best.push(entry),
         }
     }
-    chosen.into_iter().map(|entry| entry.device).collect()
+    best
 }
 
-/// What an id says: `KIND:CARD=card,DEV=number`.
+/// The parts of an ALSA name: `KIND:CARD=card,DEV=output`, or `KIND:card,output`.
 #[derive(Clone, Copy)]
-struct Entry<'a> {
-    device: &'a OutputDevice,
+struct Address<'a> {
     kind: &'a str,
     card: Option<&'a str>,
-    number: Option<&'a str>,
+    output: &'a str,
 }
 
-impl<'a> Entry<'a> {
-    fn of(device: &'a OutputDevice) -> Entry<'a> {
-        let (kind, arguments) = device.id.split_once(':').unwrap_or((&device.id, ""));
-        let argument = |name: &str| {
-            let mut values = arguments.split(',');
-            values.find_map(|argument| argument.strip_prefix(name)?.strip_prefix('='))
+impl<'a> Address<'a> {
+    fn parse(name: &'a str) -> Address<'a> {
+        let (kind, arguments) = name.split_once(':').unwrap_or((name, ""));
+        let arguments = || arguments.split(',').map(str::trim);
+        let argument = |key: &str, position: usize| {
+            let named = arguments().find_map(|one| one.strip_prefix(key)?.strip_prefix('='));
+            let is_plain = |one: &&str| !one.is_empty() && !one.contains('=');
+            named.or_else(|| arguments().nth(position).filter(is_plain))
         };
-        Entry {
-            device,
+        Address {
             kind,
-            card: argument("CARD"),
-            number: argument("DEV"),
+            card: argument("CARD", 0),
+            output: argument("DEV", 1).unwrap_or("0"),
         }
     }
 
-    fn is_numbered(&self) -> bool {
-        let digits = |card: &str| card.bytes().all(|byte| byte.is_ascii_digit());
-        self.card.is_some_and(digits)
-    }
-
-    /// Numbers are those of the hardware for the hardware only: `hdmi:CARD=PCH,DEV=0` is `hw:CARD=PCH,DEV=3`. So the
-    /// description tells outputs of a card apart, and the number two pieces of hardware that are described alike.
-    fn is_same_output(&self, other: &Entry<'_>) -> bool {
-        let is_hardware = |entry: &Entry<'_>| matches!(entry.kind, "hw" | "plughw");
-        let both_hardware = is_hardware(self) && is_hardware(other);
-        self.card.is_some()
-            && self.card == other.card
-            && self.device.description == other.device.description
-            && (!both_hardware || self.number == other.number)
-    }
-
-    fn rank(&self) -> (bool, usize) {
-        let converting = CONVERTING.iter().position(|kind| *kind == self.kind);
-        (self.kind == "hw", converting.unwrap_or(CONVERTING.len()))
+    fn is_hardware(&self) -> bool {
+        matches!(self.kind, "hw" | "plughw")
     }
 }
 
@@ -202,188 +273,4 @@ impl fmt::Display for DeviceList {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn listed(table: &[(&str, &str)]) -> Vec<OutputDevice> {
-        let device = |(id, description): &(&str, &str)| OutputDevice {
-            id: (*id).into(),
-            description: (*description).into(),
-            is_default: *id == "default",
-        };
-        table.iter().map(device).collect()
-    }
-
-    fn devices() -> Vec<OutputDevice> {
-        listed(&[
-            ("default", "Default Audio Device"),
-            ("hw:CARD=PCH,DEV=0", "HDA Intel PCH, ALC257"),
-            ("plughw:CARD=PCH,DEV=0", "HDA Intel PCH, ALC257"),
-            ("hw", "A card that is called like a prefix"),
-            ("pulse", "PulseAudio Sound Server"),
-            ("übung", "Übungsraum"),
-        ])
-    }
-
-    /// What libasound and cpal list on a laptop with HDMI and two USB cards of one make.
-    fn laptop() -> Vec<OutputDevice> {
-        const ANALOG: &str = "HDA Intel PCH, ALC257 Analog";
-        const HDMI: &str = "HDA Intel PCH, HDMI 0";
-        const USB: &str = "USB Audio Device, USB Audio";
-        listed(&[
-            ("default", "Default Audio Device"),
-            (
-                "null",
-                "Discard all samples (playback) or generate zero samples (capture)",
-            ),
-            ("pulse", "PulseAudio Sound Server"),
-            ("hw:CARD=PCH,DEV=0", ANALOG),
-            ("hw:CARD=PCH,DEV=3", HDMI),
-            ("plughw:CARD=PCH,DEV=0", ANALOG),
-            ("plughw:CARD=PCH,DEV=3", HDMI),
-            ("default:CARD=PCH", ANALOG),
-            ("sysdefault:CARD=PCH", ANALOG),
-            ("front:CARD=PCH,DEV=0", ANALOG),
-            ("surround51:CARD=PCH,DEV=0", ANALOG),
-            ("hdmi:CARD=PCH,DEV=0", HDMI),
-            ("dmix:CARD=PCH,DEV=0", ANALOG),
-            ("dmix:CARD=PCH,DEV=3", HDMI),
-            ("usbstream:CARD=PCH", "HDA Intel PCH"),
-            ("hw:CARD=Device,DEV=0", USB),
-            ("plughw:CARD=Device,DEV=0", USB),
-            ("sysdefault:CARD=Device", USB),
-            ("front:CARD=Device,DEV=0", USB),
-            ("hw:CARD=Device_1,DEV=0", USB),
-            ("sysdefault:CARD=Device_1", USB),
-            ("hw:CARD=0,DEV=0", ANALOG),
-            ("plughw:CARD=0,DEV=0", ANALOG),
-            ("hw:CARD=0,DEV=3", HDMI),
-            ("plughw:CARD=0,DEV=3", HDMI),
-            ("hw:CARD=1,DEV=0", USB),
-            ("plughw:CARD=1,DEV=0", USB),
-            ("hw:CARD=2,DEV=0", USB),
-            ("plughw:CARD=2,DEV=0", USB),
-        ])
-    }
-
-    #[test]
-    fn a_device_of_windows_is_found_by_what_stands_in_brackets() {
-        let all = [
-            ("{1}", "Speakers (Realtek Audio)"),
-            ("{2}", "Speakers (USB Audio)"),
-        ]
-        .map(|(id, description)| OutputDevice {
-            id: id.into(),
-            description: description.into(),
-            is_default: false,
-        });
-        assert_eq!(find(&all, "usb").unwrap().id, "{2}");
-        assert!(matches!(
-            find(&all, "Speakers"),
-            Err(NameError::Several { .. })
-        ));
-    }
-
-    #[test]
-    fn device_is_found_by_its_name_or_by_the_beginning_of_it() {
-        let devices = devices();
-        for (wanted, id) in [
-            ("pulse", "pulse"),
-            ("pul", "pulse"),
-            ("PulseAudio", "pulse"),
-            ("hw", "hw"),
-            ("HW:card=pch", "hw:CARD=PCH,DEV=0"),
-            ("Ü", "übung"),
-            ("plughw:", "plughw:CARD=PCH,DEV=0"),
-        ] {
-            assert_eq!(find(&devices, wanted).unwrap().id, id, "{wanted}");
-        }
-    }
-
-    #[test]
-    fn one_output_of_a_card_is_one_device_however_often_it_is_listed() {
-        let devices = laptop();
-        for (wanted, id) in [
-            ("HDA Intel PCH, ALC", "plughw:CARD=PCH,DEV=0"),
-            ("hda intel pch, h", "plughw:CARD=PCH,DEV=3"),
-            ("hdmi", "hdmi:CARD=PCH,DEV=0"),
-            ("hw:CARD=PCH,DEV=3", "hw:CARD=PCH,DEV=3"),
-            ("hw:CARD=Device,", "hw:CARD=Device,DEV=0"),
-            ("front:CARD=PCH", "front:CARD=PCH,DEV=0"),
-            ("sysdefault:CARD=P", "sysdefault:CARD=PCH"),
-            ("hw:CARD=2", "hw:CARD=2,DEV=0"),
-        ] {
-            let found = find(&devices, wanted).map(|device| device.id.as_str());
-            assert_eq!(found.map_err(|e| e.to_string()), Ok(id), "{wanted}");
-        }
-    }
-
-    #[test]
-    fn different_outputs_and_cards_are_several_devices_and_each_is_named_once() {
-        let devices = laptop();
-        let first = ["plughw:CARD=PCH,DEV=0", "plughw:CARD=PCH,DEV=3"];
-        for (wanted, ids) in [
-            ("HDA Intel", &first[..]),
-            (
-                "USB",
-                &["plughw:CARD=Device,DEV=0", "sysdefault:CARD=Device_1"],
-            ),
-            ("hw:CARD=PCH", &["hw:CARD=PCH,DEV=0", "hw:CARD=PCH,DEV=3"]),
-            ("hw:CARD=0", &["hw:CARD=0,DEV=0", "hw:CARD=0,DEV=3"]),
-            (
-                "front",
-                &["front:CARD=PCH,DEV=0", "front:CARD=Device,DEV=0"],
-            ),
-        ] {
-            let Err(NameError::Several { matching, .. }) = find(&devices, wanted) else {
-                panic!("{wanted}: {:?}", find(&devices, wanted));
-            };
-            let matching: Vec<&str> = matching.0.iter().map(|d| d.id.as_str()).collect();
-            assert_eq!(matching, ids, "{wanted}");
-        }
-    }
-
-    #[test]
-    fn two_pieces_of_hardware_described_alike_are_two_devices() {
-        let devices = listed(&[
-            ("hw:CARD=M4,DEV=0", "M4, USB Audio"),
-            ("plughw:CARD=M4,DEV=0", "M4, USB Audio"),
-            ("hw:CARD=M4,DEV=1", "M4, USB Audio"),
-            ("plughw:CARD=M4,DEV=1", "M4, USB Audio"),
-        ]);
-        assert!(
-            matches!(find(&devices, "M4"), Err(NameError::Several { matching, .. }) if matching.0.len() == 2)
-        );
-    }
-
-    #[test]
-    fn converters_stand_in_nobodys_way_and_are_found_in_full() {
-        let mut all = devices();
-        all.extend(listed(&[
-            ("speex", "Rate Converter"),
-            ("speexrate", "Rate Converter"),
-            ("speakers", "In the hall"),
-        ]));
-        assert_eq!(find(&all, "spe").unwrap().id, "speakers");
-        assert_eq!(find(&all, "speex").unwrap().id, "speex");
-        assert!(find(&all, "Rate").is_err());
-    }
-
-    #[test]
-    fn name_of_none_is_refused_with_the_list_of_what_there_is() {
-        let devices = laptop();
-        let none = find(&devices, "attic").unwrap_err().to_string();
-        for id in [
-            "default",
-            "pulse",
-            "plughw:CARD=PCH,DEV=3",
-            "plughw:CARD=Device,DEV=0",
-        ] {
-            assert!(none.contains(id), "{id}: {none}");
-        }
-        assert!(
-            !none.contains("surround51") && !none.contains("null"),
-            "{none}"
-        );
-    }
-}
+pub(super) mod tests;

@@ -58,8 +58,27 @@ pub struct Servo {
     /// The smoothed error in µs; none while nothing plays.
     told_us: Option<f64>,
     state: State,
-    /// The error that causes a cut at the next block, if that is less than usual.
-    tolerance_us: Option<f64>,
+    tolerance: Tolerance,
+    cuts: u64,
+}
+
+/// The error that causes a cut at the next block, from the largest to the smallest.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Tolerance {
+    #[default]
+    Usual,
+    Moved,
+    Realigned,
+}
+
+impl Tolerance {
+    fn error_us(self) -> f64 {
+        match self {
+            Tolerance::Usual => micros(JUMP),
+            Tolerance::Moved => MOVED_US,
+            Tolerance::Realigned => REALIGNED_US,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -76,9 +95,11 @@ impl Servo {
     /// Places a block of one frame whose first sample would leave `error_us` late, on a device that is slower than nominal by `slow_ppm`.
     pub fn handle_block(&mut self, error_us: f64, slow_ppm: f64) -> Placement {
         if self.state == State::Playing {
-            if error_us.abs() <= self.tolerance_us.take().unwrap_or(micros(JUMP)) {
+            let tolerance = std::mem::take(&mut self.tolerance);
+            if error_us.abs() <= tolerance.error_us() {
                 return self.track(error_us, slow_ppm);
             }
+            self.cuts += u64::from(tolerance != Tolerance::Realigned);
             // The fade-out takes `TAIL`. If the gap is shorter than that, this block is dropped and the next one is placed exactly.
             if error_us > -micros(TAIL) {
                 self.state = State::Cutting;
@@ -89,7 +110,9 @@ impl Servo {
             return Placement::Skip { fade_out: false };
         }
         let fade_out = std::mem::replace(&mut self.state, State::Playing) == State::Playing;
-        (self.ppm, self.told_us, self.tolerance_us) = (slow_ppm, Some(0.0), None);
+        self.ppm = slow_ppm;
+        self.told_us = Some(0.0);
+        self.tolerance = Tolerance::Usual;
         Placement::Play {
             pad: Duration::from_nanos((-error_us * 1e3) as u64),
             fade_out,
@@ -105,12 +128,12 @@ impl Servo {
 
     /// The device clock has jumped, so the queued sound is misplaced.
     pub fn handle_move(&mut self) {
-        self.tolerance_us.get_or_insert(MOVED_US);
+        self.tolerance = self.tolerance.max(Tolerance::Moved);
     }
 
     /// The blocks are due at other times from now on, as after a change of the room's delay.
     pub fn handle_realign(&mut self) {
-        self.tolerance_us = Some(REALIGNED_US);
+        self.tolerance = Tolerance::Realigned;
     }
 
     /// Nothing more is written for a while: the queue runs dry, and that is no error.
@@ -122,6 +145,11 @@ impl Servo {
     /// Whether blocks are written without a pause: then the device must find samples.
     pub fn is_playing(&self) -> bool {
         self.state == State::Playing
+    }
+
+    /// How often the sound has been cut to get back in step. A cut after [`Servo::handle_realign`] is intended, and does not count.
+    pub fn cuts(&self) -> u64 {
+        self.cuts
     }
 
     /// How much faster than nominal the input is used up now, in parts per million.

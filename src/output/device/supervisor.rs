@@ -32,6 +32,8 @@ const SETTLED_AFTER: Duration = Duration::from_secs(3);
 const STEADY_AFTER: Duration = Duration::from_secs(2);
 /// Nobody hears that a device is missing while nothing is on air, but it is told: so whether that is still true is looked at so often.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
+/// While a card stands in for the default device, that device and any better substitutes are tried at this interval.
+const TRY_BETTER_EVERY: Duration = Duration::from_secs(5);
 /// A device is let go when nothing was on air for this long.
 const RELEASE_AFTER: Duration = Duration::from_secs(10);
 
@@ -51,6 +53,8 @@ pub enum Action {
     Check,
     /// Try to open the device, then tell with [`DeviceSupervisor::handle_opened`] or [`DeviceSupervisor::handle_failed`].
     Open,
+    /// Try to open the default device, or a better substitute than the open one. Report success with [`DeviceSupervisor::handle_opened`].
+    TryBetter,
     /// It is lost: close what is left of it.
     Lost {
         /// People do not know yet.
@@ -75,6 +79,8 @@ enum State {
         progress_at: Instant,
         look_at: Instant,
         is_steady: bool,
+        /// `None` unless the device stands in for the default one.
+        try_better_at: Option<Instant>,
     },
 }
 
@@ -141,8 +147,16 @@ impl DeviceSupervisor {
             progress_at: now,
             look_at: now + LOOK,
             is_steady: false,
+            try_better_at: None,
         };
         self.told != Told::Lost
+    }
+
+    /// The device that has just been opened stands in for the default one.
+    pub fn handle_substitute(&mut self, now: Instant) {
+        if let State::Open { try_better_at, .. } = &mut self.state {
+            *try_better_at = Some(now + TRY_BETTER_EVERY);
+        }
     }
 
     /// It is not there, or could not be opened. Answers whether this is news.
@@ -229,9 +243,17 @@ impl DeviceSupervisor {
                 self.state = State::Released;
                 self.action = Some(Action::Release);
             }
-            State::Open { look_at, .. } => {
+            State::Open {
+                look_at,
+                try_better_at,
+                ..
+            } => {
                 if now >= *look_at {
                     *look_at = now + LOOK;
+                }
+                if try_better_at.is_some_and(|at| now >= at) {
+                    *try_better_at = Some(now + TRY_BETTER_EVERY);
+                    self.action = Some(Action::TryBetter);
                 }
             }
         }
@@ -452,6 +474,24 @@ mod tests {
         assert_eq!(watch.poll_timeout(), None);
         watch.handle_wanted(at_ms(60_000));
         assert_eq!(look(&mut watch, 60_000, after(0)), Some(Action::Open));
+    }
+
+    #[test]
+    fn default_device_is_tried_every_5_s_until_it_replaces_its_substitute() {
+        let mut watch = open();
+        watch.handle_substitute(at_ms(0));
+        let mut tries = vec![];
+        for ms in (0..30_000).step_by(250) {
+            watch.handle_wanted(at_ms(ms));
+            if let Some(action) = look(&mut watch, ms, after(ms)) {
+                assert_eq!(action, Action::TryBetter);
+                tries.push(ms);
+            }
+            if ms == 15_000 {
+                assert!(watch.handle_opened(at_ms(ms)));
+            }
+        }
+        assert_eq!(tries, [5_000, 10_000, 15_000]);
     }
 
     #[test]

@@ -364,6 +364,10 @@ fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
     examine(&server, "-o attic")
         .fails(&["sound"])
         .says("problem", "attic");
+    server.control("set-sink-volume lr 5%");
+    examine(&server, "")
+        .fails(&["sound"])
+        .says("problem", "very low");
     server.control("set-sink-mute lr 1");
     examine(&server, "")
         .fails(&["sound"])
@@ -383,7 +387,7 @@ fn a_sound_device_that_is_mute_hangs_or_is_missing_is_found() {
 }
 
 #[test]
-fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
+fn a_sound_card_that_is_busy_stuck_or_has_another_rate_is_found() {
     let studio = Studio::new();
     let (source, plugin) = (
         concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lan/friends/card.c"),
@@ -407,6 +411,10 @@ fn a_sound_card_that_is_busy_or_has_another_rate_is_found() {
     ];
     let examine = |env| Diagnosis::of(studio.start_with(env, DOCTOR).finish());
     examine(&env[..2]).fails(&[]).says("note", "44100 Hz");
+    let stuck = [env[0], env[1], ("CARD_STUCK", "1")];
+    examine(&stuck)
+        .fails(&["sound"])
+        .says("problem", "does not respond");
     examine(&env)
         .fails(&["sound"])
         .says("problem", "in use by another program");

@@ -37,7 +37,7 @@ impl Recent {
             missed: statistics.loss_bursts.frames(),
             concealed: statistics.concealed,
             late: statistics.late,
-            underruns: statistics.underruns,
+            underruns: statistics.underruns + statistics.cuts,
         };
         // Counting began at zero.
         let begin = self

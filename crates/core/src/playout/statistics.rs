@@ -40,6 +40,8 @@ pub struct Statistics {
     pub reordered: u64,
     /// How often the device wanted samples that were not there; counted by the output.
     pub underruns: u64,
+    /// How often the sound was cut to get back in step; counted by the output.
+    pub cuts: u64,
     /// Frames in a row that the network lost, before any repair.
     pub loss_bursts: LossBursts,
     /// How long repairs took.
@@ -67,6 +69,7 @@ impl Statistics {
         self.duplicate += other.duplicate;
         self.reordered += other.reordered;
         self.underruns += other.underruns;
+        self.cuts += other.cuts;
         self.loss_bursts.add(&other.loss_bursts);
         self.repair_latency.add(&other.repair_latency);
         self.add_rejected(other);

@@ -27,6 +27,8 @@ const JITTER: RangeInclusive<u64> = 800..=1_200;
 #[derive(Debug, Default)]
 pub(super) struct Reporter {
     report: Option<Report>,
+    /// The count that accompanies the report.
+    pub(super) cuts: u32,
     leader: Option<NodeId>,
     early_reports_left: u8,
     /// When the last report was sent, or the leader changed.

@@ -15,7 +15,7 @@ use std::time::Duration;
 use super::delivery::Delivery;
 use lanradio_wire::control::{Heartbeat, Held, Hello};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
-use lanradio_wire::report::Report;
+use lanradio_wire::report::{Cuts, Report};
 use lanradio_wire::room::{Loudness, Volume};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, PlanDigest, Term, TrackId};
@@ -54,6 +54,8 @@ pub struct Peer {
     pub standing: TakeoverReadiness,
     /// How it fares, as it told this node while that one led, and when.
     pub report: Option<(Report, Instant)>,
+    /// How often its sound was cut, as far as it has reported that.
+    pub cuts: u32,
     /// How loud it is there, if something is heard.
     pub volume: Option<Volume>,
     /// Somebody there hears gaps, or nothing.
@@ -247,6 +249,14 @@ impl Roster {
         known
     }
 
+    /// Stores a listener's count of cuts. One from a stranger is dropped; the report before it has been counted as rejected.
+    pub fn handle_cuts(&mut self, cuts: &Cuts, from: SocketAddr) {
+        let peer = self.peers.get_mut(&cuts.node);
+        if let Some(peer) = peer.filter(|peer| peer.addr == from) {
+            peer.cuts = cuts.total;
+        }
+    }
+
     fn peer(&mut self, id: NodeId, addr: SocketAddr, now: Instant) -> Option<(&mut Peer, bool)> {
         let new = !self.peers.contains_key(&id);
         if new && !self.has_place(addr, now) {
@@ -259,6 +269,7 @@ impl Roster {
             name: String::new(),
             standing: TakeoverReadiness::default(),
             report: None,
+            cuts: 0,
             volume: None,
             suffers: false,
             held_to: None,

@@ -1,7 +1,7 @@
 //! How far the system clock can be trusted.
 //!
-//! The answer changes while a node runs: after a power cut, a box starts before its time server answers. Finding out may block, so only
-//! the check of a marker file happens on the caller's thread more than once.
+//! The answer changes while a node runs: after a power cut, a box starts before its time server answers. Asking a time daemon may block, so
+//! only files are read on the caller's thread.
 
 use std::time::Duration;
 
@@ -18,12 +18,15 @@ const CHECK_EVERY: Duration = Duration::from_secs(5);
 const ASK_EVERY: (Duration, Duration) = (Duration::from_secs(300), Duration::from_secs(3_600));
 /// A hardware clock whose driver is a module appears this long after the start at the latest.
 const DRIVERS_LOAD_WITHIN: Duration = Duration::from_secs(60);
+/// After that, a hardware clock becomes valid only if somebody sets it. Reading one is slow on an I2C bus, so that is checked rarely.
+const CHECK_BATTERY_EVERY: Duration = Duration::from_secs(60);
 
 /// Watches the system clock's source. It needs no timer: call [`Trust::poll`] whenever the answer matters.
 #[derive(Debug)]
 pub struct Trust {
     started: Instant,
     check_at: Instant,
+    check_battery_at: Instant,
     /// The clock has a battery, or was synchronised since this process started.
     runs_on: bool,
     is_marked: bool,
@@ -45,6 +48,7 @@ impl Trust {
         Trust {
             started: now,
             check_at: now,
+            check_battery_at: now,
             runs_on: false,
             is_marked: false,
             daemon: Daemon {
@@ -59,7 +63,7 @@ impl Trust {
     /// The source of the system clock. This may block for seconds.
     pub fn find(clock: Clock) -> Source {
         let is_synchronised = system::time::is_marked_synchronised(clock.wall_seconds())
-            || system::time::has_daemon() && system::time::ask_daemon();
+            || system::time::ask_daemon();
         let has_battery = system::time::has_battery(clock.wall_seconds());
         source(clock, is_synchronised, has_battery)
     }
@@ -69,8 +73,11 @@ impl Trust {
         if now >= self.check_at {
             self.check_at = now + CHECK_EVERY;
             self.is_marked = system::time::is_marked_synchronised(clock.wall_seconds());
-            if !self.runs_on && now.since(self.started) <= DRIVERS_LOAD_WITHIN {
+            if !self.runs_on && now >= self.check_battery_at {
                 self.runs_on = system::time::has_battery(clock.wall_seconds());
+                if now.since(self.started) > DRIVERS_LOAD_WITHIN {
+                    self.check_battery_at = now + CHECK_BATTERY_EVERY;
+                }
             }
             if !self.is_marked {
                 self.daemon.ask_if_due(now);
@@ -94,10 +101,6 @@ impl Daemon {
         };
         self.ask_at = now + self.interval.min(limit);
         self.interval = (2 * self.interval).min(limit);
-        if !system::time::has_daemon() {
-            self.is_synchronised = false;
-            return;
-        }
         let (sender, answer) = bounded(1);
         let asked = thread::spawn("time daemon", move || {
             _ = sender.send(system::time::ask_daemon());

@@ -28,8 +28,8 @@ pub(crate) mod time {
         true
     }
 
-    pub(crate) fn has_daemon() -> bool {
-        false
+    pub(crate) fn hardware_clock_ahead_s(_wall_s: u64) -> Option<i64> {
+        None
     }
 
     pub(crate) fn ask_daemon() -> bool {
@@ -143,7 +143,49 @@ pub(crate) fn only_on(_: &Socket, _: &Interface) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// The system's mixer is not asked.
-pub fn is_sound_muted(_device: &str) -> Option<bool> {
-    None
+/// The same as the local clock, which NTP does not affect on these systems.
+pub(crate) fn boot_time() -> Duration {
+    super::uptime()
+}
+
+/// Does nothing: threads keep the priority that the system gives them.
+pub(crate) fn raise_priority(_: thread::Priority) {}
+
+/// The sound hardware, which these systems hide behind their sound servers.
+pub mod sound {
+    use crate::sound::{Card, MixerLevel};
+
+    /// Runs `body`. These systems write no messages.
+    pub fn with_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
+        (body(), String::new())
+    }
+
+    /// There are none to be seen.
+    pub fn cards() -> Vec<Card> {
+        Vec::new()
+    }
+
+    /// Always `None`: every device belongs to the sound server.
+    pub fn card_rate(_device: &str, _wanted_hz: u32) -> Option<u32> {
+        None
+    }
+
+    /// Always `None`: the system's mixer is not read.
+    pub fn mixer_level(_device: &str) -> Option<MixerLevel> {
+        None
+    }
+}
+
+/// Bind mounts, which only the Linux services need.
+pub mod mounts {
+    use std::io;
+    use std::path::{Path, PathBuf};
+
+    /// Always fails.
+    ///
+    /// # Errors
+    /// These systems have no bind mounts.
+    pub fn mirror(_root: &Path, _folders: &[PathBuf], _warn: fn(&str)) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
 }

@@ -19,10 +19,8 @@ mod macos;
 #[cfg(target_os = "macos")]
 use macos as kernel;
 
-use std::time::Duration;
-
-pub(crate) use kernel::{Bundle, memory_bytes, time};
-pub use kernel::{is_sound_muted, return_freed_memory, trim_heap, with_sound_messages};
+pub(crate) use kernel::{Bundle, boot_time, memory_bytes, raise_priority, time, uptime};
+pub use kernel::{mounts, return_freed_memory, sound, trim_heap};
 
 /// A sound device refuses a buffer outside of the range that it names.
 pub const SOUND_BUFFER_IS_LIMITED: bool = true;
@@ -30,12 +28,6 @@ pub const SOUND_BUFFER_IS_LIMITED: bool = true;
 /// By how much cpal overstates a device's latency, given what it says at the first callback: not at all.
 pub fn overstated_latency_ns(_first_ns: u64) -> u64 {
     0
-}
-
-/// The time since the machine was started, sleep included.
-#[expect(clippy::disallowed_methods, reason = "the clock itself")]
-pub(crate) fn uptime() -> Duration {
-    nix::time::clock_gettime(kernel::UPTIME).map_or(Duration::ZERO, Duration::from)
 }
 
 /// The machine's name; empty if it has none.

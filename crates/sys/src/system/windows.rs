@@ -20,8 +20,8 @@ use windows_sys::Win32::System::Power::{
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
 pub(crate) use super::portable::Bundle;
-pub use super::portable::{is_sound_muted, return_freed_memory, trim_heap};
-pub(crate) use super::portable::{memory_bytes, time};
+pub(crate) use super::portable::{boot_time, memory_bytes, raise_priority, time};
+pub use super::portable::{mounts, return_freed_memory, sound, trim_heap};
 
 /// WASAPI names its period of 10 ms as the only size, and takes any: with that little, every short stall would be a gap.
 pub const SOUND_BUFFER_IS_LIMITED: bool = false;
@@ -62,11 +62,6 @@ pub fn awake<T>(body: impl FnOnce() -> T) -> T {
     let result = body();
     set(before);
     result
-}
-
-/// Runs `body`. WASAPI writes no messages.
-pub fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
-    (body(), String::new())
 }
 
 /// The outcome of a call that answers zero when it fails.

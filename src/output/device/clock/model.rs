@@ -1,6 +1,6 @@
 //! A simulated sound device for tests. It takes whole periods, and its timestamps have the errors of real sound servers.
 
-use super::{Learned, PAUSE_US, Tick};
+use super::{DeviceKind, Learned, PAUSE_US, Tick};
 use lanradio_core::station::random::Random;
 
 /// Frames of a period.
@@ -21,6 +21,11 @@ pub(in crate::output::device) enum Noise {
     Smoothed(f64, f64),
     /// As that library does since version 16 if the first answer is late by this.
     LateAtFirst(f64),
+    /// A card whose position moves in steps of this many frames. A callback waits for the next step, and its latency is that of the
+    /// step, however late it runs.
+    Steps(u64),
+    /// The same with steps of random length, up to this many frames.
+    UnevenSteps(u64),
 }
 
 /// How PulseAudio's library does it since version 16, for small errors: all is counted from the first answer, at a rate that follows the
@@ -159,6 +164,13 @@ impl Device {
         }
     }
 
+    pub(in crate::output::device) fn kind(&self) -> DeviceKind {
+        match self.noise {
+            Noise::Steps(_) | Noise::UnevenSteps(_) => DeviceKind::Card,
+            _ => DeviceKind::Server,
+        }
+    }
+
     fn unit(&mut self) -> f64 {
         ((self.random.bits() >> 11) as f64 + 0.5) / (1u64 << 53) as f64
     }
@@ -218,14 +230,22 @@ impl Device {
                 }
                 self.rate_filter.at(s) + 20.0 * self.normal()
             }
+            Noise::Steps(_) | Noise::UnevenSteps(_) => 0.0,
         };
         let wrong_us = if self.callbacks <= 3 { -25_000.0 } else { 0.0 };
         // Called when there is room, or a little later.
         let late_us = -200.0 * self.unit().ln();
+        let frames_to_step = match self.noise {
+            Noise::Steps(step) => Some(self.frames.next_multiple_of(step) - self.frames),
+            Noise::UnevenSteps(step) => Some(self.random.bits() % step),
+            _ => None,
+        };
+        let step_us = frames_to_step.unwrap_or(0) as f64 / f64::from(RATE) * 1e6;
+        let stale_us = frames_to_step.map_or(0.0, |_| late_us);
         let tick = Tick {
             frames: self.frames,
-            called_us: self.calls_us() + late_us,
-            leaves_us: self.leaves_us + off_us + wrong_us,
+            called_us: self.calls_us() + step_us + late_us,
+            leaves_us: self.leaves_us + off_us + wrong_us + stale_us,
         };
         self.leaves_us = self.truth_us(self.frames + PERIOD);
         self.frames += PERIOD;

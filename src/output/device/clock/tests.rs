@@ -47,7 +47,7 @@ fn a_device_that_errs_by_milliseconds_for_seconds_is_known_to_some_ten_microseco
                     Noise::Excursions(most) if most <= 2_000.0 => 600.0,
                     // A machine on which nothing has time left.
                     Noise::Excursions(_) => 3_000.0,
-                    Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
+                    _ => unreachable!("none of these"),
                 };
                 assert!(
                     worst_us < bound_us && off_ppm.abs() < 10.0,
@@ -102,7 +102,7 @@ fn a_device_that_stood_still_is_known_again_after_a_second() {
             let bound_us = match noise {
                 Noise::White(_) => 300.0,
                 Noise::Excursions(most) => 300.0 + most,
-                Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
+                _ => unreachable!("none of these"),
             };
             assert!(worst_us < bound_us, "{us} {noise:?}: {worst_us} us");
         }
@@ -135,7 +135,7 @@ fn a_stream_that_ran_empty_is_known_again_with_the_callbacks_after_the_first_thr
                 Noise::White(_) => 200.0,
                 // It may begin within one.
                 Noise::Excursions(most) => 200.0 + most,
-                Noise::Smoothed(..) | Noise::LateAtFirst(_) => unreachable!("none of these"),
+                _ => unreachable!("none of these"),
             };
             assert!(worst_us < bound_us, "{us} {noise:?}: {worst_us} us");
         }

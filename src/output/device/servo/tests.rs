@@ -35,7 +35,7 @@ struct Room {
 impl Room {
     fn new(device: Device, known_ppm: Option<f64>, station_ppm: f64) -> Room {
         Room {
-            clock: DeviceClock::new(48_000, known_ppm.map(known)),
+            clock: DeviceClock::new(48_000, known_ppm.map(known)).of_kind(device.kind()),
             servo: Servo::default(),
             station_ppm,
             // Some time after the device was opened.
@@ -239,6 +239,50 @@ fn days_pass_without_a_sample_missing_or_too_many() {
         assert_eq!((room.missing, room.cuts), (missing, cuts));
         // The latency without the device's part, and a block.
         assert!(room.most_queued < 48 * 120, "{}", room.most_queued);
+    }
+}
+
+/// Plays for `seconds` on a card with a coarse position. Returns the earliest and the latest that the sound is after its first 20 s.
+fn play_without_a_cut(noise: Noise, seed: u64, seconds: u64) -> (f64, f64) {
+    let slow_ppm = (seed * 37 % 200) as f64 - 100.0;
+    let mut room = Room::new(Device::new(slow_ppm, noise, seed), None, 30.0);
+    room.run(1);
+    let missing = room.missing;
+    room.run(19);
+    let late_us = room.run(seconds - 20).into_iter();
+    assert_eq!((room.servo.cuts(), room.missing), (0, missing), "{noise:?}");
+    late_us.fold((0.0, 0.0), |(earliest, latest), us| {
+        (us.min(earliest), us.max(latest))
+    })
+}
+
+#[test]
+fn card_with_steps_of_up_to_20_ms_plays_a_day_without_a_cut() {
+    for noise in [
+        Noise::Steps(288),
+        Noise::Steps(960),
+        Noise::UnevenSteps(960),
+    ] {
+        play_without_a_cut(noise, 1, 86_400);
+    }
+}
+
+/// Steps that nearly divide the period are the hardest: the callbacks then seem to drift, and jump back.
+#[test]
+fn cards_with_any_steps_have_no_cut_and_up_to_10_ms_are_within_a_millisecond_of_each_other() {
+    let (mut earliest_us, mut latest_us) = (0.0, 0.0);
+    for step in 1..=960 {
+        for noise in [Noise::Steps(step), Noise::UnevenSteps(step)] {
+            let (early_us, late_us) = play_without_a_cut(noise, step, 120);
+            if step <= 480 {
+                earliest_us = f64::min(earliest_us, early_us);
+                latest_us = f64::max(latest_us, late_us);
+                assert!(
+                    latest_us - earliest_us < 1_000.0,
+                    "{noise:?}: {earliest_us} to {latest_us} us"
+                );
+            }
+        }
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::Shared;
+use super::link::Shared;
 use crate::output::device::memory::DeviceMemory;
-use crate::output::device::sound::OpenDevice;
+use crate::output::device::stream::OpenDevice;
 use lanradio_wire::time::Instant;
 
 /// What is known of a device is written down when its rate has changed by this much, in ppm, and no more often than this.

@@ -262,6 +262,9 @@ impl Node {
             Message::Stale(stale) if stale.node != me => self.handle_stale(stale),
             Message::Nack(nack) => self.handle_nack(from, *nack),
             Message::Report(told) if told.node != me => self.handle_node_report(from, told),
+            Message::Cuts(cuts) if cuts.station == self.config.station => {
+                self.session.roster.handle_cuts(cuts, from)
+            }
             Message::Probe(probe) if probe.node != me => {
                 self.handle_probe(from, probe, arrived.min(self.latest));
             }

@@ -5,11 +5,22 @@ use std::net::SocketAddr;
 use super::Node;
 use super::roles::Role;
 use crate::station::rejections::Doubt;
+use lanradio_wire::NodeId;
 use lanradio_wire::control::Message;
-use lanradio_wire::report::NodeReport;
+use lanradio_wire::report::{Cuts, NodeReport};
 use lanradio_wire::time::Instant;
 
 impl Node {
+    /// Sets how often this node's sound has been cut to get back in step. The count is sent with the next report.
+    pub fn set_cuts(&mut self, total: u32) {
+        self.reporter.cuts = total;
+    }
+
+    /// The count that was set last.
+    pub fn cuts(&self) -> u32 {
+        self.reporter.cuts
+    }
+
     /// Sends the report and the room's volume if they are due. Returns the next deadline.
     pub(super) fn tick_reporting(&mut self) -> Option<Instant> {
         let (addr, leader) = match &self.role {
@@ -33,10 +44,25 @@ impl Node {
                     report,
                 };
                 self.send_control(addr, Message::Report(Box::new(report)));
+                if leader.is_some_and(NodeId::is_current) {
+                    self.send_cuts(addr);
+                }
             }
             self.announce_volume();
         }
         self.reporter.poll_timeout(&self.session.roster)
+    }
+
+    /// A leader with 16134ff4 counts this message as unknown, so it is left out while there is nothing to report.
+    fn send_cuts(&mut self, leader: Option<SocketAddr>) {
+        let cuts = Cuts {
+            station: self.config.station,
+            node: self.config.node,
+            total: self.reporter.cuts,
+        };
+        if cuts.total > 0 {
+            self.send_control(leader, Message::Cuts(cuts));
+        }
     }
 
     pub(super) fn handle_node_report(&mut self, from: SocketAddr, report: &NodeReport) {

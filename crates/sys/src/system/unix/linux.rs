@@ -2,8 +2,12 @@
 
 mod bundle;
 mod igmp;
+pub mod mounts;
 mod netlink;
+mod priority;
+pub mod sound;
 pub(crate) mod time;
+mod uptime;
 
 use std::fs::{self, File};
 use std::io;
@@ -12,11 +16,9 @@ use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use alsa::mixer::{Mixer, SelemChannelId, SelemId};
 use nix::errno::Errno;
 use nix::poll::PollFd;
 use nix::sys::socket::{setsockopt, sockopt};
-use nix::time::ClockId;
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::adapter::Interface;
@@ -24,9 +26,9 @@ pub(crate) use bundle::Bundle;
 pub(crate) use igmp::announces_leaving;
 pub use igmp::has_old_querier;
 pub(crate) use netlink::Changes;
+pub(crate) use priority::raise_priority;
+pub(crate) use uptime::{boot_time, uptime};
 
-/// `CLOCK_MONOTONIC` stands still while the machine sleeps.
-pub(super) const UPTIME: ClockId = ClockId::CLOCK_BOOTTIME;
 /// The command that installs a program on the systems that lanradio is packaged for, without the program's name.
 pub const INSTALL_COMMAND: &str = "sudo apt install";
 /// Connections that wait to be accepted.
@@ -142,35 +144,7 @@ pub fn listen_early(addr: SocketAddr) -> io::Result<TcpListener> {
     Ok(socket.into())
 }
 
-/// Runs `body`, and returns with its result what libasound would have written to standard error meanwhile.
-pub fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
-    // It collects the lines of this thread from now on; a new one drops those of the one before.
-    let lines = alsa::Output::local_error_handler();
-    let result = body();
-    let lines = lines.map_or_else(|_| String::new(), |lines| lines.borrow().to_string());
-    (result, lines)
-}
-
 /// Lets a raw socket hear only what comes by this interface.
 pub(crate) fn only_on(socket: &Socket, interface: &Interface) -> io::Result<()> {
     socket.bind_device(Some(interface.name.as_bytes()))
-}
-
-/// Whether the mixer of the sound device with this id is switched off or turned all the way down; none if it has none.
-pub fn is_sound_muted(device: &str) -> Option<bool> {
-    let card = device
-        .split_once("CARD=")
-        .and_then(|(_, rest)| rest.split(',').next());
-    let mixer = Mixer::new(
-        &card.map_or(device.into(), |card| format!("hw:{card}")),
-        false,
-    )
-    .ok()?;
-    let mut names = ["Master", "PCM", "Speaker", "Headphone"].into_iter();
-    let control = names.find_map(|name| mixer.find_selem(&SelemId::new(name, 0)))?;
-    let (channel, (least, _)) = (SelemChannelId::mono(), control.get_playback_volume_range());
-    Some(
-        control.get_playback_switch(channel) == Ok(0)
-            || control.get_playback_volume(channel) == Ok(least),
-    )
 }

@@ -14,8 +14,12 @@ use socket2::Socket;
 
 pub use crate::system::portable::*;
 
-/// This is `mach_continuous_time`, in nanoseconds: it goes on while the machine sleeps.
-pub(super) const UPTIME: ClockId = ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW);
+/// The time since the boot, including sleep. This clock is `mach_continuous_time`, which NTP does not affect.
+#[expect(clippy::disallowed_methods, reason = "the clock itself")]
+pub(crate) fn uptime() -> Duration {
+    let clock = ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW);
+    nix::time::clock_gettime(clock).map_or(Duration::ZERO, Duration::from)
+}
 
 /// The command that installs a program, without the program's name.
 pub const INSTALL_COMMAND: &str = "brew install";
@@ -46,9 +50,4 @@ pub(super) fn is_wireless(_: &str) -> bool {
 /// On the BSDs, `SO_REUSEADDR` alone does not share a port.
 pub(super) fn share_group(socket: &Socket, _: SocketAddr) -> io::Result<()> {
     socket.set_reuse_port(true)
-}
-
-/// Runs `body`. CoreAudio writes no messages.
-pub fn with_sound_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
-    (body(), String::new())
 }

@@ -1,7 +1,7 @@
 //! What Linux knows about the source of its wall clock.
 //!
-//! All of it comes from files that everybody may read, or from another process. `adjtimex` would tell whether the clock is synchronised,
-//! but a service's system call filter may kill whoever calls it, and `/dev/rtc` is for root.
+//! Most of it comes from files that everybody may read, because `/dev/rtc` is for root. `adjtimex` reports whether any time daemon has
+//! synchronised the clock, but a service's system call filter may kill its caller. Under a filter, a child process makes that call.
 
 use std::fs;
 use std::io::Read;
@@ -10,6 +10,12 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use jiff::tz::TimeZone;
+use nix::libc;
+use nix::sys::wait::{WaitStatus, waitpid};
+use nix::unistd::{ForkResult, fork};
+
+use crate::clock::HARDWARE_CLOCK_TOLERANCE_S;
 use crate::process::{Child, Limits};
 use lanradio_wire::site::time::PLAUSIBLE_US;
 
@@ -17,19 +23,8 @@ use lanradio_wire::site::time::PLAUSIBLE_US;
 const MARKER: &str = "run/systemd/timesync/synchronized";
 /// It asks every 34 minutes. The kernel gives up on a daemon after about as long as this.
 const MARKER_LASTS_S: u64 = 9 * 3_600;
-/// A hardware clock that has set the system clock may show local time, which is up to 14 hours from UTC.
-const USED_WITHIN_S: u64 = 15 * 3_600;
-/// Any other has to agree with the system clock, which may otherwise have been restored from a file.
-const UNUSED_WITHIN_S: u64 = 120;
-/// The traces of chrony, ntpd, NTPsec, ntpd-rs and OpenNTPD.
-const DAEMONS: [&str; 6] = [
-    "/run/chrony",
-    "/run/chronyd.pid",
-    "/run/ntpd.pid",
-    "/run/ntpd-rs",
-    "/run/openntpd",
-    "/var/lib/ntp",
-];
+/// The kernel's maximum error is 16 s until a daemon lowers it, and grows back to that within 9 hours. timedated uses the same test.
+const UNSYNCHRONISED_ERROR_US: libc::c_long = 16_000_000;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
 /// Whether systemd-timesyncd has synchronised the clock lately.
@@ -41,20 +36,66 @@ pub(crate) fn is_marked_synchronised(wall_s: u64) -> bool {
 /// machine, whose host has the time.
 pub(crate) fn has_battery(wall_s: u64) -> bool {
     let root = Path::new("/");
-    root.join(MARKER).exists() || is_virtual(root) || has_hardware_clock(root, wall_s)
+    let agrees = |ahead_s: i64| ahead_s.abs() <= HARDWARE_CLOCK_TOLERANCE_S;
+    root.join(MARKER).exists()
+        || is_virtual(root)
+        || hardware_clock_ahead_s(wall_s).is_some_and(agrees)
 }
 
-/// Whether [`ask_daemon`] is worth its cost.
-pub(crate) fn has_daemon() -> bool {
-    DAEMONS.iter().any(|path| Path::new(path).exists())
+/// How far the hardware clock is ahead of the system clock; `None` if there is none that has been set.
+pub(crate) fn hardware_clock_ahead_s(wall_s: u64) -> Option<i64> {
+    nearest_hardware_clock(Path::new("/"), wall_s, TimeZone::system)
 }
 
 /// Whether another time daemon has synchronised the clock. This blocks.
 pub(crate) fn ask_daemon() -> bool {
+    let from_kernel = if has_system_call_filter() {
+        ask_kernel_in_child()
+    } else {
+        ask_kernel()
+    };
+    from_kernel.or_else(ask_programs).unwrap_or(false)
+}
+
+fn has_system_call_filter() -> bool {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    !status.lines().any(|line| line == "Seccomp:\t0")
+}
+
+/// Whether the clock is synchronised; `None` if the call is refused.
+#[expect(unsafe_code, reason = "nix does not wrap adjtimex")]
+fn ask_kernel() -> Option<bool> {
+    // SAFETY: zero is valid for every field, and with no modes set the call changes nothing but the structure.
+    unsafe {
+        let mut state: libc::timex = std::mem::zeroed();
+        (libc::adjtimex(&mut state) >= 0).then_some(state.maxerror < UNSYNCHRONISED_ERROR_US)
+    }
+}
+
+#[expect(unsafe_code, reason = "only a child can survive a filter")]
+fn ask_kernel_in_child() -> Option<bool> {
+    // SAFETY: the child makes three system calls, and neither allocates nor takes a lock.
+    let child = unsafe {
+        match fork().ok()? {
+            ForkResult::Parent { child } => child,
+            ForkResult::Child => {
+                // If the filter kills the child, that is no crash worth a core dump.
+                let _ = nix::sys::prctl::set_dumpable(false);
+                libc::_exit(ask_kernel().map_or(2, i32::from))
+            }
+        }
+    };
+    match waitpid(child, None).ok()? {
+        WaitStatus::Exited(_, code @ (0 | 1)) => Some(code == 1),
+        _ => None,
+    }
+}
+
+/// For units that forbid `adjtimex`. D-Bus refuses a dynamic user, so `timedatectl` may fail too.
+fn ask_programs() -> Option<bool> {
     output_of("timedatectl", &["show", "--property=NTPSynchronized"])
         .map(|text| text.trim() == "NTPSynchronized=yes")
         .or_else(|| output_of("chronyc", &["-c", "tracking"]).map(|text| is_tracking(&text)))
-        .unwrap_or(false)
 }
 
 fn is_marked(root: &Path, wall_s: u64) -> bool {
@@ -62,25 +103,24 @@ fn is_marked(root: &Path, wall_s: u64) -> bool {
         .is_ok_and(|marker| marker.mtime().abs_diff(wall_s as i64) <= MARKER_LASTS_S)
 }
 
-/// One without a battery starts from its zero after a power cut, while the system clock may be restored from a file.
-fn has_hardware_clock(root: &Path, wall_s: u64) -> bool {
-    let clocks = fs::read_dir(root.join("sys/class/rtc")).into_iter();
-    clocks.flatten().flatten().any(|clock| {
-        let read = |name: &str| {
-            fs::read_to_string(clock.path().join(name))
-                .ok()?
-                .trim()
-                .parse::<u64>()
-                .ok()
-        };
-        let within_s = match read("hctosys") {
-            Some(1) => USED_WITHIN_S,
-            _ => UNUSED_WITHIN_S,
-        };
-        read("since_epoch").is_some_and(|shown_s| {
-            shown_s >= PLAUSIBLE_US.start / 1_000_000 && shown_s.abs_diff(wall_s) <= within_s
-        })
-    })
+/// The smallest difference between a hardware clock and `wall_s`. One without a battery starts from zero after a power cut, and is
+/// ignored. The system clock may have been restored from a file, even over a right time.
+fn nearest_hardware_clock(root: &Path, wall_s: u64, zone: fn() -> TimeZone) -> Option<i64> {
+    let clocks = fs::read_dir(root.join("sys/class/rtc")).ok()?.flatten();
+    let shown = clocks.filter_map(|clock| {
+        let text = fs::read_to_string(clock.path().join("since_epoch")).ok()?;
+        text.trim().parse::<u64>().ok()
+    });
+    let adjtime = fs::read_to_string(root.join("etc/adjtime")).unwrap_or_default();
+    let mut expected_s = wall_s as i64;
+    if adjtime.lines().nth(2) == Some("LOCAL") {
+        let now = jiff::Timestamp::from_second(expected_s).ok()?;
+        expected_s += i64::from(zone().to_offset(now).seconds());
+    }
+    shown
+        .filter(|shown_s| *shown_s >= PLAUSIBLE_US.start / 1_000_000)
+        .map(|shown_s| shown_s as i64 - expected_s)
+        .min_by_key(|ahead_s| ahead_s.abs())
 }
 
 fn is_virtual(root: &Path) -> bool {
@@ -145,21 +185,34 @@ mod tests {
         }
     }
 
+    fn two_hours_east() -> TimeZone {
+        TimeZone::fixed(jiff::tz::offset(2))
+    }
+
     #[test]
-    fn hardware_clock_counts_only_if_it_shows_the_time() {
-        let counts = |shown: &str, is_used: &str| {
+    fn hardware_clock_shows_local_time_only_if_adjtime_says_so() {
+        let ahead_s = |shown: &str, mode: &str| {
             let root = Root::with("sys/class/rtc/rtc1/since_epoch", shown);
-            fs::write(root.0.join("sys/class/rtc/rtc1/hctosys"), is_used).unwrap();
-            has_hardware_clock(&root.0, NOW_S)
+            fs::create_dir(root.0.join("etc")).unwrap();
+            fs::write(
+                root.0.join("etc/adjtime"),
+                format!("0.0 0 0.0\n0\n{mode}\n"),
+            )
+            .unwrap();
+            nearest_hardware_clock(&root.0, NOW_S, two_hours_east)
         };
-        assert!(counts("1800000002\n", "0\n"));
-        assert!(counts("1800007200\n", "1\n"), "it may show local time");
-        assert!(
-            !counts("1800007200\n", "0\n"),
-            "the system clock was restored"
-        );
-        assert!(!counts("14\n", "1\n"), "it has no battery");
-        assert!(!counts("1790000000\n", "1\n") && !counts("", "1\n"));
+        assert_eq!(ahead_s("1800000002\n", "UTC"), Some(2));
+        assert_eq!(ahead_s("1800007200\n", "LOCAL"), Some(0));
+        // fake-hwclock has set the system clock back by the length of a power cut.
+        assert_eq!(ahead_s("1800007200\n", "UTC"), Some(7_200));
+        assert_eq!(ahead_s("1800010800\n", "LOCAL"), Some(3_600));
+        assert_eq!(ahead_s("14\n", "UTC"), None, "it has no battery");
+        assert_eq!(ahead_s("", "UTC"), None);
+    }
+
+    #[test]
+    fn child_process_gets_the_same_answer_from_the_kernel() {
+        assert_eq!(ask_kernel_in_child(), ask_kernel());
     }
 
     #[test]
@@ -173,7 +226,8 @@ mod tests {
     #[test]
     fn raspberry_pi_has_no_trusted_clock_but_a_virtual_machine_has() {
         let pi = Root::with("proc/cpuinfo", "Features\t: fp asimd evtstrm crc32 cpuid\n");
-        assert!(!is_virtual(&pi.0) && !has_hardware_clock(&pi.0, NOW_S));
+        assert!(!is_virtual(&pi.0));
+        assert_eq!(nearest_hardware_clock(&pi.0, NOW_S, two_hours_east), None);
         assert!(!is_marked(&pi.0, NOW_S));
         let guest = Root::with("proc/cpuinfo", "flags\t: fpu vme hypervisor lahf_lm\n");
         assert!(is_virtual(&guest.0));

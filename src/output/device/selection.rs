@@ -1,0 +1,243 @@
+//! The choice of the device to play on, when the first candidate does not work.
+//!
+//! An output has several entries, and which of them works depends on the card: a Pi's HDMI needs `sysdefault`, and cpal cannot drive a
+//! DAC with packed 24-bit samples through `hw`. So the output's other entries are tried too.
+//!
+//! ALSA's default is card 0, which on a Pi 5 is HDMI and cannot be opened without a screen. If the user has named no device, another
+//! card stands in for the default one. A device that the user has named is never replaced.
+
+use super::names::{self, OutputDevice};
+use super::sound::{DeviceChoice, Reason, SoundError};
+
+/// The devices to choose from, and the attempt to use one of them.
+pub(super) trait Devices {
+    /// The result of a successful attempt.
+    type Output;
+
+    /// All entries of all outputs.
+    fn list(&mut self) -> Result<Vec<OutputDevice>, SoundError>;
+    /// Tries the default device, without the cost of a list.
+    fn try_default(&mut self) -> Result<Self::Output, SoundError>;
+    /// Tries an entry of the list.
+    fn try_entry(&mut self, entry: &OutputDevice) -> Result<Self::Output, SoundError>;
+}
+
+/// When a card may stand in for the default device. None does while another program is using that device, or a better substitute.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Substitution<'a> {
+    /// Whenever the default device does not work.
+    Allowed,
+    /// Only if the default device is missing. A sound server that has worked is probably restarting, and needs its card back.
+    IfMissing,
+    /// Only if the card ranks above the entry with this id, which is playing already.
+    BetterThan(&'a str),
+}
+
+/// A device that works.
+#[derive(Debug)]
+pub struct Selected<T> {
+    /// The result of the attempt.
+    pub device: T,
+    /// What is wrong with the default device, if this one stands in for it.
+    pub default_error: Option<SoundError>,
+}
+
+/// The first device that works for `choice`. If none does, the error is that of the device that was asked for, or of a busy substitute.
+pub(super) fn select<D: Devices>(
+    devices: &mut D,
+    choice: &DeviceChoice,
+    substitution: Substitution<'_>,
+) -> Result<Selected<D::Output>, SoundError> {
+    let result = match choice {
+        DeviceChoice::Default => devices.try_default(),
+        DeviceChoice::Named(wanted) => {
+            let all = devices.list()?;
+            try_output(devices, &all, names::find(&all, wanted)?)
+        }
+    };
+    match result {
+        Ok(device) => Ok(Selected {
+            device,
+            default_error: None,
+        }),
+        Err(error) if *choice == DeviceChoice::Default && substitution.applies_to(&error) => {
+            match try_substitutes(devices, substitution) {
+                Some(result) => result.map(|device| Selected {
+                    device,
+                    default_error: Some(error),
+                }),
+                None => Err(error),
+            }
+        }
+        Err(error) => Err(error),
+    }
+}
+
+impl Substitution<'_> {
+    fn applies_to(self, error: &SoundError) -> bool {
+        match error.reason() {
+            Some(Reason::Missing) => true,
+            Some(Reason::Other(_)) => self != Substitution::IfMissing,
+            Some(Reason::Busy) | None => false,
+        }
+    }
+
+    fn excludes(self, output: &OutputDevice, all: &[OutputDevice]) -> bool {
+        let Substitution::BetterThan(playing) = self else {
+            return false;
+        };
+        (all.iter()).any(|entry| entry.id == playing && entry.is_same_output(output))
+    }
+}
+
+/// The result for the first substitute that works or is busy; `None` if there is no such card.
+fn try_substitutes<D: Devices>(
+    devices: &mut D,
+    substitution: Substitution<'_>,
+) -> Option<Result<D::Output, SoundError>> {
+    let all = devices.list().ok()?;
+    (names::substitutes(&all).into_iter())
+        .take_while(|output| !substitution.excludes(output, &all))
+        .map(|output| try_output(devices, &all, output))
+        .find(|result| result.as_ref().err().is_none_or(SoundError::is_busy))
+}
+
+/// Tries the entries of an output, unless the first one shows that the output itself is missing or busy.
+fn try_output<D: Devices>(
+    devices: &mut D,
+    all: &[OutputDevice],
+    first: &OutputDevice,
+) -> Result<D::Output, SoundError> {
+    devices.try_entry(first).or_else(|error| {
+        if !matches!(error.reason(), Some(Reason::Other(_))) {
+            return Err(error);
+        }
+        let mut others = names::alternatives(all, first).into_iter();
+        others
+            .find_map(|entry| devices.try_entry(entry).ok())
+            .ok_or(error)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output::device::names::tests::raspberry_pi;
+    use crate::output::device::sound::refused;
+
+    /// A Pi whose entries fail for the reasons that the function gives.
+    struct Pi(fn(&str) -> Option<Reason>);
+
+    impl Pi {
+        fn attempt(&self, id: &str) -> Result<String, SoundError> {
+            self.0(id).map_or(Ok(id.into()), |reason| Err(refused(id, reason)))
+        }
+
+        fn named(&mut self, name: &str) -> Result<String, String> {
+            let choice = DeviceChoice::Named(name.into());
+            let selected = select(self, &choice, Substitution::Allowed);
+            Ok(selected.map_err(|error| error.to_string())?.device)
+        }
+
+        fn by_default(&mut self, substitution: Substitution<'_>) -> Option<String> {
+            let selected = select(self, &DeviceChoice::Default, substitution).ok()?;
+            assert_eq!(
+                selected.default_error.is_some(),
+                selected.device != "default"
+            );
+            Some(selected.device)
+        }
+    }
+
+    impl Devices for Pi {
+        type Output = String;
+
+        fn list(&mut self) -> Result<Vec<OutputDevice>, SoundError> {
+            Ok(raspberry_pi())
+        }
+
+        fn try_default(&mut self) -> Result<String, SoundError> {
+            self.attempt("default")
+        }
+
+        fn try_entry(&mut self, entry: &OutputDevice) -> Result<String, SoundError> {
+            self.attempt(&entry.id)
+        }
+    }
+
+    fn broken() -> Reason {
+        Reason::Other("does not work".into())
+    }
+
+    fn without_screen(id: &str) -> Option<Reason> {
+        (id == "default" || id.contains("vc4")).then_some(Reason::Missing)
+    }
+
+    #[test]
+    fn entry_that_lacks_our_formats_is_replaced_by_another_of_its_output() {
+        let mut pi =
+            Pi(|id| (id.starts_with("hw:") || id.starts_with("plughw:CARD=vc4")).then(broken));
+        assert_eq!(pi.named("vc4").unwrap(), "sysdefault:CARD=vc4hdmi0");
+        assert_eq!(pi.named("hw:0,0").unwrap(), "sysdefault:CARD=vc4hdmi0");
+        assert_eq!(pi.named("hw:3,0").unwrap(), "plughw:CARD=DAC,DEV=0");
+    }
+
+    #[test]
+    fn named_device_is_never_replaced_by_another_card() {
+        let error = Pi(without_screen).named("vc4").unwrap_err();
+        assert!(error.contains("vc4hdmi0,DEV=0 is not available"), "{error}");
+        let mut pi = Pi(|id| (id.contains("DAC") || id.contains("CARD=3")).then(broken));
+        let error = pi.named("USB").unwrap_err();
+        assert!(error.contains("plughw:CARD=DAC,DEV=0 does not"), "{error}");
+    }
+
+    #[test]
+    fn added_card_stands_in_for_a_missing_default_before_a_built_in_one() {
+        let device = Pi(without_screen).by_default(Substitution::IfMissing);
+        assert_eq!(device.unwrap(), "plughw:CARD=DAC,DEV=0");
+        let mut pi = Pi(|id| without_screen(id).or(id.contains("DAC").then_some(Reason::Missing)));
+        let device = pi.by_default(Substitution::Allowed);
+        assert_eq!(device.unwrap(), "plughw:CARD=Headphones,DEV=0");
+    }
+
+    #[test]
+    fn substitute_gives_way_only_to_a_better_one() {
+        let mut pi = Pi(without_screen);
+        let on_the_jack = Substitution::BetterThan("plughw:CARD=Headphones,DEV=0");
+        assert_eq!(pi.by_default(on_the_jack).unwrap(), "plughw:CARD=DAC,DEV=0");
+        let on_the_dac = Substitution::BetterThan("sysdefault:CARD=DAC");
+        assert_eq!(pi.by_default(on_the_dac), None);
+        assert_eq!(Pi(|_| None).by_default(on_the_dac).unwrap(), "default");
+    }
+
+    #[test]
+    fn busy_substitute_is_reported_instead_of_passed_over() {
+        let mut pi = Pi(|id| without_screen(id).or(id.contains("DAC").then_some(Reason::Busy)));
+        let error = select(&mut pi, &DeviceChoice::Default, Substitution::Allowed).unwrap_err();
+        assert!(
+            error.is_busy() && error.to_string().contains("DAC"),
+            "{error}"
+        );
+    }
+
+    #[test]
+    fn default_that_works_is_busy_or_is_restarting_is_not_replaced() {
+        let device = Pi(|_| None).by_default(Substitution::Allowed);
+        assert_eq!(device.unwrap(), "default");
+        let mut busy = Pi(|id| (id == "default").then_some(Reason::Busy));
+        assert_eq!(busy.by_default(Substitution::Allowed), None);
+        let mut without_server = Pi(|id| (id == "default").then(broken));
+        assert_eq!(without_server.by_default(Substitution::IfMissing), None);
+        assert!(without_server.by_default(Substitution::Allowed).is_some());
+    }
+
+    #[test]
+    fn error_is_that_of_the_default_if_only_a_virtual_card_works() {
+        let mut pi = Pi(|id| (!id.contains("Loopback")).then_some(Reason::Missing));
+        let error = select(&mut pi, &DeviceChoice::Default, Substitution::Allowed).unwrap_err();
+        assert_eq!(
+            error.to_string(),
+            "the default sound device is not available"
+        );
+    }
+}

@@ -1,0 +1,89 @@
+//! The reports and the shared state between the listener's thread and the thread that watches the sound device.
+
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::time::Duration;
+
+use crate::output::device::clock::Learned;
+use crate::output::device::feed::DeviceFeed;
+
+/// The state of a device that is not there.
+pub(super) const WAITING: &str = "waiting";
+
+/// A change of the device. Only a report with `news` is shown to the user.
+pub(super) enum Report {
+    Opened {
+        feed: Box<DeviceFeed>,
+        news: Option<DeviceNews>,
+    },
+    /// The device has gone.
+    Lost { news: Option<DeviceNews> },
+    /// The user is to be notified, but the feed stays as it is.
+    Told(DeviceNews),
+    /// The device was missing and has appeared, but is not needed yet.
+    Found,
+    /// The device has been closed, because it was not needed or is about to be reopened.
+    Released,
+    /// The thread has ended.
+    Stopped,
+}
+
+/// News for people and scripts: the `device` event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeviceNews {
+    /// `opened`, `lost` or `waiting`.
+    pub state: &'static str,
+    /// The device's name.
+    pub name: String,
+    /// What went wrong, if it did. For an opened device, why it stands in for the default one.
+    pub reason: Option<String>,
+}
+
+/// What the listener's thread and the supervisor share.
+pub(super) struct Shared {
+    /// When there was last something to play, in µs of the local clock.
+    pub(super) wanted_at_us: AtomicU64,
+    /// When to end, in µs of the local clock; `u64::MAX`: not yet.
+    pub(super) end_at_us: AtomicU64,
+    /// The time that the device may take, in ms; 0: as much as usual.
+    pub(super) budget_ms: AtomicU64,
+    /// What is known of the device: how much slower than nominal it is, in parts per billion (`i64::MIN`: nothing), and the standard
+    /// deviation of that.
+    pub(super) slow_ppb: AtomicI64,
+    pub(super) sigma_ppb: AtomicU64,
+}
+
+impl Shared {
+    pub(super) fn new() -> Shared {
+        Shared {
+            wanted_at_us: AtomicU64::new(0),
+            end_at_us: AtomicU64::new(u64::MAX),
+            budget_ms: AtomicU64::new(0),
+            slow_ppb: AtomicI64::new(i64::MIN),
+            sigma_ppb: AtomicU64::new(0),
+        }
+    }
+
+    pub(super) fn budget(&self) -> Option<Duration> {
+        Some(Duration::from_millis(
+            self.budget_ms.load(Ordering::Relaxed),
+        ))
+        .filter(|budget| !budget.is_zero())
+    }
+
+    /// Stores the device clock's latest estimate.
+    pub(super) fn learn(&self, learned: Learned) {
+        let ppb = |ppm: f64| ppm * 1e3;
+        self.sigma_ppb
+            .store(ppb(learned.sigma_ppm) as u64, Ordering::Relaxed);
+        self.slow_ppb
+            .store(ppb(learned.slow_ppm) as i64, Ordering::Relaxed);
+    }
+
+    pub(super) fn learned(&self) -> Option<Learned> {
+        let slow_ppb = self.slow_ppb.load(Ordering::Relaxed);
+        (slow_ppb != i64::MIN).then(|| Learned {
+            slow_ppm: slow_ppb as f64 / 1e3,
+            sigma_ppm: self.sigma_ppb.load(Ordering::Relaxed) as f64 / 1e3,
+        })
+    }
+}

@@ -1,0 +1,245 @@
+//! The thread that opens, watches and reopens the sound device, as the [`DeviceSupervisor`] decides.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use crossbeam_channel::Sender;
+
+use super::link::{DeviceNews, Report, Shared, WAITING};
+use super::remembered::Remembered;
+use crate::debug;
+use crate::output::device::feed::DeviceFeed;
+use crate::output::device::selection::{Selected, Substitution};
+use crate::output::device::sound::{self, DeviceChoice};
+use crate::output::device::stream::{self, Feed, OpenDevice, Options};
+use crate::output::device::supervisor::{Action, DeviceSupervisor, Health};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::wait::{Waiter, Waker};
+use lanradio_wire::time::Instant;
+
+/// The least standard deviation of a remembered rate, in ppm, if it may be that of another device.
+const UNSURE_PPM: f64 = 15.0;
+
+/// The state of that thread.
+pub(super) struct Watcher {
+    choice: DeviceChoice,
+    shared: Arc<Shared>,
+    reports: Sender<Report>,
+    listener: Waker,
+    clock: Clock,
+    supervisor: DeviceSupervisor,
+    device: Option<OpenDevice>,
+    remembered: Remembered,
+    /// The budget with which the device is opened.
+    budget: Option<Duration>,
+    substitution: Substitution<'static>,
+}
+
+impl Watcher {
+    pub(super) fn new(
+        choice: DeviceChoice,
+        shared: Arc<Shared>,
+        reports: Sender<Report>,
+        listener: Waker,
+    ) -> Watcher {
+        Watcher {
+            choice,
+            shared,
+            reports,
+            listener,
+            clock: Clock::new(),
+            supervisor: DeviceSupervisor::new(),
+            device: None,
+            remembered: Remembered::new(),
+            budget: None,
+            substitution: Substitution::Allowed,
+        }
+    }
+
+    /// Returns when the speaker is finished or gone.
+    pub(super) fn run(mut self, waiter: &Waiter) {
+        loop {
+            let now = self.clock.now();
+            let end_at_us = self.shared.end_at_us.load(Ordering::Relaxed);
+            if now.as_micros() >= end_at_us {
+                drop(self.take_device());
+                self.report(Report::Stopped);
+                return;
+            }
+            self.observe(now);
+            self.supervisor.handle_timeout(now);
+            while let Some(action) = self.supervisor.poll_action() {
+                if !self.perform(action) {
+                    return;
+                }
+            }
+            let end = (end_at_us < u64::MAX).then(|| Instant::from_micros(end_at_us));
+            let next = self.supervisor.poll_timeout().into_iter().chain(end).min();
+            waiter.wait([], next, &self.clock);
+        }
+    }
+
+    /// Passes the state of the listener and of the device to the supervisor.
+    fn observe(&mut self, now: Instant) {
+        let wanted_at_us = self.shared.wanted_at_us.load(Ordering::Relaxed);
+        if wanted_at_us > 0 {
+            (self.supervisor).handle_wanted(Instant::from_micros(wanted_at_us));
+        }
+        if let Some(device) = &self.device {
+            let health = Health {
+                callbacks: device.health.callbacks.load(Ordering::Relaxed),
+                broken: device.health.broken.load(Ordering::Relaxed),
+            };
+            self.supervisor.handle_health(now, health);
+            self.remembered.look(device, &self.shared, now);
+        }
+        let budget = self.shared.budget();
+        if std::mem::replace(&mut self.budget, budget) != budget && self.device.is_some() {
+            self.close(Report::Released);
+            self.supervisor.handle_found();
+        }
+    }
+
+    /// Returns false if the listener is gone.
+    fn perform(&mut self, action: Action) -> bool {
+        let news = |state| DeviceNews {
+            state,
+            name: self.name(),
+            reason: None,
+        };
+        match action {
+            Action::Check => match stream::check(&self.choice, self.substitution) {
+                Ok(()) => !self.supervisor.handle_found() || self.report(Report::Found),
+                Err(error) => self.report_failure(error.to_string()),
+            },
+            Action::Open => match self.open(self.substitution) {
+                Ok(opened) => self.play_on(opened),
+                Err(reason) => self.report_failure(reason),
+            },
+            Action::TryBetter => match self.open(Substitution::BetterThan(&self.name())) {
+                Ok(opened) => self.play_on(opened),
+                Err(_) => true,
+            },
+            Action::Lost { is_news } => {
+                let news = is_news.then(|| news("lost"));
+                self.close(Report::Lost { news })
+            }
+            Action::Returned => self.report(Report::Told(news("opened"))),
+            Action::Release => self.close(Report::Released),
+        }
+    }
+
+    fn open(
+        &self,
+        substitution: Substitution<'_>,
+    ) -> Result<Selected<(OpenDevice, DeviceFeed)>, String> {
+        let options = Options {
+            rate_hz: debug::device_hz(),
+            budget: self.budget,
+        };
+        let selected = stream::open(&self.choice, substitution, options);
+        let selected = selected.map_err(|error| error.to_string())?;
+        let (device, feed) = selected.device;
+        let mut feed = device_feed(&device.name, feed, &self.remembered)?;
+        feed.budget = self.budget;
+        Ok(Selected {
+            device: (device, feed),
+            default_error: selected.default_error,
+        })
+    }
+
+    /// Hands a device that has just been opened to the listener, in place of any other.
+    fn play_on(&mut self, opened: Selected<(OpenDevice, DeviceFeed)>) -> bool {
+        let ((device, feed), now) = (opened.device, self.clock.now());
+        let _closed_after_the_report = self.take_device();
+        let is_news = self.supervisor.handle_opened(now);
+        match opened.default_error {
+            Some(_) => self.supervisor.handle_substitute(now),
+            None => self.substitution = Substitution::IfMissing,
+        }
+        let news = is_news.then(|| DeviceNews {
+            state: "opened",
+            name: device.name.clone(),
+            reason: opened.default_error.map(|error| error.to_string()),
+        });
+        self.remembered.begin(now);
+        self.device = Some(device);
+        let feed = Box::new(feed);
+        self.report(Report::Opened { feed, news })
+    }
+
+    /// The report goes first, because dropping a stream takes as long as its sound server hangs.
+    fn close(&mut self, report: Report) -> bool {
+        let _closed_after_the_report = self.take_device();
+        self.report(report)
+    }
+
+    /// Stores what has been learned about the device, and returns it.
+    fn take_device(&mut self) -> Option<OpenDevice> {
+        self.remembered.keep(self.device.as_ref(), &self.shared);
+        self.device.take()
+    }
+
+    fn report_failure(&mut self, reason: String) -> bool {
+        let news = DeviceNews {
+            state: WAITING,
+            name: self.name(),
+            reason: Some(reason),
+        };
+        !self.supervisor.handle_failed(self.clock.now()) || self.report(Report::Told(news))
+    }
+
+    /// Returns false if the listener is gone.
+    fn report(&self, report: Report) -> bool {
+        let is_sent = self.reports.send(report).is_ok();
+        self.listener.wake();
+        is_sent
+    }
+
+    /// The name of the open device, or else of the one that was asked for.
+    fn name(&self) -> String {
+        match (&self.device, &self.choice) {
+            (Some(device), _) => device.name.clone(),
+            (None, DeviceChoice::Default) => sound::DEFAULT.into(),
+            (None, DeviceChoice::Named(name)) => name.clone(),
+        }
+    }
+}
+
+/// The feed of the device called `name`, with what is remembered of its clock. A device whose rate we cannot make counts as missing.
+fn device_feed(name: &str, feed: Feed, remembered: &Remembered) -> Result<DeviceFeed, String> {
+    let mut learned = remembered.memory.recall(name, feed.rate);
+    if name == sound::DEFAULT {
+        // It may be another device today.
+        learned = learned.map(|learned| learned.at_least(UNSURE_PPM));
+    }
+    DeviceFeed::new(feed, learned)
+        .map_err(|rate| format!("a sample rate of {rate} is not supported"))
+}
+
+#[cfg(test)]
+mod tests {
+    use ringbuf::HeapRb;
+    use ringbuf::traits::Split;
+
+    use super::*;
+    use crate::output::device::clock::DeviceKind;
+
+    #[test]
+    fn device_at_a_rate_that_we_cannot_make_counts_as_missing() {
+        let error_at = |rate| {
+            let feed = Feed {
+                ring: HeapRb::new(2).split().0,
+                ticks: HeapRb::new(2).split().1,
+                kind: DeviceKind::Card,
+                rate,
+                period: Duration::from_millis(20),
+                health: Arc::default(),
+            };
+            device_feed("of a test", feed, &Remembered::new()).err()
+        };
+        assert_eq!(error_at(44_100), None);
+        assert!(error_at(4_000).unwrap().contains("4000 Hz"));
+    }
+}
