@@ -78,7 +78,10 @@ env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
 install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md
 install -D -m 644 -t "$work/share/doc/lanradio/docs" docs/*.md
-licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/copyright"
+install -m 644 -t "$work/share/doc/lanradio" packaging/copyright
+licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/LICENSES.txt"
+printf 'lanradio (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \
+    "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$work/share/doc/lanradio/changelog.gz"
 for system; do
     [ "$system" = amd64 ] || scripts/cross.sh "$system" build --profile "$profile"
     if [ "$system" = windows ]; then windows; else linux "$system"; fi

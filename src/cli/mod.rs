@@ -7,6 +7,7 @@ pub mod console;
 mod generate;
 mod help;
 mod live_line;
+mod mirror;
 mod music;
 mod qr;
 mod saved;
@@ -40,7 +41,13 @@ const FAILED: u8 = 1;
 /// The whole program: reads the command line, runs the command, answers with the exit code.
 pub fn main() -> ExitCode {
     let cli = command_line();
-    let words = typed::words(system::console::arguments(), &cli);
+    let mut words = Vec::from_iter(system::console::arguments());
+    // Only the packaged services use this flag, so the help leaves it out.
+    let serves_mirror = words.get(1).is_some_and(|word| word == mirror::FLAG);
+    if serves_mirror {
+        words.remove(1);
+    }
+    let words = typed::words(words, &cli);
     // For whoever makes packages, so the help leaves it out.
     if let [_, flag, share] = &words[..]
         && flag == "--generate"
@@ -60,7 +67,19 @@ pub fn main() -> ExitCode {
         Ok(parsed) => parsed,
         Err(mistake) => return fail(mistake, USAGE),
     };
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    if serves_mirror {
+        return match mirror::serve(&mut cli.command, complain) {
+            Ok(()) => ExitCode::SUCCESS,
+            Err(error) => fail(
+                format!(
+                    "cannot mount the service's music folders: {error}; move the music to /srv"
+                ),
+                FAILED,
+            ),
+        };
+    }
+    mirror::redirect(&mut cli.command);
     let name = matches.subcommand_name().unwrap_or_default();
     if let Err(error) = check(name, &cli.command)
         .and_then(|()| conflicts::check_sources(&matches, &settings, &cli.command))
@@ -106,9 +125,13 @@ pub fn main() -> ExitCode {
 
 /// Says why the program ends before there is a console.
 fn fail(why: impl std::fmt::Display, code: u8) -> ExitCode {
-    // Nobody can be told that standard error is gone.
-    let _ = writeln!(std::io::stderr(), "lanradio: {why}");
+    complain(&why.to_string());
     ExitCode::from(code)
+}
+
+fn complain(text: &str) {
+    // Nobody can be told that standard error is gone.
+    let _ = writeln!(std::io::stderr(), "lanradio: {text}");
 }
 
 /// The command line, in which a variable that is set to nothing counts as not set: unit and compose files are full of them. The short help

@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use super::args::SendArgs;
+use super::args::{Command, SendArgs};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::library::offer::Offer;
 use crate::sources::encoder::is_stdin;
-use crate::sources::files::music_files;
+use crate::sources::files::{mirror, music_files};
 use crate::sources::item::Item;
 use crate::sources::music_source::MAX_FALLBACK;
 use crate::sources::radio::address_of;
@@ -19,18 +19,27 @@ const NAMED: usize = 3;
 /// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
 const MAX_WATCHED: usize = 32;
 
+/// The paths of all music that `command` sends or offers, with one folder in each value of `--library`.
+pub(super) fn paths_mut(command: &mut Command) -> Vec<&mut PathBuf> {
+    let (library, sent) = match command {
+        Command::Listen(args) => (&mut args.offer.library, Vec::new()),
+        Command::Send(args) => {
+            let sent = args.files.iter_mut().chain(&mut args.order.fallback);
+            (&mut args.offer.library, sent.collect())
+        }
+        _ => return Vec::new(),
+    };
+    *library = split_library(library);
+    library.iter_mut().chain(sent).collect()
+}
+
 /// The folders of `--library`. One that is missing gets only a warning, because its disk may be mounted later.
 pub(super) fn library_folders(
     words: &[PathBuf],
     console: &mut dyn Console,
 ) -> Result<Vec<PathBuf>, AppError> {
-    // A variable or a setting has one value, which may list several folders as PATH does.
-    let split = |word: &PathBuf| match word.exists() {
-        true => vec![word.clone()],
-        false => std::env::split_paths(word).collect(),
-    };
     let mut folders = Vec::new();
-    for folder in words.iter().flat_map(split) {
+    for folder in words {
         let name = folder.display();
         if folder.is_file() {
             return Err(AppError::Files(format!(
@@ -39,11 +48,23 @@ pub(super) fn library_folders(
         }
         let path = folder.canonicalize().or_else(|error| {
             console.warn(&format!("--library: cannot open {name} ({error}); its music appears once the folder is there"));
-            std::path::absolute(&folder)
+            std::path::absolute(folder)
         });
         folders.extend(path.ok().filter(|path| !folders.contains(path)));
     }
     Ok(folders)
+}
+
+/// The folders that the values of `--library` list. A variable or a setting has one value, which may list several as PATH does.
+fn split_library(words: &[PathBuf]) -> Vec<PathBuf> {
+    let split = |word: &PathBuf| {
+        if mirror::readable(word).exists() {
+            vec![word.clone()]
+        } else {
+            std::env::split_paths(word).collect()
+        }
+    };
+    words.iter().flat_map(split).collect()
 }
 
 /// The folders among a sender's arguments that it watches, as canonical paths.

@@ -26,6 +26,8 @@ pub use root::Root;
 
 /// Leaves half of the promised minute for reading the changes and sending them to the other nodes.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
+/// A folder whose disk is away is empty, so it costs little to notice its return sooner.
+const AWAY_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The time until a long pass reports what it has found so far. It doubles with each report, because every node copies each one.
 const FIRST_REPORT: Duration = Duration::from_millis(500);
 const MAX_REPORT_INTERVAL: Duration = Duration::from_secs(60);
@@ -123,6 +125,11 @@ impl<R: FnMut(Scan)> Follower<R> {
         self.pass(None)?;
         loop {
             if !self.is_forced {
+                let interval = if self.scan.is_available {
+                    interval
+                } else {
+                    interval.min(AWAY_POLL_INTERVAL)
+                };
                 self.is_forced = match self.rescans.recv_timeout(interval) {
                     Ok(()) => true,
                     Err(RecvTimeoutError::Timeout) => false,

@@ -129,10 +129,12 @@ await "its room, with the key" on_laptop volume --key-file "$work/key" Kitchen 4
 ! on_laptop stop || fail "it is stopped without the key"
 rm -r "$root/etc/lanradio.key" "$root/root/.local/state/lanradio" # root made them, not the package
 
-echo "removing it leaves what the user wrote"
+echo "removing it keeps its state, and purging it leaves what the user wrote"
 rm "$heard"
 inside apt-get -qq remove lanradio >/dev/null
 ! pgrep --ns "$init" --nslist pid -x lanradio || fail "it still runs"
+[ -d "${heard%/*}/resident" ] || fail "its state is gone"
+inside apt-get -qq purge lanradio >/dev/null
 left=$(cd "$root" && find . -iname '*lanradio*' ! -path './var/lib/dpkg/*' | sort | xargs)
 [ "$left" = "./etc/lanradio.conf ./root/.config/lanradio.conf" ] || fail "left behind: $left"
 ! grep lanradio "$root"/etc/{passwd,group} || fail "its user is left behind"

@@ -15,6 +15,7 @@ use super::uploads::{self, Uploads};
 use super::writer::Writer;
 use super::{Config, Input, Offered, Output, Shared, Snapshot};
 use crate::library::scan::{self, Root, Scan, Scanner};
+use crate::sources::files::mirror;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
 use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeError, VolumeId};
@@ -233,7 +234,9 @@ impl Keeper {
             (true, false) => State::Ready,
         };
         let folder = match &*followed.root {
-            Root::Folder(path) => std::path::absolute(path).unwrap_or_else(|_| path.clone()),
+            Root::Folder(path) => {
+                mirror::original(&std::path::absolute(path).unwrap_or_else(|_| path.clone()))
+            }
             Root::Files(_) => "".into(),
         };
         if scan.is_full && !scan.is_scanning {

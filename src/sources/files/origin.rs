@@ -8,6 +8,7 @@ use std::fs::{self, Metadata};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
+use super::mirror;
 use crate::sources::item::Item;
 use lanradio_core::station::queue::SourceId;
 use lanradio_sys::host;
@@ -59,7 +60,7 @@ impl Origins {
     pub(crate) fn of_paths<'a>(&self, paths: impl IntoIterator<Item = &'a Path>) -> u64 {
         let machine = hash(&[self.machine.as_bytes()]);
         paths.into_iter().fold(machine, |before, path| {
-            let path = std::path::absolute(path).unwrap_or_default();
+            let path = mirror::original(&std::path::absolute(path).unwrap_or_default());
             let path: PathBuf = path.components().collect();
             hash(&[&before.to_be_bytes(), path.as_os_str().as_encoded_bytes()])
         })
@@ -96,6 +97,7 @@ fn origin(
     }
     // The number of a whole file is that of the releases, so a restarted sender recognises their lists too.
     let number = (start_of(item).as_millis() as u64) << 20 | times;
+    let path = mirror::original(path);
     let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
     let changed = file.modified().ok()?.duration_since(UNIX_EPOCH);
     let changed = changed.unwrap_or_else(|before| before.duration());
