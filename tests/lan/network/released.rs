@@ -2,7 +2,11 @@
 //!
 //! `LANRADIO_RELEASED` names the earlier binary. The tests read only events and recordings, because messages differ between releases.
 
-use testkit::{Lan, Process, binary, reference, wav};
+use std::collections::BTreeSet;
+
+use lanradio::wire::control;
+use testkit::capture::Capture;
+use testkit::{Host, Lan, Process, binary, reference, wav};
 
 use super::common::{BUFFER, song};
 use crate::repair::tuning::first_frame;
@@ -48,6 +52,7 @@ fn play_without_multicast(room_is_old: bool) {
     let program = |is_old| if is_old { old.as_str() } else { binary() };
     let (lan, song) = (Lan::new(2), Song::of(SECONDS as usize));
     lan.hosts[1].drop_group("5004-5006");
+    let capture = Capture::at(&lan.hosts[1]);
     // The reference is encoded at today's default complexity, which differs from that of the releases.
     let send = ["send", BUFFER, "--complexity=6", &song.save(&lan, "song")];
     let sender = lan.start_program(program(!room_is_old), 0, "sender", &send, |_| {});
@@ -62,9 +67,32 @@ fn play_without_multicast(room_is_old: bool) {
         &sent[first_frame(&room) + SETTLING_BLOCKS..],
         "room",
     );
-    // A released node counts every message that it does not know.
-    let released = if room_is_old { &room } else { &sender };
-    assert_eq!(released.last_stat("rejected"), 0);
+    if room_is_old {
+        assert_eq!(room.last_stat("rejected"), 0);
+    } else if sender.last_stat("rejected") > 0 {
+        assert_only_messages_of_b316df9_are_unknown(&sender, &capture, &lan.hosts[1]);
+    }
+}
+
+/// The first release counts every message that it does not know, including those that a room of b316df9 sends too.
+fn assert_only_messages_of_b316df9_are_unknown(sender: &Process, capture: &Capture, room: &Host) {
+    /// The numbers of the first release's messages end here.
+    const TIME: u8 = 10;
+    /// Loudness, Held and Goodbye.
+    const FROM_A_ROOM_OF_B316DF9: [u8; 3] = [15, 16, 17];
+    let stats = sender.events_named("stats").pop().unwrap();
+    let mut reasons = stats["rejected_by"].as_object().unwrap().keys();
+    assert!(reasons.all(|reason| reason == "control_unknown"), "{stats}");
+    let packets = capture.so_far().into_iter();
+    let later_messages: BTreeSet<u8> = packets
+        .filter(|packet| packet.from.ip() == room.ip && packet.payload[0] == control::VERSION)
+        .map(|packet| packet.payload[1])
+        .filter(|number| *number > TIME)
+        .collect();
+    assert!(
+        !later_messages.is_empty() && later_messages.is_subset(&FROM_A_ROOM_OF_B316DF9.into()),
+        "the room has sent the messages {later_messages:?}; {stats}"
+    );
 }
 
 pub(crate) fn released_binary() -> String {

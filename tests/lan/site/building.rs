@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 use testkit::sound::{tone, wav};
-use testkit::{Lan, Process, wait_until};
+use testkit::{Finished, Lan, Process, binary, on, wait_until};
 
 pub(super) struct Building {
     pub(super) lan: Lan,
@@ -24,10 +24,22 @@ impl Building {
 
     /// Starts `lanradio LINE`, and logs it under `name`.
     pub(super) fn start(&self, host: usize, name: &str, line: &str) -> Process {
+        self.start_program(binary(), host, name, line)
+    }
+
+    /// The same with another build of lanradio.
+    pub(super) fn start_program(
+        &self,
+        program: &str,
+        host: usize,
+        name: &str,
+        line: &str,
+    ) -> Process {
         let words: Vec<_> = line.split_whitespace().collect();
-        self.lan.start_with(host, name, &words, |command| {
-            command.env("XDG_STATE_HOME", self.disk(host));
-        })
+        self.lan
+            .start_program(program, host, name, &words, |command| {
+                command.env("XDG_STATE_HOME", self.disk(host));
+            })
     }
 
     pub(super) fn room(&self, host: usize, name: &str, flags: &str) -> Process {
@@ -52,6 +64,40 @@ impl Building {
     #[track_caller]
     pub(super) fn run(&self, host: usize, line: &str) {
         self.lan.run(host, line).exits(0);
+    }
+
+    /// Runs `PROGRAM LINE` in the test's folder. A `_` in the line stands for a blank within a word.
+    fn run_program(&self, program: &str, host: usize, line: &str) -> Finished {
+        let mut command = on(&self.lan.hosts[host], program);
+        command.args(line.split(' ').map(|word| word.replace('_', " ")));
+        command.current_dir(&self.lan.dir);
+        Process::spawn_piped(command).finish()
+    }
+
+    /// The standard output of such a run, which must succeed.
+    #[track_caller]
+    pub(super) fn output_of(&self, program: &str, host: usize, line: &str) -> String {
+        String::from_utf8(self.run_program(program, host, line).exits(0).stdout).unwrap()
+    }
+
+    /// Waits until the output of `PROGRAM LINE` contains `text`.
+    #[track_caller]
+    pub(super) fn wait_output(&self, program: &str, host: usize, line: &str, text: &str) {
+        wait_until(&format!("`{line}` to print {text}"), || {
+            String::from_utf8_lossy(&self.run_program(program, host, line).stdout).contains(text)
+        });
+    }
+
+    /// Writes a tone to `path` in the test's folder, with the file's name as its title.
+    pub(super) fn write_song(&self, path: &str, seconds: usize, hz: f64) {
+        let path = self.lan.dir.join(path);
+        let title = path.file_stem().unwrap().as_encoded_bytes();
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(
+            &path,
+            wav(48_000, &tone(1_000 * seconds, hz), &[(b"INAM", title)]),
+        )
+        .unwrap();
     }
 
     #[track_caller]

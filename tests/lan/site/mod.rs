@@ -3,5 +3,6 @@
 mod building;
 mod faults;
 mod figures;
+mod format_3;
 mod moving;
 mod released;
