@@ -16,7 +16,7 @@ endif
 FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 
-.PHONY: help demo install test lint check-systems test-lan figures soak fuzz release-check proof packages bench instructions function-order music clean
+.PHONY: help demo install test lint check-systems test-lan test-box figures soak fuzz release-check proof packages bench instructions music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -26,10 +26,11 @@ help:
 	@echo "make test           unit tests, simulator, file formats and the command line; needs no root"
 	@echo "make lint           formatting, clippy, shellcheck, the web page, docs, and type checks for Windows and macOS"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
+	@echo "make test-box       the Debian package in virtual machines with mock sound cards; needs root"
 	@echo "make figures        measure on a quiet machine and rewrite docs/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  earlier releases, packages, Windows and ARM; needs root"
+	@echo "make release-check  earlier releases, packages, test-box, Windows and ARM; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz and Windows .zip in dist/; SYSTEMS='arm64 windows' builds only those"
 	@echo "make bench          run the criterion benchmarks"
@@ -66,6 +67,11 @@ test-lan:
 	@scripts/setup.sh test-lan
 	cargo nextest run --workspace --locked --test lan </dev/null
 	scripts/fuzz.sh 0
+
+test-box:
+	@scripts/setup.sh test-box
+	@scripts/packages.sh amd64
+	@scripts/test-box.sh
 
 figures:
 	@scripts/setup.sh figures

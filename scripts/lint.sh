@@ -11,6 +11,7 @@ set -x
 cargo fmt --all --check
 cargo fmt --check --manifest-path fuzz/Cargo.toml
 shellcheck --external-sources "${scripts[@]}"
+cppcheck --quiet --error-exitcode=1 --enable=warning,portability tests/lan/boxes/cards.c
 scripts/lint-page.sh
 cargo clippy --workspace --locked --all-targets --test lan -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --locked --no-deps

@@ -36,6 +36,7 @@ step with_release 16134ff4 'test(/network::released::|mixed_site/)'
 step with_passphrase
 step sample_files
 step scripts/packages.sh
+step scripts/test-box.sh
 step under_wine
 step lan_tests systems
 step tests/installed/cargo.sh

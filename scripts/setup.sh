@@ -1,7 +1,7 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|figures|packages|release-check
+#   scripts/setup.sh build|test|lint|check-systems|fuzz|test-lan|test-box|figures|packages|release-check
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
@@ -14,8 +14,8 @@ level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
 case $level in
 build | test | lint | check-systems | fuzz | packages) ;;
-test-lan | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
-*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|figures|packages|release-check" >&2; exit 2 ;;
+test-lan | test-box | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
+*) echo "usage: $0 build|test|lint|check-systems|fuzz|test-lan|test-box|figures|packages|release-check" >&2; exit 2 ;;
 esac
 
 say() { echo "lanradio set-up: $*" >&2; }
@@ -92,6 +92,17 @@ look_for_cross_tools() {
     has zip || need zip zip - - -
 }
 
+look_for_box_tools() {
+    has apt-get || stop "the virtual machines are built on Debian 12 for amd64"
+    has qemu-system-x86_64 || need QEMU qemu-system-x86 - - -
+    # An old keyring does not know Debian 13.
+    { has mmdebstrap && [ -e /usr/share/keyrings/debian-archive-trixie-stable.gpg ]; } || need mmdebstrap "mmdebstrap debian-archive-keyring" - - -
+    { has mke2fs && has depmod && has cpio; } || need "tools for disk images" "e2fsprogs kmod cpio" - - -
+    [ -d "/usr/src/$(apt-cache depends linux-headers-amd64 2>/dev/null | sed -n 's/.*Depends: //p')/include" ] ||
+        need "the kernel's headers" linux-headers-amd64 - - -
+    has lintian || need lintian lintian - - -
+}
+
 look() {
     what= apt= dnf= pacman= brew=
     if ! has cc || ! links c cc; then need "a C compiler" "gcc libc6-dev" "gcc glibc-devel" gcc -; fi
@@ -101,11 +112,13 @@ look() {
         has pkg-config || need pkg-config pkg-config pkgconf-pkg-config pkgconf -
         pkg-config --exists alsa 2>/dev/null || need "ALSA's headers" libasound2-dev alsa-lib-devel alsa-lib -
     fi
+    case $level in test-box | release-check) look_for_box_tools ;; esac
     case $level in
     check-systems) look_for_std windows macos ;;
     packages | release-check) look_for_cross_tools ;;
     lint)
         has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck
+        has cppcheck || need cppcheck cppcheck cppcheck cppcheck cppcheck
         has npm || need "Node.js with npm" npm nodejs-npm npm node
         ;;
     test) has ffmpeg || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg ;;
@@ -201,7 +214,7 @@ check_rust
 look
 [ -z "$what" ] || { install_with_apt && look; } || true
 [ -z "$what" ] || stop "missing: $what; install with:  $(how)"
-case $level in test-lan | figures | release-check)
+case $level in test-lan | test-box | figures | release-check)
     cargo nextest --version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
         stop "cargo-nextest is missing: install it as https://nexte.st describes" ;;
 esac

@@ -14,6 +14,7 @@
 //! * `timetable`: bells, scheduled music and the alarm, with wrong clocks and failing nodes
 //! * `sources`, `outlets`: live input, radio, announcements and loudness; the HTTP stream, Icecast and the bridge
 //! * `sound`, `insync`: the output of a sound device
+//! * `boxes`: the Debian package in virtual machines with systemd, ALSA and mock sound cards
 //! * `systems`: the builds for Windows and the Raspberry Pi, emulated
 //!
 //! Modules named `figures` and `soak` hold ignored tests, which `make figures` and `make soak` run.
@@ -27,6 +28,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
 mod apps;
+mod boxes;
 mod clips;
 mod friends;
 mod insync;
