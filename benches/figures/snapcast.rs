@@ -20,8 +20,8 @@ const SETTLING: Duration = Duration::from_secs(10);
 const SPAN: Duration = Duration::from_secs(25);
 /// The bounds guard against getting worse. Those of wake-ups and memory are a measurement plus 20 %.
 const MAX_CPU_RATIO: f64 = 1.0;
-const MAX_WAKE_UPS: f64 = 134.0;
-const MAX_ANONYMOUS_MIB: f64 = 6.0;
+const MAX_WAKE_UPS: f64 = 136.0;
+const MAX_ANONYMOUS_MIB: f64 = 4.6;
 
 /// What a process has used in some time.
 #[derive(Clone, Copy)]
