@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::excuses;
 use crate::scale::{chosen_seed, number_in, size};
 use crate::simulator::checks::wraps;
 use crate::simulator::faults::Fault;
@@ -272,6 +273,7 @@ pub(crate) fn no_invariant_breaks(seeds: u64, run: fn(u64) -> World, coverage: &
         "{} of {seeds} seeds (LANRADIO_SEED=n prints what happened):\n{failures:#?}",
         failures.len()
     );
+    excuses::assert_rare(&counts, seeds);
     for what in coverage {
         assert!(
             counts.get(what).is_some_and(|count| *count > 0),

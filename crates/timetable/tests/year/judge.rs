@@ -18,6 +18,21 @@ pub(crate) const OWED_US: [Range<i64>; 2] = [-3 * SECOND..8 * SECOND, 15 * SECON
 /// A bell may be 30 s late, after waiting 3 s for another sound of its instant, by a clock that is a second off.
 const IN_TIME_US: Range<i64> = -SECOND..34 * SECOND;
 
+const REPEAT_BY_WRONG_CLOCK: &str = "unavoidable repeats: no record, a restart and a wrong clock";
+const REPEAT_BY_RECOVERY: &str = "unavoidable repeats: a disk that recovers with a restart";
+const HEARD_BY_WRONG_CLOCK: &str = "bells heard by a wrong clock";
+const OWED_BUT_RUNG: &str = "bells owed that a wrong clock had rung";
+const HEARD_LATE: &str = "bells heard over 8 s late";
+
+/// What the judge lets pass, and how often that may happen for every 1,000 bells that are owed.
+pub(crate) const EXCUSES: [(&str, i64); 5] = [
+    (REPEAT_BY_WRONG_CLOCK, 10),
+    (REPEAT_BY_RECOVERY, 5),
+    (HEARD_BY_WRONG_CLOCK, 200),
+    (OWED_BUT_RUNG, 50),
+    (HEARD_LATE, 30),
+];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Breach {
     Twice,
@@ -67,10 +82,13 @@ impl Judge {
             is_misled: process.misled_us > now_us - 5 * SECOND,
         };
         self.count(if heard.is_misled {
-            "bells heard by a wrong clock"
+            HEARD_BY_WRONG_CLOCK
         } else {
             "bells heard by the right time"
         });
+        if !heard.is_misled && heard.start_us - at_us > OWED_US[0].end {
+            self.count(HEARD_LATE);
+        }
         let mut known = process.known_during(now_us - 2 * SECOND..now_us);
         let is_due = known.any(|known| {
             self.oracle
@@ -90,9 +108,9 @@ impl Judge {
         // but that is of no use if a clock was wrong, and it has no reason to if its disk works again.
         let is_forgotten = !first.is_recorded && first.process != process.id;
         if is_forgotten && (first.is_misled || heard.is_misled) {
-            self.count("unavoidable repeats: no record, a restart and a wrong clock");
+            self.count(REPEAT_BY_WRONG_CLOCK);
         } else if is_forgotten && room.is_resident && heard.is_recorded {
-            self.count("unavoidable repeats: a disk that recovers with a restart");
+            self.count(REPEAT_BY_RECOVERY);
         } else {
             self.breach(
                 Breach::Twice,
@@ -125,9 +143,7 @@ impl Judge {
                     self.count("bells owed late");
                 }
                 match self.heard.get(&(at_us, number, sound.into())) {
-                    Some(heard) if heard.is_misled => {
-                        self.count("bells owed that a wrong clock had rung")
-                    }
+                    Some(heard) if heard.is_misled => self.count(OWED_BUT_RUNG),
                     Some(_) => {}
                     None => self.breach(
                         Breach::Missed,

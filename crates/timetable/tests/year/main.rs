@@ -17,7 +17,7 @@ mod world;
 
 use std::ops::Range;
 
-use judge::{Breach, Judge};
+use judge::{Breach, EXCUSES, Judge};
 use oracle::{AUTUMN_DAY, SPRING_DAY};
 use room::Flaw;
 
@@ -50,6 +50,14 @@ fn assert_sound(days: Range<i64>, seed: u64) {
         counts["bells owed"] > 50 * (days.end - days.start),
         "{counts:#?}"
     );
+    for (excuse, ceiling) in EXCUSES {
+        let limit = ceiling * counts["bells owed"] / 1_000;
+        let count = counts.get(excuse).copied().unwrap_or(0);
+        assert!(
+            count <= limit,
+            "{count} {excuse}, and at most {limit} are allowed"
+        );
+    }
 }
 
 #[test]

@@ -15,6 +15,7 @@ use lanradio_core::station::queue::{EntryId, Queue, Turn};
 
 use super::reference::{Edit, Reference};
 use super::{Model, SECOND, SONG_FRAMES};
+use crate::excuses;
 use crate::simulator::host::{Heard, name};
 
 /// The longest wait for anything. A node that has died counts as present for 3 s, and a new node listens for 4 s.
@@ -79,7 +80,11 @@ impl Model<'_> {
                 format!("{host} has another queue with the same stamp"),
             );
         }
-        self.reference = self.observed();
+        let observed = self.observed();
+        if self.reference != observed {
+            self.world.excuse(excuses::OTHER_ORDER);
+        }
+        self.reference = observed;
     }
 
     /// Whether the reference can tell the exact result of an edit. It knows nothing of shuffling, the fallback or unavailable songs.

@@ -7,6 +7,7 @@ use lanradio_wire::command::{Change, Refusal};
 
 use super::reference::Edit;
 use super::{FALLBACK_FRAMES, Model, SECOND, SONG_FRAMES, add_fallback};
+use crate::excuses;
 use crate::simulator::faults::Fault;
 use crate::simulator::world::Feed;
 
@@ -42,6 +43,7 @@ impl Model<'_> {
             .filter(|song| self.queue().unavailable(song).is_none())
             .any(|song| self.survivors().any(|host| can_supply(host, song)));
         if !is_supplied {
+            self.world.excuse(excuses::LOST_FALLBACK);
             let leader = self.leader();
             self.world.start_encoder(leader, &self.feed);
             add_fallback(self.world, leader);
@@ -100,7 +102,10 @@ impl Model<'_> {
             let host = self.any_host();
             let edit = match self.any_edit(host) {
                 // What these do to the set of songs depends on the side.
-                Edit::Next | Edit::Play(_) | Edit::Clear => continue,
+                Edit::Next | Edit::Play(_) | Edit::Clear => {
+                    self.world.excuse(excuses::OMITTED_EDIT);
+                    continue;
+                }
                 edit => edit,
             };
             let given = self.give(host, edit);
@@ -303,7 +308,10 @@ impl Model<'_> {
                 _ => None,
             };
             drop(queues);
-            self.uncertain.extend(lost.filter(|_| !is_repeated));
+            if let Some(song) = lost.filter(|_| !is_repeated) {
+                self.world.excuse(excuses::UNCERTAIN_SONG);
+                self.uncertain.insert(song);
+            }
         }
     }
 

@@ -10,8 +10,10 @@ use lanradio_wire::control::{Message, State};
 use lanradio_wire::election::{Refusal, Round, VoteResponse};
 use lanradio_wire::ids::{Numbering, ShortTerm};
 use lanradio_wire::media::{Flags, MediaPacket};
+use lanradio_wire::seal;
 use lanradio_wire::{FrameIndex, NodeId, StationId};
 
+use crate::excuses::{self, Excuse};
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::{Channel, Packet, World};
 
@@ -93,6 +95,23 @@ impl World {
     pub(crate) fn violate(&mut self, invariant: &'static str, text: String) {
         self.say(&format!("!! {invariant}: {text}"));
         self.violations.push(Violation { invariant, text });
+    }
+
+    /// Records a violation, or counts its excuse if it has one.
+    pub(crate) fn violate_unless(
+        &mut self,
+        excuse: Option<Excuse>,
+        invariant: &'static str,
+        text: String,
+    ) {
+        match excuse {
+            Some(excuse) => self.excuse(excuse),
+            None => self.violate(invariant, text),
+        }
+    }
+
+    pub(crate) fn excuse(&mut self, excuse: Excuse) {
+        self.count(excuse.name, 1);
     }
 
     /// A host puts a frame on air.
@@ -196,6 +215,8 @@ impl World {
         match packet.channel {
             Channel::Media => self.delivered_media(number, &packet.bytes),
             Channel::Rtcp | Channel::Directory => {}
+            // A host without the passphrase gets a neighbour's messages with their seals.
+            Channel::Control | Channel::Unicast if seal::overhear(&packet.bytes).is_some() => {}
             Channel::Control | Channel::Unicast => {
                 match Message::parse(&packet.bytes).expect("our own message") {
                     Message::Ask(ask) => {
@@ -207,10 +228,12 @@ impl World {
                         let lately = host.watch.disturbed_at.is_some_and(|at| now < at + 500_000);
                         if same
                             && follows
-                            && !lately
                             && host.watch.has_heard(ask.term.short(), 110_000, now)
                             && let Some(candidate) = self.host_of(ask.node)
                         {
+                            if lately {
+                                return self.excuse(excuses::DISTURBED_OWES_NO_VETO);
+                            }
                             let must = &mut self.hosts[candidate].watch.must_refuse;
                             must.push((ask.attempt, number));
                         }
@@ -266,7 +289,10 @@ impl World {
             Some((ignored, since, count, last)) if *ignored == term && now < *last + 60_000 => {
                 (*count, *last) = (*count + 1, now);
                 let lately = host.watch.disturbed_at.is_some_and(|at| now < at + 500_000);
-                if now - *since > IGNORED_US && *count > 15 && !lately {
+                if now - *since > IGNORED_US && *count > 15 {
+                    if lately {
+                        return self.excuse(excuses::DISTURBED_IGNORES_TERM);
+                    }
                     host.watch.ignored = None;
                     let text = format!("{number} does not follow term {}", self.term_text(term));
                     self.violate("S4", text);
@@ -288,15 +314,20 @@ impl World {
         let until_us = |number: usize| {
             let host = &hosts[number];
             let until = host.engine.node.lease_until().filter(|_| host.up)?;
-            (!host.engine.node.is_handing_over()).then(|| host.clock.true_us(until))
+            Some(host.clock.true_us(until))
         };
         if until_us(number).is_none_or(|until| until <= self.now_us) {
             return;
         }
         let valid = |other: &usize| until_us(*other).is_some_and(|until| until > self.now_us);
-        let other = (0..hosts.len()).find(|other| *other != number && valid(other));
-        if let Some(other) = other {
-            self.violate("S8", format!("{number} and {other} have a lease"));
+        let hands_over = |host: &usize| hosts[*host].engine.node.is_handing_over();
+        let others = (0..hosts.len()).filter(|other| *other != number && valid(other));
+        if let Some(other) = others.min_by_key(hands_over) {
+            let excuse = [number, other]
+                .iter()
+                .any(hands_over)
+                .then_some(excuses::LEASES_IN_HANDOVER);
+            self.violate_unless(excuse, "S8", format!("{number} and {other} have a lease"));
         }
     }
 
@@ -397,8 +428,7 @@ impl World {
     /// Whoever is said to hold a track holds all of it that is still to be played.
     fn is_safe(&mut self, number: usize, song: EntryId, nodes: usize) {
         let entry = self.hosts[number].engine.node.plan().queue().get(song);
-        // A hello names no term, so until the parts of a network have merged, a watermark may refer to the other part's queue.
-        let Some(entry) = entry.filter(|_| !self.is_merging()) else {
+        let Some(entry) = entry else {
             return;
         };
         let holds = |host: &Host| {
@@ -411,33 +441,35 @@ impl World {
                 .find(|(id, _)| *id == song)
                 .map_or(0, |(_, frames)| frames);
             let held = played + host.shelf.held_from(entry.encoding, played);
-            // What was started again has nothing, and others do not know that yet.
-            !plan.is_to_come(song, now)
-                || host.lives > 0
-                || entry.frames().is_some_and(|length| held >= length)
+            !plan.is_to_come(song, now) || entry.frames().is_some_and(|length| held >= length)
         };
         let others = self
             .hosts
             .iter()
             .enumerate()
             .filter(|(other, _)| *other != number);
-        let holders = others.filter(|(_, host)| holds(host)).count();
-        // A process that crashed counts for 3 s, beside the one that was started in its place.
-        let again = self.hosts.iter().filter(|host| host.lives > 0).count();
-        if nodes > holders + again {
-            self.violate(
-                "safe",
-                format!("{number} counts {nodes} holders, not {holders}"),
-            );
+        let holders = others.clone().filter(|(_, host)| holds(host)).count();
+        // A process that crashed counts for 3 s, beside the one that was started in its place. That one has nothing yet.
+        let restarted = self.hosts.iter().filter(|host| host.lives > 0).count();
+        let emptied = others
+            .filter(|(_, host)| host.lives > 0 && !holds(host))
+            .count();
+        // A hello names no term, so until the parts of a network have merged, a watermark may refer to the other part's queue.
+        let excuse = if self.is_merging() {
+            Some(excuses::HOLDERS_IN_MERGE)
+        } else {
+            (nodes <= holders + restarted + emptied).then_some(excuses::HOLDERS_AFTER_RESTART)
+        };
+        if nodes > holders {
+            let text = format!("{number} counts {nodes} holders, not {holders}");
+            self.violate_unless(excuse, "safe", text);
         }
     }
 
     /// S6: nobody leads without the next 5 s if somebody else has them.
     fn holds_what_comes(&mut self, number: usize) {
         let lossy = self.network.loss_permille > 50 || self.network.bursts > 0 || !self.is_whole();
-        if lossy || self.now_us < self.disturbed_at + 100_000 {
-            return;
-        }
+        let is_disturbed = lossy || self.now_us < self.disturbed_at + 100_000;
         let holds = |host: &Host, from: FrameIndex| {
             let held = |index: FrameIndex| {
                 let place = place(&host.engine.node, index);
@@ -464,29 +496,30 @@ impl World {
                 other.engine.node.config().standby && other.engine.node.config().station == station;
             let settled =
                 other.engine.node.followed_term().is_some() && other.engine.node.term().is_none();
-            // A leader that dies just after naming a new plan leaves no standby eligible.
-            let leader = other
-                .engine
-                .node
-                .followed_term()
-                .and_then(|term| self.host_of(term.leader));
-            let is_newest = |leader: usize| {
-                leader == number || self.hosts[leader].engine.node.plan().digest() == digest
-            };
             awake
-                && leader.is_none_or(is_newest)
                 && follows
                 && settled
                 && other.engine.node.plan().digest() == digest
                 && holds(other, next)
         };
-        if let Some(other) =
-            (0..self.hosts.len()).find(|other| *other != number && able(&self.hosts[*other]))
-        {
-            self.violate(
-                "S6",
-                format!("{number} leads and does not hold what {other} holds"),
-            );
+        // A leader that dies just after naming a new plan leaves no standby eligible.
+        let is_behind = |other: &usize| {
+            let term = self.hosts[*other].engine.node.followed_term();
+            term.and_then(|term| self.host_of(term.leader))
+                .is_some_and(|leader| {
+                    leader != number && self.hosts[leader].engine.node.plan().digest() != digest
+                })
+        };
+        let better =
+            (0..self.hosts.len()).filter(|other| *other != number && able(&self.hosts[*other]));
+        if let Some(other) = better.min_by_key(is_behind) {
+            let excuse = if is_disturbed {
+                Some(excuses::LACKS_SONG_AFTER_FAULT)
+            } else {
+                is_behind(&other).then_some(excuses::LACKS_SONG_OF_OLD_PLAN)
+            };
+            let text = format!("{number} leads and does not hold what {other} holds");
+            self.violate_unless(excuse, "S6", text);
         }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use lanradio_wire::FrameIndex;
 
+use crate::excuses;
 use crate::simulator::host::Heard;
 use crate::simulator::world::World;
 
@@ -20,6 +21,7 @@ impl World {
                 // Only a partition can leave a listener ahead of its leader.
                 Heard::Rewound if self.counts.get("heals") <= Some(&0) => continue,
                 Heard::OffAir | Heard::Rewound => {
+                    self.count(excuses::REWIND.name, matches!(heard, Heard::Rewound).into());
                     (last, before) = (None, None);
                     continue;
                 }
@@ -53,6 +55,7 @@ impl World {
             last = Some(index);
         }
         let allowed = self.hosts[number].leaders_heard.saturating_sub(1) + self.commands;
+        self.count(excuses::JUMP.name, jumps as u64);
         if jumps > allowed {
             self.violate(
                 "S7",

@@ -6,6 +6,7 @@ use lanradio_core::station::node::Frames;
 use lanradio_wire::control::State;
 use lanradio_wire::{NodeId, StationId};
 
+use crate::excuses;
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::World;
 
@@ -34,7 +35,11 @@ impl World {
                 "L4",
                 format!("{number} is elected against a voter that hears the leader"),
             );
-        } else if recent.is_none() {
+        } else if recent.is_some() {
+            if refused(recent, now) {
+                self.excuse(excuses::LATE_VETO);
+            }
+        } else {
             // It did not wait for the voters' answers: those under way count as well.
             let must = watch.vote.is_some_and(|(asked, _)| {
                 watch
@@ -55,10 +60,6 @@ impl World {
     pub(crate) fn deposed(&mut self, number: usize) {
         let now = self.now_us;
         let is_hard = self.network.loss_permille > 50 || self.network.bursts > 0;
-        // With a quorum the higher term is right.
-        if is_hard || !self.cuts.is_empty() || self.quorum > 1 {
-            return;
-        }
         let lately = |host: &Host| {
             host.watch
                 .disturbed_at
@@ -107,24 +108,33 @@ impl World {
                     .is_some_and(|term| term.leader == new.leader)
                 && host.engine.node.config().node != new.leader
         };
-        let theirs = others()
-            .filter(|other| supports(*other, new.leader) || was_counted(&self.hosts[*other]))
-            .count();
-        if !lately(&self.hosts[number]) && mine.count() > 0 && theirs == 0 {
-            self.violate(
-                "L5",
-                format!("{number} had a supporter, and gave way to a node that has none"),
-            );
+        if mine.count() == 0 || others().any(|other| supports(other, new.leader)) {
+            return;
         }
+        let excuse = if self.quorum > 1 {
+            Some(excuses::DEPOSED_BY_QUORUM)
+        } else if is_hard || !self.cuts.is_empty() || lately(&self.hosts[number]) {
+            Some(excuses::DEPOSED_DURING_FAULT)
+        } else {
+            (others().any(|other| was_counted(&self.hosts[other])))
+                .then_some(excuses::DEPOSED_BY_THE_DEAD)
+        };
+        let text = format!("{number} had a supporter, and gave way to a node that has none");
+        self.violate_unless(excuse, "L5", text);
     }
 
     /// L3: nodes that hear each other have one leader.
     pub(crate) fn look(&mut self) {
         let now = self.now_us;
         let is_lossy = self.network.loss_permille > 0 || self.network.bursts > 0;
-        let is_calm = self.cuts.is_empty() && self.muffled.is_empty() && now >= self.disturbed_at;
         // An adversary who passes some datagrams across a partition makes it a bad link in one direction, like a cut.
-        if !is_calm || self.adversary.is_some() && !self.is_whole() {
+        let is_cut = !self.cuts.is_empty()
+            || !self.muffled.is_empty()
+            || self.adversary.is_some() && !self.is_whole();
+        if is_cut {
+            self.excuse(excuses::ONE_WAY_CUT);
+        }
+        if is_cut || now < self.disturbed_at {
             self.checks.odd_since.clear();
             return;
         }

@@ -10,6 +10,7 @@ use lanradio_wire::site::{Field, Key};
 use super::disk::Health;
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
+use crate::excuses;
 use crate::scale::{chosen_seed, number_in, size};
 
 const STEPS: usize = 60;
@@ -150,8 +151,10 @@ impl Run {
         };
         // Either of two overlapping edits may win, so there would be nothing to check.
         let overlaps = |open: &Open| open.target.0 == target && open.setting.is_like(&setting);
-        let seen = world.seen(editor, target);
-        let Some(seen) = seen.filter(|_| !self.open.values().any(overlaps)) else {
+        if self.open.values().any(overlaps) {
+            return world.count(excuses::OVERLAPPING_EDIT.name);
+        }
+        let Some(seen) = world.seen(editor, target) else {
             return;
         };
         let (before, process) = (
@@ -254,20 +257,30 @@ impl Run {
     }
 
     /// D5: a stored edit holds, or a rival edit of the same setting does, if a host that had it on its disk is running.
-    fn check_survival(&self) -> Verdict {
+    fn check_survival(&mut self) -> Verdict {
         let running = self.world.running();
         for (open, holders) in &self.stored {
             let Some(holder) = holders.iter().find(|host| running.contains(host)) else {
                 continue;
             };
             let target = open.target.0;
-            let mut rivals = (self.edits.iter())
-                .filter(|(host, setting)| *host == target && setting.is_like(&open.setting));
+            let lost = || ("D5", format!("{:?} of {target} is lost", open.setting));
+            if !open.is_in(self.world.site(*holder).document()) {
+                return Err(lost());
+            }
             // A visitor starts afresh.
-            let is_shown = !(self.world.hosts[target].is_resident && running.contains(&target))
-                || rivals.any(|(_, setting)| setting.is_in(self.world.settings(target)));
-            if !is_shown || !open.is_in(self.world.site(*holder).document()) {
-                return Err(("D5", format!("{:?} of {target} is lost", open.setting)));
+            if !(self.world.hosts[target].is_resident && running.contains(&target)) {
+                continue;
+            }
+            let rivals = (self.edits.iter())
+                .filter(|(host, setting)| *host == target && setting.is_like(&open.setting));
+            let position = |is_it: &dyn Fn(&Setting) -> bool| {
+                rivals.clone().position(|(_, setting)| is_it(setting))
+            };
+            let shown =
+                position(&|setting| setting.is_in(self.world.settings(target))).ok_or_else(lost)?;
+            if Some(shown) < position(&|setting| *setting == open.setting) {
+                self.world.count(excuses::EARLIER_EDIT_WINS.name);
             }
         }
         Ok(())
@@ -309,6 +322,7 @@ fn nodes_converge_and_keep_confirmed_edits_whatever_fails() {
         !counts.contains_key("damaged files"),
         "a torn write was taken for damage"
     );
+    excuses::assert_rare(&counts, count);
     let coverage = [
         "applied edits",
         "stored edits",
