@@ -110,8 +110,8 @@ impl Directory {
             .filter(is_found)
             .map(|listing| listing.name.as_str())
             .collect();
+        names.sort_by_cached_key(|name| name.to_lowercase());
         names.dedup_by(|one, other| is_same_name(one, other));
-        names.sort_unstable();
         names
     }
 
@@ -159,6 +159,16 @@ mod tests {
         list(&mut directory, "", groups[1], 2, 20);
         assert_eq!(directory.on_air().count(), 1);
         assert_eq!(directory.group_for("bar"), groups[1]);
+    }
+
+    #[test]
+    fn a_name_is_offered_once_even_if_another_is_listed_between_its_stations() {
+        let mut directory = Directory::new(home());
+        for (name, station) in [("bar", 1), ("hall", 2), ("Bar", 3)] {
+            let group = directory.group_for(name);
+            list(&mut directory, name, group, station, 0);
+        }
+        assert_eq!(directory.choices(), ["bar", "hall"]);
     }
 
     #[test]
