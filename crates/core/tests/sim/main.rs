@@ -13,7 +13,7 @@
 //! * `commands`: what people ask of the queue; `interruptions`: live sound, announcements, the fallback
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
-//! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one; `excuses`: what the invariants let pass
+//! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
 //! * `reporting`: does the leader know who suffers? `traffic`: what all that costs on the network
 //! * `site`: the site, with a simulator of its own that has disks
 //! * `flaws`: deliberately broken nodes, each caught by an invariant
@@ -27,7 +27,6 @@ mod agreement;
 mod commands;
 mod delays;
 mod directed;
-mod excuses;
 #[cfg(debug_assertions)]
 mod flaws;
 mod forged;

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::excuses;
 use crate::scale::{chosen_seed, number_in, size};
 use crate::simulator::checks::wraps;
+use crate::simulator::excuses;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::config;
 use crate::simulator::multicast::Multicast;

@@ -15,7 +15,7 @@ use lanradio_core::station::queue::{EntryId, Queue, Turn};
 
 use super::reference::{Edit, Reference};
 use super::{Model, SECOND, SONG_FRAMES};
-use crate::excuses;
+use crate::simulator::excuses;
 use crate::simulator::host::{Heard, name};
 
 /// The longest wait for anything. A node that has died counts as present for 3 s, and a new node listens for 4 s.

@@ -7,7 +7,7 @@ use lanradio_wire::command::{Change, Refusal};
 
 use super::reference::Edit;
 use super::{FALLBACK_FRAMES, Model, SECOND, SONG_FRAMES, add_fallback};
-use crate::excuses;
+use crate::simulator::excuses;
 use crate::simulator::faults::Fault;
 use crate::simulator::world::Feed;
 

@@ -13,7 +13,7 @@ use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::seal;
 use lanradio_wire::{FrameIndex, NodeId, StationId};
 
-use crate::excuses::{self, Excuse};
+use crate::simulator::excuses::{self, Excuse};
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::{Channel, Packet, World};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use lanradio_wire::FrameIndex;
 
-use crate::excuses;
+use crate::simulator::excuses;
 use crate::simulator::host::Heard;
 use crate::simulator::world::World;
 

@@ -6,7 +6,7 @@ use lanradio_core::station::node::Frames;
 use lanradio_wire::control::State;
 use lanradio_wire::{NodeId, StationId};
 
-use crate::excuses;
+use crate::simulator::excuses;
 use crate::simulator::host::{Host, place};
 use crate::simulator::world::World;
 

@@ -1,6 +1,7 @@
 //! The parts of a simulated run, and the invariants that every run checks.
 //!
 //! * `world`: hosts and clocks; a seed makes a run, byte for byte; `network` and `errands`: what is between them
+//! * `excuses`: the violations that may pass, and how often
 //! * `faults`: what happens to machines and wires; `adversary`: what somebody does on purpose
 //! * `host`: one machine: a node, a player, the frames that it holds; `source`: its files and its encoder
 //! * `watch`: what is noted of a host for the invariants; `teller`: what it tells its node of itself
@@ -11,6 +12,7 @@
 pub(crate) mod adversary;
 pub(crate) mod checks;
 pub(crate) mod errands;
+pub(crate) mod excuses;
 pub(crate) mod faults;
 pub(crate) mod hearing;
 pub(crate) mod holders;

@@ -10,8 +10,8 @@ use lanradio_wire::site::{Field, Key};
 use super::disk::Health;
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
-use crate::excuses;
 use crate::scale::{chosen_seed, number_in, size};
+use crate::simulator::excuses;
 
 const STEPS: usize = 60;
 /// Long enough for a failed write to be repeated, and for lone nodes to search for each other.
