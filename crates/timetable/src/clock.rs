@@ -4,10 +4,11 @@
 //! the best system clocks. The others *follow* it by probes. No election is needed, because a new keeper already has the same time.
 //!
 //! * `machine`: [`SiteClock`], which chooses the role; `peers`: what beacons say, and the ranks
-//! * `follower`; `keeper`, with its `round` of readings
+//! * `follower`; `keeper`, with its `round` of readings and the `electorate` of clocks
 //! * `next_bell`: when the time must be precise and steady
 //! * `time`, `problems`: the results
 
+mod electorate;
 mod follower;
 mod keeper;
 mod machine;

@@ -10,7 +10,7 @@ use super::peers::Voter;
 use super::round::{Median, Round, median};
 use super::time::{AGREE_US, Held};
 use lanradio_wire::NodeId;
-use lanradio_wire::site::time::{Reply, Source};
+use lanradio_wire::site::time::Reply;
 use lanradio_wire::time::{ClockMap, Instant};
 
 /// The most clocks that are read, however large the site is.
@@ -70,10 +70,10 @@ impl Keeper {
         }
     }
 
-    /// Picks the voters among the trusted clocks. A class below that of the `held` time has no say.
-    pub(super) fn set_clocks(&mut self, mut clocks: Vec<Voter>, held: Source) {
-        let best = (clocks.iter().map(|voter| voter.source)).fold(held, Source::max);
-        clocks.retain(|voter| voter.source == best);
+    /// Picks the voters among the clocks that have a say: those of the best source.
+    pub(super) fn set_clocks(&mut self, mut clocks: Vec<Voter>) {
+        let best = clocks.iter().map(|voter| voter.source).max();
+        clocks.retain(|voter| Some(voter.source) == best);
         clocks.sort_by_key(|voter| voter.process);
         clocks.truncate(MAX_VOTERS);
         if clocks != self.voters {
@@ -150,8 +150,12 @@ impl Keeper {
         if let Some(held) = held.as_mut().filter(|held| held.time.is_trusted()) {
             let current_us = held.time.us(now);
             let apart_us = shown_us.abs_diff(current_us);
+            // Without a new generation, the followers would outrank a keeper whose source has fallen.
+            new.generation = (held.generation).saturating_add((source < held.time.source).into());
             if apart_us <= TOLERANCE_US + vote.error_us {
-                (held.time.source, held.confirmed_us) = (source, current_us);
+                held.time.source = source;
+                held.generation = new.generation;
+                held.confirmed_us = current_us;
                 self.followed = Some(vote.voter.process);
                 return Steered::Kept;
             }
@@ -168,7 +172,6 @@ impl Keeper {
                 self.deferred_since = Some(wanted_since);
                 return Steered::Kept;
             }
-            new.generation = held.generation;
         }
         (*held, self.followed) = (Some(new), Some(vote.voter.process));
         Steered::Stepped

@@ -6,10 +6,11 @@ use std::ops::Range;
 
 use jiff::Timestamp;
 
+use super::electorate::Electorate;
 use super::follower::{Due, Follower};
 use super::keeper::{Keeper, Steered};
 use super::peers::{Peer, Peers, Rank, Voter};
-use super::problems::{NotSet, Problem, STALE_AFTER_DAYS, WRONG_FROM_S};
+use super::problems::{self, NotSet, Problem, STALE_AFTER_DAYS};
 use super::round::{Vote, median};
 use super::time::{Demand, Held, SiteTime};
 use lanradio_core::station::budget::Budget;
@@ -44,6 +45,9 @@ pub struct SiteClock {
     demand: Demand,
     role: Role,
     held: Option<Held>,
+    electorate: Electorate,
+    /// When the keeper chooses its voters anew, even if nothing has changed.
+    review_at: Option<Instant>,
     /// The time as beacons tell it, while none is held.
     estimate: Option<SiteTime>,
     steps: u8,
@@ -71,6 +75,8 @@ impl SiteClock {
             demand: Demand::Idle,
             role: Role::Idle,
             held: None,
+            electorate: Electorate::default(),
+            review_at: None,
             estimate: None,
             steps: 0,
             replies: Budget::of(MAX_REPLIES_PER_SECOND),
@@ -160,7 +166,8 @@ impl SiteClock {
 
     /// Does what is due.
     pub fn handle_timeout(&mut self, now: Instant) {
-        if (self.peers.as_mut()).is_some_and(|peers| peers.handle_timeout(now)) {
+        let is_due = self.review_at.take_if(|at| *at <= now).is_some();
+        if (self.peers.as_mut()).is_some_and(|peers| peers.handle_timeout(now)) || is_due {
             self.review(now);
         }
         self.follow(now);
@@ -175,7 +182,7 @@ impl SiteClock {
             Role::Keeping(keeper) => keeper.poll_timeout(),
         };
         let peers = self.peers.as_ref().and_then(Peers::poll_timeout);
-        own.into_iter().chain(peers).min()
+        [own, peers, self.review_at].into_iter().flatten().min()
     }
 
     /// The next message to send.
@@ -205,13 +212,9 @@ impl SiteClock {
         let time = match self.time() {
             None => return Vec::new(),
             Some(time) if !time.is_trusted() => return vec![Problem::NoTrustedClock],
-            Some(time) => time.clock.shown_us(now),
+            Some(time) => time,
         };
-        let wrong = self.clocks().filter_map(|(Voter { process, .. }, clock)| {
-            let ahead_s = (clock.shown_us(now).saturating_sub(time) as f64 / 1e6).round() as i64;
-            (ahead_s.unsigned_abs() >= WRONG_FROM_S)
-                .then_some(Problem::WrongClock { process, ahead_s })
-        });
+        let wrong = problems::of_clocks(self.clocks(), &time, now);
         let days = self.held.map_or(0, |held| held.age(now).as_secs() / 86_400);
         let stale = (days >= STALE_AFTER_DAYS).then_some(Problem::Stale { days });
         stale.into_iter().chain(wrong).collect()
@@ -224,6 +227,11 @@ impl SiteClock {
         }
         if !self.is_needed() {
             return self.become_idle(now);
+        }
+        self.review_at = None;
+        if let Some(held) = &self.held {
+            let clocks: Vec<_> = self.clocks().collect();
+            self.electorate.compare(&clocks, held, now);
         }
         let generation = self.generation();
         if let Some(held) = &mut self.held
@@ -264,13 +272,16 @@ impl SiteClock {
                 held.time.clock = ClockMap::new(now, held.time.us(now) as f64, 0.0);
             }
         }
-        let clocks: Vec<_> = self.clocks().map(|(voter, _)| voter).collect();
+        let mut clocks: Vec<_> = self.clocks().map(|(voter, _)| voter).collect();
         if clocks.is_empty() {
             self.hold_system_clock(now);
         }
-        let source = self.held.map_or(Source::Untrusted, |held| held.time.source);
+        if let Some(held) = &self.held {
+            clocks.retain(|voter| self.electorate.may_vote(voter, held, now));
+            self.review_at = self.electorate.poll_timeout(held, now);
+        }
         if let Role::Keeping(keeper) = &mut self.role {
-            keeper.set_clocks(clocks, source);
+            keeper.set_clocks(clocks);
         }
     }
 

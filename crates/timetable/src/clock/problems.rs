@@ -1,6 +1,9 @@
 //! What can be wrong with the site's time, and why staff may not set it.
 
+use super::peers::Voter;
+use super::time::SiteTime;
 use lanradio_wire::NodeId;
+use lanradio_wire::time::{ClockMap, Instant};
 
 /// A trusted clock that is this many seconds from the site's time is reported.
 pub const WRONG_FROM_S: u64 = 5;
@@ -19,6 +22,15 @@ pub enum Problem {
         /// How far it is ahead, in seconds.
         ahead_s: i64,
     },
+    /// Two clocks of the same kind disagree, and no majority shows which is wrong.
+    Disagreement {
+        /// A node on the computer whose clock the site does not follow.
+        process: NodeId,
+        /// One on a computer whose clock it follows.
+        followed: NodeId,
+        /// How far the first is ahead, in seconds.
+        ahead_s: i64,
+    },
     /// No clock has confirmed the site's time for long.
     Stale {
         /// For how long.
@@ -30,9 +42,11 @@ impl Problem {
     /// Whether both have the same cause, whatever their size.
     pub fn is_same(self, other: Problem) -> bool {
         match (self, other) {
-            (Problem::WrongClock { process, .. }, Problem::WrongClock { process: other, .. }) => {
-                process == other
-            }
+            (Problem::WrongClock { process, .. }, Problem::WrongClock { process: other, .. })
+            | (
+                Problem::Disagreement { process, .. },
+                Problem::Disagreement { process: other, .. },
+            ) => process == other,
             _ => std::mem::discriminant(&self) == std::mem::discriminant(&other),
         }
     }
@@ -45,4 +59,38 @@ pub enum NotSet {
     HasServer(NodeId),
     /// It is before 2026, or in 2200 or later.
     Implausible,
+}
+
+/// The problem of each trusted clock that disagrees with the site's time.
+pub(super) fn of_clocks(
+    clocks: impl Iterator<Item = (Voter, ClockMap)>,
+    time: &SiteTime,
+    now: Instant,
+) -> Vec<Problem> {
+    let offsets = clocks.map(|(voter, clock)| {
+        let ahead_us = clock.shown_us(now).saturating_sub(time.clock.shown_us(now));
+        (voter, (ahead_us as f64 / 1e6).round() as i64)
+    });
+    let (wrong, mut right): (Vec<_>, Vec<_>) =
+        offsets.partition(|(_, ahead_s)| ahead_s.unsigned_abs() >= WRONG_FROM_S);
+    right.retain(|(voter, _)| voter.source == time.source);
+    let rivals = wrong
+        .iter()
+        .filter(|(voter, _)| voter.source == time.source);
+    let has_majority = right.len() > rivals.count();
+    let followed = right.iter().map(|(voter, _)| voter.process).min();
+    let problems = wrong.into_iter().map(|(voter, ahead_s)| {
+        let process = voter.process;
+        match followed {
+            Some(followed) if !has_majority && voter.source == time.source => {
+                Problem::Disagreement {
+                    process,
+                    followed,
+                    ahead_s,
+                }
+            }
+            _ => Problem::WrongClock { process, ahead_s },
+        }
+    });
+    problems.collect()
 }

@@ -272,6 +272,64 @@ fn time_server_beats_staff_only_while_it_is_there() {
 }
 
 #[test]
+fn battery_clocks_that_agreed_vote_again_an_hour_after_a_laptop_has_left() {
+    let mut world = running(&[(Battery, 2 * SECOND), (Battery, 2 * SECOND), BOX]);
+    world.boot(9, Ntp, 0);
+    world.run(10 * MINUTE);
+    world.kill(9);
+    world.run(50 * MINUTE);
+    assert_eq!(world.time(3).unwrap().1, Ntp);
+    world.run(20 * MINUTE);
+    world.assert_all(Battery, 2 * SECOND);
+    for id in 1..=2 {
+        world.kill(id);
+        world.boot(id + 10, Battery, 2 * SECOND);
+        world.run(15 * DAY);
+        world.assert_all(Battery, 2 * SECOND);
+        let is_stale = |problem: &Problem| matches!(problem, Problem::Stale { .. });
+        assert!(!world.problems(3).iter().any(is_stale));
+    }
+}
+
+#[test]
+fn only_the_battery_clocks_that_agreed_with_staff_vote_again() {
+    let mut world = running(&[(Battery, HOUR), (Battery, HOUR), (Battery, SECOND), BOX]);
+    world.set_time(4, 0).unwrap();
+    world.run(50 * MINUTE);
+    assert_eq!(world.time(4).unwrap().1, Staff);
+    world.run(DAY);
+    world.assert_all(Battery, SECOND);
+    world.kill(3);
+    world.run(HOUR);
+    assert!(world.errors_us().iter().all(|us| us.abs() < 2 * SECOND));
+}
+
+#[test]
+fn wrong_battery_clock_never_undoes_the_time_that_staff_has_set() {
+    let mut world = running(&[(Battery, HOUR), BOX]);
+    world.set_time(2, 0).unwrap();
+    world.run(DAY);
+    let (error_us, source) = world.time(2).unwrap();
+    assert!(
+        source == Staff && error_us.abs() < 10 * SECOND,
+        "{error_us}"
+    );
+}
+
+#[test]
+fn two_clocks_that_disagree_are_both_named() {
+    let mut world = running(&[(Battery, 0), BOX]);
+    world.boot(3, Battery, HOUR);
+    world.run(MINUTE);
+    let both = Problem::Disagreement {
+        process: NodeId(3),
+        followed: NodeId(1),
+        ahead_s: 3_600,
+    };
+    assert_eq!(world.problems(2), [both]);
+}
+
+#[test]
 fn empty_timetable_knows_the_time_without_probes_or_timers() {
     let mut world = World::idle(&[BOX, (Battery, HOUR), (Battery, 0), (Battery, 0)]);
     world.run(MINUTE);

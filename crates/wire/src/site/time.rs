@@ -33,7 +33,7 @@ pub struct ClockOffer {
     pub source: Source,
     /// The node has the site's time, and others may follow it.
     pub has_time: bool,
-    /// Orders the times that staff has set; 0 if there was none.
+    /// Rises when staff sets the time, and when battery clocks take over from a better source; 0 until then.
     pub generation: u64,
     /// Changes when the node steps its time, so that its followers ask again.
     pub steps: u8,

@@ -18,6 +18,16 @@ pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> Strin
             difference(ahead_s),
             origin(source),
         ),
+        Problem::Disagreement {
+            process,
+            followed,
+            ahead_s,
+        } => format!(
+            "the clock of {} is {} that of {}, which the bells follow; no majority shows which is wrong, so check both, and correct the wrong one or give its computer --clock untrusted",
+            name(process, site),
+            difference(ahead_s),
+            name(followed, site),
+        ),
         Problem::Stale { days } => format!(
             "no clock has confirmed the site's time for {days} days, so it may have drifted; set it with lanradio schedule time now, or give one computer NTP"
         ),
