@@ -7,6 +7,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 
 use super::json_list::MAX_LIST_BYTES;
+use super::site::client::find_nodes;
 use crate::console::Console;
 use crate::discovery::describe;
 use crate::error::{AppError, BY_A_BRIDGE};
@@ -219,7 +220,10 @@ pub(crate) fn ask_leader(
         if session.signals.stop_asked() {
             return Ok(None);
         }
-        if let Some(stranger) = session.strangers.on_air {
+        // If this computer's own site answers, that station is a neighbour's.
+        if let Some(stranger) = session.strangers.on_air
+            && find_nodes(session).is_empty()
+        {
             return Err(Unanswered::For(AppError::Refused(stranger.sentence())));
         }
         if let Some(others) = session.other_stations() {

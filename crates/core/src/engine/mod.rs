@@ -14,6 +14,7 @@
 mod askers;
 pub mod gate;
 mod inlet;
+mod locked;
 mod playing;
 mod receive;
 mod roll_call;
@@ -112,6 +113,7 @@ pub struct Engine {
     /// What the player gets if another leader is followed.
     held: Held,
     askers: Askers,
+    locked: locked::Locked,
     unicast: Unicast,
     /// The last station that ended, with term and number of the heartbeat that said so.
     ended: Option<(StationId, Term, u64)>,
@@ -144,6 +146,7 @@ impl Engine {
             plays: config.player.is_some(),
             held: Held::default(),
             askers: Askers::default(),
+            locked: locked::Locked::default(),
             unicast: Unicast::new(random.bits()),
             refused: Statistics::default(),
             prepares: false,

@@ -46,8 +46,9 @@ impl Engine {
                     self.hear_message(datagram, &message, replica);
                 }
                 Err(error) => match seal::overhear(datagram.bytes) {
-                    // Without the passphrase one can listen, and not take part: the node hears nothing of it.
-                    Some(Message::Heartbeat(beat)) => self.play_heartbeat(&beat, datagram.arrived),
+                    Some(Message::Heartbeat(beat)) => {
+                        self.hear_locked_heartbeat(&beat, datagram.arrived)
+                    }
                     Some(_) => {}
                     None => self.refuse_control(error),
                 },
@@ -137,6 +138,7 @@ impl Engine {
 
     fn hear_media(&mut self, datagram: &Datagram<'_>, replica: &mut dyn Replica) {
         match MediaPacket::parse(datagram.bytes) {
+            Ok(packet) if self.is_shut_out(packet.station) => self.refuse("other_station"),
             Ok(packet) => self.hear_packet(&packet, (Channel::Media, datagram.arrived), replica),
             // Who sends plays its own station, and no other program's.
             Err(MediaError::Foreign(_)) if self.plays && !self.node.config().sends => {
@@ -189,6 +191,7 @@ impl Engine {
                 return;
             }
             Message::Heartbeat(beat) => {
+                self.note_open_heartbeat(beat);
                 // Who is not tuned in yet follows nobody who could say that it is wrong.
                 is_played = self.is_tuned_in(beat.station);
                 if !is_played {

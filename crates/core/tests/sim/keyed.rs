@@ -7,7 +7,7 @@ use crate::scale::{seeds, size};
 use crate::seeds::{no_invariant_breaks, prepare, prepare_with_quorum};
 use crate::simulator::adversary::Adversary;
 use crate::simulator::faults::Fault;
-use crate::simulator::host::Heard;
+use crate::simulator::host::{Heard, name};
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
@@ -163,4 +163,26 @@ fn whoever_has_heard_one_heartbeat_and_no_more_does_not_wait_for_ever() {
         world.run_to_the_end(25 * SECOND);
     };
     runs(run, 514..515);
+}
+
+#[test]
+fn neighbour_with_a_passphrase_does_not_keep_a_room_from_its_own_station() {
+    let mut world = World::new(1);
+    world.key = Some(Key::new([1; 32]));
+    let neighbour = world.add_sender(&Feed::of(&[3_000]));
+    world.key = None;
+    let room = world.add_listener(true);
+    let is_heard = |world: &World, sender: usize| {
+        let mut songs = world.hosts[sender].engine.node.plan().queue().entries();
+        let last = world.hosts[room].heard.last();
+        songs.any(|song| matches!(last, Some(Heard::Played(_, (track, _))) if *track == name(song.encoding)))
+    };
+    world.run_for(5 * SECOND);
+    assert!(is_heard(&world, neighbour), "{}", world.told());
+    let own = world.add_sender(&Feed::of(&[3_000]));
+    world.run_for(3 * SECOND);
+    for _ in 0..10 {
+        assert!(is_heard(&world, own), "{}", world.told());
+        world.run_for(SECOND);
+    }
 }
