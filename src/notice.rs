@@ -2,6 +2,7 @@
 //!
 //! Nodes emit a [`Notice`] and know neither destination, so a line and its event cannot drift apart.
 
+mod merge;
 mod timetable;
 
 use std::time::Duration;
@@ -21,6 +22,7 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::SpeakerId;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
+pub(crate) use merge::Merge;
 pub(crate) use timetable::TimetableNotice;
 
 /// One report. `docs/events-and-api.md` describes the events and their fields.
@@ -80,6 +82,8 @@ pub(crate) enum Notice {
         name: String,
         is_online: bool,
     },
+    /// A merge has overruled edits, or changed site-wide settings.
+    Merged(Merge),
     /// This node has put a station on air from the queue on its disk.
     Restored {
         songs: usize,
@@ -182,6 +186,7 @@ impl Notice {
                 Note(format!("now playing: {}", title_of(title, artist)))
             }
             Notice::OffAir { reason } => Note(off_air(reason).into()),
+            Notice::Merged(merge) => Note(merge.line()),
             Notice::Paused(true) => Note("paused (resume with lanradio play)".into()),
             Notice::Paused(false) => Note("resumed".into()),
             Notice::Unavailable { now, is_known } => match now.in_words() {
@@ -301,6 +306,7 @@ impl Notice {
             Notice::Restored { songs, is_paused } => {
                 ("restored", json!({ "songs": songs, "paused": is_paused }))
             }
+            Notice::Merged(merge) => ("site_merged", merge.fields()),
             Notice::Timetable(notice) => notice.event(),
             Notice::Clip { id, state } => ("clip", json!({ "id": id.to_string(), "state": state })),
             Notice::Announced {

@@ -160,6 +160,7 @@ impl Node {
                     }
                     self.site.handle_written(true, self.now);
                 }
+                Output::Replaced(change) => assert_ne!(change.before, change.after),
                 Output::Settings(settings) => {
                     assert!(settings.speaker.volume.percent <= MAX_VOLUME);
                     assert!(!settings.name.contains(char::is_control));

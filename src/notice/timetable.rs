@@ -24,6 +24,8 @@ pub(crate) enum TimetableNotice {
     Clock(Source),
     /// The alarm has begun or ended.
     Alarm(Option<Alarm>),
+    /// An alarm from some computer's disk is not sounded.
+    HeldAlarm(Alarm),
 }
 
 impl TimetableNotice {
@@ -52,6 +54,7 @@ impl TimetableNotice {
                 "alarm",
                 json!({ "on": alarm.is_some(), "sound": alarm.as_ref().map(|alarm| &alarm.sound) }),
             ),
+            TimetableNotice::HeldAlarm(alarm) => ("alarm_held", json!({ "sound": alarm.sound })),
         }
     }
 }

@@ -34,14 +34,14 @@ pub(crate) fn run(disk: &impl Disk, station: &str, job: Job) -> Result<Outcome, 
         Job::Replace {
             snapshot,
             position,
-            merges,
+            merge,
         } => {
-            let old = merges.then(load).and_then(|old| old.ok()?);
-            let old = old.filter(|old| old.version().lineage == position.broadcast.lineage);
+            let old = merge.and_then(|merge| Some((load().ok()??, merge)));
+            let broadcast = position.broadcast;
             forget_oldest(disk, &key)?;
             disk.replace(&name, FORMAT, &journal::file_of(&snapshot, position))?;
-            if let Some(old) = old {
-                let edits = old.edits_missing_from(*snapshot);
+            if let Some((old, merge)) = old {
+                let edits = old.edits_missing_from(*snapshot, broadcast, merge);
                 return Ok((Done::Merged(edits), damage(&old)));
             }
         }

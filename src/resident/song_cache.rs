@@ -5,6 +5,8 @@
 //! would otherwise be encoded, or because its sender is gone. The queue and the memory thus hold only the next half hour, as they do with a
 //! sender, however long the loop is.
 //!
+//! A stored song that passes through the library again is checked, so that a damaged file is replaced while another node still supplies it.
+//!
 //! * `index`: the files and their limit; `catalogue`: their entries in the queue
 //! * `saving`: from memory to disk; `supply`: from disk to the station
 
@@ -34,6 +36,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const STEP_EVERY: Duration = Duration::from_millis(5);
 /// After a failure, nothing is written for this long. A cache that is too small checks the free space as often.
 const LIST_AGAIN: Duration = Duration::from_secs(600);
+/// A file is checked at most once in this time.
+const CHECK_EVERY: Duration = Duration::from_secs(24 * 3_600);
 /// A sender waits for its disk at least and at most this long before it encodes a song instead.
 const READ_WAITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(20)];
 
@@ -50,6 +54,8 @@ pub(crate) struct SongCache {
     reading: Option<Reading>,
     /// The songs whose files have a newer format.
     foreign: BTreeSet<SongKey>,
+    /// The songs whose files were written, read or checked lately, and until when that counts.
+    checked: (BTreeSet<SongKey>, Instant),
     /// The copies in memory that do not match their hashes.
     mismatched: BTreeSet<TrackId>,
     /// A song has not fitted into the empty cache, and whether that is still to be reported.
@@ -67,6 +73,7 @@ enum Writer {
     Copying(Saving),
     /// The song that is being written, unless files are only deleted.
     Writing(Option<(SharedEntry, SongName)>),
+    Checking(SongKey),
     /// Until the next listing.
     Failed,
 }
@@ -89,6 +96,7 @@ impl SongCache {
             lists_at: None,
             reading: None,
             foreign: BTreeSet::new(),
+            checked: (BTreeSet::new(), now + CHECK_EVERY),
             mismatched: BTreeSet::new(),
             too_small: None,
             looked: None,
@@ -144,6 +152,9 @@ impl SongCache {
         if let Writer::Idle = self.writer {
             self.save_next(node, library);
         }
+        if let Writer::Idle = self.writer {
+            self.check_next(node, library);
+        }
     }
 
     /// Asks for one of this node's own songs, before which `ready` frames can play. Returns whether to wait for it instead of encoding it.
@@ -183,6 +194,7 @@ impl SongCache {
             return;
         };
         file.and_then(|(_, bytes)| self.index.insert(name, bytes));
+        self.checked.0.insert(name.key);
         let room = library
             .budget_bytes()
             .saturating_sub(loaded.track.bytes_held());
@@ -204,6 +216,7 @@ impl SongCache {
                 if let Some((entry, name)) = song {
                     if bytes > 0 {
                         self.index.insert(name, bytes);
+                        self.checked.0.insert(name.key);
                         self.catalogue.note(&entry, &self.index);
                     } else {
                         self.mismatched.insert(entry.encoding);
@@ -211,6 +224,15 @@ impl SongCache {
                     self.looked = None;
                 }
                 self.index.set_free(free_bytes);
+            }
+            (Writer::Checking(key), result) => {
+                if !matches!(
+                    result,
+                    Ok(SongDone::Checked(true)) | Err(StorageError::Newer(_))
+                ) {
+                    self.index.remove(key);
+                }
+                self.looked = None;
             }
             _ => (self.writer, self.lists_at) = (Writer::Failed, Some(now + LIST_AGAIN)),
         }
@@ -317,6 +339,29 @@ impl SongCache {
         {
             self.writer = Writer::Copying(saving);
             self.copy(library);
+        }
+    }
+
+    /// Checks the file of a song that is in memory, from where it can be written again.
+    fn check_next(&mut self, node: &Node, library: &Library) {
+        let (checked, until) = &mut self.checked;
+        if self.latest >= *until {
+            checked.clear();
+            *until = self.latest + CHECK_EVERY;
+        }
+        let queue = node.plan().queue();
+        let mut unchecked = queue
+            .encoded()
+            .filter(|entry| !checked.contains(&SongKey::of(entry)));
+        let file = unchecked.find_map(|entry| {
+            let (name, _) = self.index.get(SongKey::of(entry))?;
+            saving::file_of(entry, queue, library).map(|_| name)
+        });
+        drop(unchecked);
+        if let Some(name) = file {
+            checked.insert(name.key);
+            self.writer = Writer::Checking(name.key);
+            self.jobs.push_back(SongJob::Check(name));
         }
     }
 

@@ -40,6 +40,8 @@ pub(crate) enum SongJob {
     /// Deletes these files, and then writes the song, if there is one.
     Write(Vec<SongName>, Option<(SongName, Box<StoredSong>)>),
     Read(SongName),
+    /// Reads a file only to find out whether it is intact.
+    Check(SongName),
 }
 
 /// The result of a job.
@@ -51,6 +53,8 @@ pub(crate) enum SongDone {
     Written(u64, Option<u64>),
     /// None if the file has gone.
     Read(Option<Box<Loaded>>),
+    /// Whether the file is still there.
+    Checked(bool),
 }
 
 /// A song that has been read and verified.
@@ -122,16 +126,19 @@ pub(crate) fn run(disk: &impl Disk, job: SongJob) -> Result<SongDone, StorageErr
             let bytes = song.map_or(Ok(0), |(name, song)| write(disk, name, &song))?;
             Ok(SongDone::Written(bytes, disk.free_bytes()))
         }
-        SongJob::Read(name) => {
-            let file = (&*name.path(), FORMAT, MAX_SONG_BYTES);
-            disk::load(disk, file, |bytes| parse(name, bytes)).map(SongDone::Read)
-        }
+        SongJob::Read(name) => load(disk, name).map(SongDone::Read),
+        SongJob::Check(name) => load(disk, name).map(|song| SongDone::Checked(song.is_some())),
     }
 }
 
 /// Reads a song with its packets, and leaves a damaged file to the cache. It blocks.
 pub(crate) fn read(disk: &impl Disk, name: SongName) -> Option<StoredSong> {
     StoredSong::parse(&disk.read(&name.path(), FORMAT, MAX_SONG_BYTES).ok()??)
+}
+
+fn load(disk: &impl Disk, name: SongName) -> Result<Option<Box<Loaded>>, StorageError> {
+    let file = (&*name.path(), FORMAT, MAX_SONG_BYTES);
+    disk::load(disk, file, |bytes| parse(name, bytes))
 }
 
 /// Returns the file's size. A copy that does not match its hash is not written, and has the size 0.

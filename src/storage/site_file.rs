@@ -7,6 +7,7 @@ use super::identity::Identity;
 use super::{Lane, Storage};
 use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
 use lanradio_sys::thread::ThreadError;
+use lanradio_timetable::alarm::mark_restored;
 use lanradio_wire::time::Instant;
 
 const FILE: &str = "site";
@@ -55,7 +56,8 @@ impl SiteFile {
             is_busy: true,
         };
         file.lane.submit(now, |folder| {
-            let (contents, trouble) = read(folder);
+            let (mut contents, trouble) = read(folder);
+            mark_restored(&mut contents.document);
             Ok(Done::Read(
                 Identity::read(folder),
                 Box::new(contents),

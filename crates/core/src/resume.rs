@@ -5,35 +5,40 @@
 //! document, so that a resident which was away does not bring it back. `docs/resume-protocol.md` has the rules.
 //!
 //! * `history`: the station's row in the document
-//! * `airing`: the broadcast that is on air; `contest`: which of two continues
+//! * `transitions`: a station begins or ends; `following`: it is on air
+//! * `airing`: the broadcast that is on air; `usage`: its last command
+//! * `contest`: which of two sides continues; `endings`: whether an end elsewhere applies here
 //! * `recorder`: when to write; `jobs`: the disk work; [`journal`], [`stored_song`], `sections`: the files
 
 mod airing;
 mod contest;
+mod endings;
+mod following;
 mod history;
 mod jobs;
 pub mod journal;
 mod recorder;
 mod sections;
 pub mod stored_song;
+mod transitions;
+mod usage;
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::station::Node;
-use airing::{Airing, Circumstances};
-use contest::Contest;
+use airing::Airing;
+use contest::{Claim, Contest};
 pub use history::{Broadcast, Ending, History, station_key};
 use jobs::Purpose;
 pub use jobs::{Done, Job};
 use journal::Saved;
 use lanradio_wire::NodeId;
-use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::resume::{Message, Version};
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
-use recorder::{Recorder, Write};
+use recorder::Recorder;
 
 /// The interval between offers. A new sender listens for 250 ms, and must hear one.
 const OFFER_EVERY: Duration = Duration::from_millis(100);
@@ -45,8 +50,6 @@ const SEARCHES_FOR: Duration = Duration::from_millis(3_500);
 const LOADS_WITHIN: Duration = Duration::from_secs(10);
 /// How long a sender waits for the offers of others to be carried out.
 const HOLDS_FOR: Duration = Duration::from_secs(5);
-/// Followers write to the document between one and two of these after their leader should have, so that usually only one node does.
-const FOLLOWER_DELAY: Duration = Duration::from_millis(300);
 
 /// What a node knows of its site.
 #[derive(Clone, Copy, Debug, Default)]
@@ -57,6 +60,10 @@ pub struct SiteView {
     pub is_settled: bool,
     /// One of them reports the station as on air.
     pub is_on_air: bool,
+    /// The site's time in milliseconds since 1970, if that is trusted.
+    pub time_ms: Option<u64>,
+    /// The site's id, once this node has one.
+    pub id: Option<u64>,
 }
 
 /// What the node's owner has to do.
@@ -85,11 +92,16 @@ pub struct Resumer {
     recorder: Option<Recorder>,
     /// The file has been written during this broadcast.
     has_recorded: bool,
+    /// The file is from a station in which this process has taken part, and so not from before a power cut.
+    has_written: bool,
     /// The state that this node is putting on air.
     resuming: Option<Version>,
     /// An end that the document does not show yet, and when to write it.
     ending: Option<(Ending, Instant)>,
+    /// The end of the highest generation that the document has shown, and the id of the site then.
+    latest_end: Option<(Ending, Option<u64>)>,
     rival: Option<Rival>,
+    claim: Option<Claim>,
     offers_at: Instant,
     /// The jobs whose results are still to come, oldest first.
     jobs: VecDeque<Purpose>,
@@ -138,9 +150,12 @@ impl Resumer {
             airing: None,
             recorder: None,
             has_recorded: false,
+            has_written: false,
             resuming: None,
             ending: None,
+            latest_end: None,
             rival: None,
+            claim: None,
             offers_at: now,
             jobs: VecDeque::new(),
             outputs: VecDeque::new(),
@@ -155,18 +170,31 @@ impl Resumer {
 
     /// Handles a message of another process.
     pub fn handle_message(&mut self, from: NodeId, message: &Message, now: Instant) {
-        let Message::Offer { station, version } = message;
-        let (offer, known) = ((*version, from), self.rival(now));
-        if from != self.process
-            && is_same_name(station, &self.name)
-            && known.is_none_or(|known| offer >= known.offer)
-        {
-            let since = known.map_or(now, |known| known.since);
-            self.rival = Some(Rival {
-                offer,
-                heard_at: now,
-                since,
-            });
+        let (Message::Offer { station, .. } | Message::Claim { station, .. }) = message;
+        if from == self.process || !is_same_name(station, &self.name) {
+            return;
+        }
+        match *message {
+            Message::Offer { version, .. } => {
+                let (offer, known) = ((version, from), self.rival(now));
+                if known.is_none_or(|known| offer >= known.offer) {
+                    self.rival = Some(Rival {
+                        offer,
+                        heard_at: now,
+                        since: known.map_or(now, |known| known.since),
+                    });
+                }
+            }
+            Message::Claim {
+                id, leader, side, ..
+            } => {
+                self.claim = Some(Claim {
+                    station: id,
+                    leader,
+                    side,
+                    heard_at: now,
+                });
+            }
         }
     }
 
@@ -217,7 +245,8 @@ impl Resumer {
     /// Looks at the node, and does what is due. Call it in every turn, at least once a second, before the node's own deadlines.
     pub fn advance(&mut self, node: &mut Node, site: SiteView, now: Instant) {
         self.latest = now;
-        self.notice_station(node, site.history);
+        self.notice_station(node, site);
+        self.restore_end(site);
         match self.resuming {
             Some(version) if node.is_resuming() => self.offer(version),
             _ if self.airing.is_some() => self.follow(node, site),
@@ -238,12 +267,12 @@ impl Resumer {
     }
 
     /// The node exits, or moves to another station. The remaining outputs store what the disk and the site lack.
-    pub fn handle_leave(&mut self, node: &mut Node, history: History) {
-        self.notice_station(node, history);
+    pub fn handle_leave(&mut self, node: &mut Node, site: SiteView) {
+        self.notice_station(node, site);
         self.leave_station();
         self.set_stored(Stored::Nothing);
         if let Some((ending, _)) = self.ending.take() {
-            self.record_end(ending, history);
+            self.record_end(ending, site.history);
         }
     }
 
@@ -259,7 +288,12 @@ impl Resumer {
         let rival = self
             .rival(self.latest)
             .map(|rival| rival.heard_at + OFFER_LASTS);
-        [offers, edit, rival, self.ending.map(|(_, at)| at)]
+        let contest = self
+            .airing
+            .as_ref()
+            .and_then(|airing| airing.contest.as_ref());
+        let claims = contest.map(Contest::poll_timeout);
+        [offers, edit, rival, claims, self.ending.map(|(_, at)| at)]
             .into_iter()
             .flatten()
             .min()
@@ -276,151 +310,21 @@ impl Resumer {
             || self.airing.is_none() && (is_due || self.rival(self.latest).is_some())
     }
 
-    /// Notices that a station has ended or begun.
-    fn notice_station(&mut self, node: &mut Node, history: History) {
-        let is_over = matches!(node.state(), Some(State::Over(_)));
-        let is_on_air = node.followed_term().is_some() && !is_over || node.is_resuming();
-        let station = is_on_air.then_some(node.config().station);
-        let delay = FOLLOWER_DELAY + FOLLOWER_DELAY * (self.process.0 % 100) as u32 / 100;
-        if let Some((ended, reason)) = node.poll_end()
-            && let Some(airing) = self
-                .airing
-                .take_if(|airing| airing.station == ended && airing.ends_queue(reason))
-        {
-            let at = self.latest + if is_over { Duration::ZERO } else { delay };
-            self.end_queue(&airing, reason, history, at);
-        }
-        if self.airing.as_ref().map(|airing| airing.station) != station {
-            self.leave_station();
-            self.airing = station.map(|station| Airing::new(station, None, self.latest + delay));
-        }
-    }
-
-    fn end_queue(&mut self, airing: &Airing, reason: EndReason, history: History, at: Instant) {
-        if reason == EndReason::SourceLost {
-            // The file stays, because the missing songs may be there after a restart. Resuming it now would only end again.
-            self.recorder.iter_mut().for_each(Recorder::clear_cues);
-            self.leave_station();
-            return self.set_stored(Stored::Nothing);
-        }
-        // A site without residents records nothing.
-        if self.is_resident || history != History::default() {
-            self.ending =
-                (airing.ending(reason, history, self.generation)).map(|ending| (ending, at));
-        }
-        (self.recorder, self.resuming) = (None, None);
-        self.forget();
-    }
-
-    fn record_end(&mut self, ending: Ending, history: History) {
-        if !history.has_ended(ending.broadcast.lineage) {
-            let (key, value) = ending.field(&self.name);
-            self.outputs.push_back(Output::Write(key, value));
-        }
-    }
-
-    /// The node has lost its station, which has not ended.
-    fn leave_station(&mut self) {
-        (self.airing, self.resuming) = (None, None);
-        if let Some(record) = self
-            .recorder
-            .take()
-            .and_then(|mut recorder| recorder.take_record())
-        {
-            self.submit(Purpose::Other, Job::Append(record.into()));
-        }
-    }
-
-    fn follow(&mut self, node: &mut Node, site: SiteView) {
-        let now = self.latest;
-        if self.resuming.take().is_some() && node.term().is_some() {
-            self.outputs.push_back(Output::Resumed);
-        }
-        if let Stored::Ready { since, .. } = &mut self.stored {
-            *since = now;
-        }
-        let Some(airing) = &mut self.airing else {
-            return;
-        };
-        let circumstances = Circumstances {
-            history: site.history,
-            may_name: self.is_resident && site.is_settled,
-            generation: self.generation,
-            now,
-        };
-        if let Some((key, value)) =
-            (airing.advance(node, circumstances)).map(|started| started.field(&self.name))
-        {
-            self.outputs.push_back(Output::Write(key, value));
-        }
-        let Some(broadcast) = airing.broadcast else {
-            return;
-        };
-        self.generation = self.generation.max(broadcast.lineage.generation);
-        if self.is_resident && node.config().standby && node.plan().has_whole_queue() {
-            self.record(node, broadcast);
-        }
-        self.contend(node, broadcast);
-    }
-
-    fn contend(&mut self, node: &mut Node, broadcast: Broadcast) {
-        let (now, rival) = (self.latest, self.rival(self.latest));
-        let Some(Airing {
-            origin, contest, ..
-        }) = &mut self.airing
-        else {
-            return;
-        };
-        let is_contested = node.hears_other_station() || rival.is_some();
-        if broadcast.restarts == 0 || node.term().is_none() || !is_contested {
-            return *contest = None;
-        }
-        let contest = contest.get_or_insert_with(|| Contest::new(node, broadcast, *origin, now));
-        let version = contest.version;
-        let is_rival_newer = rival.map(|rival| rival.offer > (version, self.process));
-        contest.advance(node, is_rival_newer, now);
-        self.offer(version);
-    }
-
-    fn record(&mut self, node: &Node, broadcast: Broadcast) {
-        let now = self.latest;
-        if self.recorder.is_none() {
-            self.set_stored(Stored::Unread);
-            self.has_recorded = false;
-        }
-        let recorder = (self.recorder).get_or_insert_with(|| Recorder::new(node, broadcast, now));
-        recorder.observe(node, broadcast, now);
-        if !self.jobs.is_empty() {
-            return;
-        }
-        let job = match recorder.poll_write(node.plan(), now) {
-            None => return,
-            Some(Write::Append(record)) => Job::Append(record.into()),
-            Some(Write::Replace(snapshot, position)) => {
-                let merges =
-                    !std::mem::replace(&mut self.has_recorded, true) && !node.plan().is_released();
-                Job::Replace {
-                    snapshot,
-                    position,
-                    merges,
-                }
-            }
-        };
-        self.submit(Purpose::Record(broadcast.station), job);
-    }
-
     fn try_to_resume(&mut self, node: &mut Node, site: SiteView) {
         let now = self.latest;
-        let (version, since) = match &self.stored {
+        let (side, since) = match &self.stored {
             Stored::Unread if !node.config().standby => return self.stored = Stored::Nothing,
             Stored::Unread if node.can_resume() => {
                 self.stored = Stored::Loading { since: now };
                 return self.submit(Purpose::Load, Job::Load);
             }
-            Stored::Ready { saved, since } if node.can_resume() => (saved.version(), *since),
+            Stored::Ready { saved, since } if node.can_resume() => (saved.side(), *since),
             _ => return,
         };
-        if site.history.has_ended(version.lineage) {
+        let version = side.version;
+        let has_outlived =
+            (site.history.ended).is_some_and(|ending| endings::outlives(&side, ending));
+        if site.history.has_ended(version.lineage) && !has_outlived {
             return self.forget();
         }
         if self
@@ -445,23 +349,30 @@ impl Resumer {
         else {
             return;
         };
-        let (version, buffer, quorum) = (
-            saved.version(),
-            saved.buffer(),
+        let (origin, buffer) = (saved.side(), saved.buffer());
+        node.resume(
+            saved.queue,
+            buffer,
             saved.position.quorum.max(1),
+            self.latest,
         );
-        node.resume(saved.queue, buffer, quorum, self.latest);
+        let (version, station) = (origin.version, node.config().station);
         let latest = (history.started).filter(|started| started.lineage == version.lineage);
-        let broadcast = Broadcast {
-            lineage: version.lineage,
-            restarts: (latest
-                .map_or(0, |latest| latest.restarts)
-                .max(version.restarts))
-            .saturating_add(1),
-            station: node.config().station,
+        let restarts = latest
+            .map_or(0, |latest| latest.restarts)
+            .max(version.restarts);
+        // A queue that has outlived its end needs a new name.
+        let lineage = if history.has_ended(version.lineage) {
+            history.next_broadcast(station, self.generation).lineage
+        } else {
+            version.lineage
         };
-        let airing = Airing::new(broadcast.station, Some(broadcast), self.latest);
-        self.airing.insert(airing).origin = Some((version, self.latest));
+        let broadcast = Broadcast {
+            lineage,
+            restarts: restarts.saturating_add(1),
+            station,
+        };
+        self.airing = Some(Airing::resumed(broadcast, origin, self.latest));
         self.resuming = Some(version);
     }
 

@@ -4,10 +4,12 @@
 //! is soft state: each running node says in its beacons what it is doing. [`View`] joins the two. `docs/site-protocol.md` has the rules.
 //!
 //! * `document`, `schema`, `edits`, `visitors`: the replicated data, its meaning, and the changes that people make
+//! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`: what a merge has overruled
 //! * `saved`, `records`: playlists and radios, and how they are spread over fields
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge
 //! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `journal`, [`framing`]: the copy on disk
 
+mod authoring;
 mod beacons;
 mod document;
 mod edits;
@@ -15,7 +17,10 @@ mod exchange;
 pub mod framing;
 mod gossip;
 mod interface;
+mod joining;
 mod journal;
+mod membership;
+mod merges;
 mod neighbours;
 mod pending;
 mod records;
@@ -23,6 +28,7 @@ mod refusal;
 mod saved;
 mod schema;
 mod speaker;
+mod stamps;
 mod view;
 mod visitors;
 
@@ -43,13 +49,15 @@ pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
 use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::{Body, Field, Key, Playback, Presence, SpeakerId, Storage};
-use lanradio_wire::time::Instant;
+use lanradio_wire::time::{ClockMap, Instant};
+pub use merges::Replacement;
 pub use neighbours::Neighbour;
 use neighbours::Neighbours;
 pub use pending::Confirmation;
 use pending::{Own, Pending};
 pub use refusal::Refusal;
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
+pub(crate) use schema::QUEUES;
 pub use schema::{Flags, Guests, MAX_WISH_LIMIT, OFF, Settings, Tuning};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
@@ -89,6 +97,8 @@ pub struct Site {
     revision: u64,
     random: Random,
     outputs: VecDeque<Output>,
+    /// The site's time, if that is trusted.
+    time: Option<ClockMap>,
     /// The latest time that was passed in.
     now: Instant,
 }
@@ -123,6 +133,7 @@ impl Site {
                 clock: Default::default(),
                 sounds: 0,
                 version: config.version.into(),
+                identity: None,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -134,6 +145,7 @@ impl Site {
             revision: 0,
             random: Random::new(config.seed),
             outputs: VecDeque::new(),
+            time: None,
             now,
         };
         site.handle_change();
@@ -152,7 +164,7 @@ impl Site {
         let mut effect = edits::effect(edit, &self.document, &self.view())?;
         let fields = self.stamp(effect.changes)?;
         let outdated = effect.outdated.into_iter();
-        let retractions = outdated.filter_map(|key| self.document.retraction(key));
+        let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
         self.publish(
             &fields
                 .iter()
@@ -177,11 +189,19 @@ impl Site {
 
     /// A resident's file has been read. If there is none or it cannot be read, `contents` is empty.
     pub fn handle_read(&mut self, contents: &Contents) {
-        if self.merge(contents.document.fields()) {
+        let stored = (contents.identity).or_else(|| membership::inherit(&contents.document));
+        // A disk that hangs may answer after the node has joined a site.
+        let is_foreign =
+            (self.presence.identity.zip(stored)).is_some_and(|(own, stored)| own.id != stored.id);
+        let fields = contents.document.fields();
+        if self.merge(fields.filter(|(key, _)| !(is_foreign && membership::is_private(key)))) {
             self.beacons.handle_news();
         }
         if let Some(journal) = &mut self.journal {
             journal.handle_read(contents, &self.document);
+        }
+        if let Some(identity) = self.presence.identity.or(stored) {
+            self.set_identity(identity);
         }
         self.handle_change();
     }
@@ -244,7 +264,9 @@ impl Site {
         if self.record_at.take_if(|at| *at <= now).is_some() && !self.is_reading() {
             self.record();
         }
-        let repeated = self.pending.poll_repeats(&self.document, self.process);
+        self.review_identity();
+        let time_us = self.time_us();
+        let repeated = (self.pending).poll_repeats(&self.document, self.process, time_us);
         self.publish(&repeated);
         self.store();
         let done = self.pending.poll_done(
@@ -362,18 +384,6 @@ impl Site {
         )
     }
 
-    fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {
-        (self.document.stamp(changes, self.process)).ok_or(Refusal::Full)
-    }
-
-    /// Merges this node's own fields, and broadcasts them.
-    fn publish(&mut self, fields: &[(Key, Field)]) {
-        self.merge(fields.iter().map(|(key, field)| (key, field)));
-        for body in exchange::broadcast(fields) {
-            self.send(Destination::All, body);
-        }
-    }
-
     /// Returns whether any field is news.
     fn merge<'a>(&mut self, fields: impl Iterator<Item = (&'a Key, &'a Field)>) -> bool {
         let mut has_news = false;
@@ -451,12 +461,7 @@ impl Site {
         }
         // In a full document, the speaker is listed only while it runs.
         let _full = self.write(changes);
-        let mut defaults = self.stamp(defaults).unwrap_or_default();
-        // They lose to whatever anybody has set, even if this node has not heard of it yet.
-        for (_, field) in &mut defaults {
-            field.stamp.counter = 0;
-        }
-        self.publish(&defaults);
+        self.assume(defaults);
     }
 
     fn is_reading(&self) -> bool {

@@ -1,39 +1,31 @@
-//! The alarm in one room.
+//! The alarm, and its timing in one room.
 //!
-//! The alarm is one field of the site's document, with the site's time at which its sound first began. Each room works out from that
+//! The site's document has each raise of the alarm, with the site's time at which its sound first began. Each room works out from that
 //! where in the sound the others are, so no node has to stay alive for it, and the time only has to be common, not right.
+//!
+//! A [`Watch`] decides which raise a node sounds.
+
+mod watch;
 
 use std::time::Duration;
 
 use crate::table::Alarm;
+pub use crate::table::raises::mark_restored;
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::time::{ClockMap, Instant};
+pub use watch::{Output, Watch};
 
 /// The sound begins this long after the command, so that every room has heard of it and opened its sound device.
 pub const LEAD: Duration = Duration::from_secs(1);
 /// The silence between two repeats, in frames.
 const PAUSE_FRAMES: u64 = 25;
-/// An alarm on a resident's disk may have been cleared while the node was down. The others have this long to say so.
-const DOUBTED_FOR: Duration = Duration::from_millis(2_500);
 
-/// The alarm, as one node follows it.
+/// The timing of the alarm that one node sounds.
 #[derive(Debug, Default)]
 pub struct RoomAlarm {
-    state: State,
-}
-
-#[derive(Debug, Default)]
-enum State {
-    #[default]
-    Off,
-    /// It may come from the disk, and begins at this time.
-    Doubted(Instant),
-    On {
-        alarm: Alarm,
-        /// The site's clock when it was last known. Until then, one by which the alarm has just been raised.
-        clock: ClockMap,
-    },
+    /// With the site's clock when it was last known. Until then, one by which the alarm has just been raised.
+    sounded: Option<(Alarm, ClockMap)>,
 }
 
 /// What a room plays.
@@ -46,63 +38,34 @@ pub struct Repeats {
 }
 
 impl RoomAlarm {
-    /// Follows the document's alarm and the site's clock. `is_booting` is set while a resident's document may come from its disk alone.
-    /// Returns whether [`RoomAlarm::current`] has changed.
+    /// Follows the alarm that the node is to sound, and the site's clock. Returns whether [`RoomAlarm::current`] has changed.
     pub fn follow(
         &mut self,
-        listed: Option<&Alarm>,
+        wanted: Option<&Alarm>,
         site_clock: Option<ClockMap>,
-        is_booting: bool,
         now: Instant,
     ) -> bool {
-        let Some(listed) = listed else {
-            return matches!(std::mem::take(&mut self.state), State::On { .. });
-        };
-        let known = match &mut self.state {
-            State::Off if is_booting => {
-                self.state = State::Doubted(now + DOUBTED_FOR);
-                return false;
-            }
-            State::Doubted(until) if now < *until => return false,
-            State::On { alarm, clock } if alarm == listed => {
+        if self.current() == wanted {
+            if let Some((_, clock)) = &mut self.sounded {
                 *clock = site_clock.unwrap_or(*clock);
-                return false;
             }
-            State::Off | State::Doubted(_) | State::On { .. } => site_clock,
-        };
-        self.state = State::On {
-            alarm: listed.clone(),
-            clock: known.unwrap_or(ClockMap::new(now + LEAD, start_us(listed) as f64, 0.0)),
-        };
-        true
-    }
-
-    /// When [`RoomAlarm::follow`] is due even if nothing changes.
-    pub fn poll_timeout(&self) -> Option<Instant> {
-        match self.state {
-            State::Doubted(until) => Some(until),
-            State::Off | State::On { .. } => None,
+            return false;
         }
-    }
-
-    /// Whether there is no alarm, not even a doubted one.
-    pub fn is_off(&self) -> bool {
-        matches!(self.state, State::Off)
+        self.sounded = wanted.map(|alarm| {
+            let own_clock = ClockMap::new(now + LEAD, start_us(alarm) as f64, 0.0);
+            (alarm.clone(), site_clock.unwrap_or(own_clock))
+        });
+        true
     }
 
     /// The alarm, while this node sounds it.
     pub fn current(&self) -> Option<&Alarm> {
-        match &self.state {
-            State::On { alarm, .. } => Some(alarm),
-            State::Off | State::Doubted(_) => None,
-        }
+        self.sounded.as_ref().map(|(alarm, _)| alarm)
     }
 
     /// The timing of a sound of `frames`, in a room that plays `delay_us` later than the others.
     pub fn repeats(&self, frames: u64, delay_us: i64, now: Instant) -> Option<Repeats> {
-        let State::On { alarm, clock } = &self.state else {
-            return None;
-        };
+        let (alarm, clock) = self.sounded.as_ref()?;
         let period_frames = frames + PAUSE_FRAMES;
         let mut position_us = clock.shown_us(now).saturating_sub(start_us(alarm));
         // The site's time has gone back, as after a power cut. Whole periods keep the rooms in step.
@@ -162,21 +125,16 @@ mod tests {
     fn it_starts_at_the_beginning_and_a_late_room_joins_in_step() {
         let (alarm, site) = (siren(START_US), clock(ms(1_000), START_US));
         let (mut first, mut late) = (RoomAlarm::default(), RoomAlarm::default());
-        assert!(first.follow(Some(&alarm), site, false, ms(0)));
+        assert!(first.follow(Some(&alarm), site, ms(0)));
         assert_eq!(position_us(&first, ms(0)), -1_000_000);
-        assert!(!first.follow(Some(&alarm), site, false, ms(61_300)));
+        assert!(!first.follow(Some(&alarm), site, ms(61_300)));
         // The late room's own clock has another zero.
-        assert!(late.follow(
-            Some(&alarm),
-            clock(ms(5), START_US + 60_300_000),
-            false,
-            ms(5)
-        ));
+        assert!(late.follow(Some(&alarm), clock(ms(5), START_US + 60_300_000), ms(5)));
         assert_eq!(position_us(&first, ms(61_300)), position_us(&late, ms(5)));
         let delayed = late.repeats(FRAMES, 40_000, ms(5)).unwrap();
         assert_eq!(delayed.clock.shown_us(ms(45)), 60_300_000);
-        assert!(first.follow(None, site, false, ms(62_000)) && first.is_off());
-        assert!(!first.follow(None, site, false, ms(62_000)));
+        assert!(first.follow(None, site, ms(62_000)) && first.current().is_none());
+        assert!(!first.follow(None, site, ms(62_000)));
     }
 
     #[test]
@@ -184,7 +142,7 @@ mod tests {
         for (start_us, shown_us) in [(START_US, 5), (0, START_US), (u64::MAX, 0), (7, 1 << 62)] {
             let positions = [0, 1_234].map(|joined| {
                 let (mut room, site) = (RoomAlarm::default(), clock(ms(0), shown_us));
-                room.follow(Some(&siren(start_us)), site, false, ms(joined));
+                room.follow(Some(&siren(start_us)), site, ms(joined));
                 position_us(&room, ms(2_000))
             });
             assert!(positions[0] >= 0 && positions[0] == positions[1]);
@@ -194,35 +152,12 @@ mod tests {
     #[test]
     fn without_a_time_it_sounds_by_the_last_clock_or_by_its_own() {
         let (mut room, alarm) = (RoomAlarm::default(), siren(START_US));
-        assert!(room.follow(Some(&alarm), None, false, ms(0)));
-        room.follow(Some(&alarm), None, false, ms(1_500));
+        assert!(room.follow(Some(&alarm), None, ms(0)));
+        room.follow(Some(&alarm), None, ms(1_500));
         assert_eq!(position_us(&room, ms(1_500)), 500_000);
-        room.follow(Some(&alarm), clock(ms(0), START_US), false, ms(2_000));
-        room.follow(Some(&alarm), None, false, ms(3_000));
+        room.follow(Some(&alarm), clock(ms(0), START_US), ms(2_000));
+        room.follow(Some(&alarm), None, ms(3_000));
         assert_eq!(position_us(&room, ms(3_000)), 3_000_000);
-    }
-
-    #[test]
-    fn an_alarm_from_the_disk_waits_for_the_others_but_not_for_ever() {
-        let alarm = siren(START_US);
-        let booted = || {
-            let mut room = RoomAlarm::default();
-            assert!(!room.follow(Some(&alarm), None, true, ms(0)));
-            assert!(!room.follow(Some(&alarm), None, false, ms(2_000)));
-            assert_eq!(
-                (room.current(), room.poll_timeout()),
-                (None, Some(ms(2_500)))
-            );
-            room
-        };
-        let mut cleared = booted();
-        assert!(!cleared.follow(None, None, false, ms(2_100)) && cleared.is_off());
-        let mut alone = booted();
-        assert!(alone.follow(Some(&alarm), None, true, ms(2_500)));
-        assert_eq!(
-            (alone.current(), alone.poll_timeout()),
-            (Some(&alarm), None)
-        );
     }
 
     #[test]

@@ -13,9 +13,10 @@ use crate::calendar::SpecialDay;
 use crate::days::{Days, parse_date};
 use crate::refusal::{Refusal, quoted};
 use crate::rule::{Rule, RuleId, check_label};
+use crate::table::raises;
 use crate::table::{
     self, Alarm, DAYS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, RULES, SOUNDS,
-    Sound, Timetable,
+    Sound, SoundRows, Timetable,
 };
 use comparisons::{check_stations, identity, successors};
 use lanradio_core::site::{Changes, Document};
@@ -31,7 +32,7 @@ pub enum Edit {
         rules: Vec<Rule>,
         /// All other rules are removed. One with the action, place and start of a new rule passes its id on to that.
         replaces: bool,
-        /// Becomes the site's zone if that has none.
+        /// Is assumed to be the site's zone if that has none.
         zone: Option<TimeZone>,
     },
     /// Replaces the rule that has this one's id.
@@ -63,6 +64,8 @@ pub enum Edit {
 pub struct Effect {
     /// What has to be written to the document.
     pub changes: Changes,
+    /// The defaults that have to be written with it, and that lose to whatever anybody has chosen.
+    pub assumed: Changes,
     /// The ids of the rules of an [`Edit::AddRules`], in its order, including those that existed.
     pub rules: Vec<RuleId>,
     /// How many rules or special days are new.
@@ -90,6 +93,7 @@ impl Edit {
             document,
             now,
             seed,
+            sounds: SoundRows::of(document),
             changes: BTreeMap::new(),
             effect: Effect::default(),
         };
@@ -101,7 +105,7 @@ impl Edit {
             } => {
                 editor.add_rules(&rules, replaces)?;
                 if table.zone_name.is_none() && !rules.is_empty() {
-                    editor.set_zone(zone.as_ref())?;
+                    editor.assume_zone(zone.as_ref())?;
                 }
             }
             Edit::ChangeRule(rule) => {
@@ -135,14 +139,13 @@ impl Edit {
             Edit::Silence(date, is_on) => editor.silence(date, is_on)?,
             Edit::PutSound(sound) => editor.put_sound(&sound)?,
             Edit::RemoveSound(name) => editor.remove_sound(&name)?,
-            Edit::Alarm(None) => editor.remove(table::alarm_key()),
-            Edit::Alarm(Some(alarm)) => {
-                alarm.check()?;
-                editor.put(table::alarm_key(), json(&alarm));
+            Edit::Alarm(alarm) => {
+                alarm.iter().try_for_each(Alarm::check)?;
+                (editor.changes).extend(raises::replace(document, alarm.as_ref(), seed));
             }
         }
         let mut changes = Changes::from_iter(editor.changes);
-        // Only the beginning of a large edit is broadcast. No rule works without the zone, and a bell too many is the worse error.
+        // Only the beginning of a large edit is broadcast. A bell too many is the worse error.
         changes.sort_by_key(|(key, value)| (key.table == RULES.table, value.is_some()));
         Ok(Effect {
             changes,
@@ -156,6 +159,7 @@ struct Editor<'a> {
     document: &'a Document,
     now: Option<Timestamp>,
     seed: u64,
+    sounds: SoundRows,
     changes: BTreeMap<Key, Option<Value>>,
     effect: Effect,
 }
@@ -218,7 +222,7 @@ impl<'a> Editor<'a> {
                 scheduled_since: None,
                 ..rule.clone()
             };
-            self.put(RULES.key(row), rule.to_stored());
+            self.put(RULES.key(row), self.sounds.write_rule(&rule));
         }
         let in_order = rules
             .iter()
@@ -237,7 +241,7 @@ impl<'a> Editor<'a> {
 
     fn change_rule(&mut self, old: &Rule, new: Rule) {
         let changed = old.changed_to(new, self.now);
-        self.put(RULES.key(old.id.0), changed.to_stored());
+        self.put(RULES.key(old.id.0), self.sounds.write_rule(&changed));
     }
 
     fn rename_room(&mut self, old: &str, new: &str) -> Result<(), Refusal> {
@@ -260,7 +264,16 @@ impl<'a> Editor<'a> {
                     rule.id
                 ))
             })?;
-            self.put(RULES.key(rule.id.0), rule.to_stored());
+            self.put(RULES.key(rule.id.0), self.sounds.write_rule(&rule));
+        }
+        Ok(())
+    }
+
+    fn assume_zone(&mut self, zone: Option<&TimeZone>) -> Result<(), Refusal> {
+        self.set_zone(zone)?;
+        // A default would not replace a tombstone or an invalid name.
+        if self.document.field(&table::zone_key()).is_none() {
+            (self.effect.assumed).extend(self.changes.remove_entry(&table::zone_key()));
         }
         Ok(())
     }
@@ -406,16 +419,16 @@ impl<'a> Editor<'a> {
         }
     }
 
-    /// Empties the rows of a sound, and returns the one that counted.
+    /// Empties the rows of a sound, and returns the one that rules refer to.
     fn clear_sound(&mut self, name: &str) -> Option<u32> {
-        let mut last = None;
-        for (row, sound) in table::sounds(self.document) {
-            if is_same_name(&sound.name, name) {
-                self.remove(SOUNDS.key(row));
-                last = Some(row);
-            }
+        // A numbered sound keeps its number, whatever happens to the one that has its name.
+        for (row, sound) in self.sounds.renamed() {
+            let value = Value::Text(json(sound));
+            self.changes.insert(SOUNDS.key(row), Some(value));
         }
-        last
+        let rows = Vec::from_iter(self.sounds.named(name));
+        rows.iter().for_each(|row| self.remove(SOUNDS.key(*row)));
+        rows.first().copied()
     }
 
     /// Whether a date is before yesterday, whose overnight rules may still be running.

@@ -86,6 +86,9 @@ struct Stored {
     since_us: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     scheduled_us: Option<i64>,
+    /// It beats the sound's name, which another sound may have too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sound_row: Option<u32>,
 }
 
 impl Rule {
@@ -117,7 +120,7 @@ impl Rule {
             scheduled_since: Some(Timestamp::MIN),
             ..self.clone()
         };
-        match longest.to_stored().len() <= MAX_VALUE_BYTES {
+        match longest.to_stored(None).len() <= MAX_VALUE_BYTES {
             true => Ok(()),
             false => Err(Refusal::Invalid(
                 "this rule is too long; shorten its label, or divide its rooms among several rules"
@@ -181,9 +184,9 @@ impl Rule {
         }
     }
 
-    pub(crate) fn to_stored(&self) -> String {
+    pub(crate) fn to_stored(&self, sound_row: Option<u32>) -> String {
         let rule = self.clone();
-        let stored = Stored {
+        let mut stored = Stored {
             when: rule.when,
             action: rule.action,
             rooms: rule.rooms,
@@ -192,12 +195,28 @@ impl Rule {
             disabled: !rule.is_enabled,
             since_us: rule.since.map(Timestamp::as_microsecond),
             scheduled_us: rule.scheduled_since.map(Timestamp::as_microsecond),
+            sound_row,
         };
-        serde_json::to_string(&stored).unwrap_or_default()
+        let text = serde_json::to_string(&stored).unwrap_or_default();
+        // A rule that 16134ff4 has accepted may leave no room for the row.
+        if text.len() > MAX_VALUE_BYTES && stored.sound_row.take().is_some() {
+            return serde_json::to_string(&stored).unwrap_or_default();
+        }
+        text
     }
 
-    pub(crate) fn from_stored(id: RuleId, text: &str) -> Option<Rule> {
-        let stored: Stored = serde_json::from_str(text).ok()?;
+    pub(crate) fn from_stored(
+        id: RuleId,
+        text: &str,
+        sound_in: impl Fn(u32) -> Option<String>,
+    ) -> Option<Rule> {
+        let mut stored: Stored = serde_json::from_str(text).ok()?;
+        if let Action::Announce(name) = &mut stored.action
+            && let Some(sound) = stored.sound_row.and_then(sound_in)
+            && !is_same_name(name, &sound)
+        {
+            *name = sound;
+        }
         let time = |us| Timestamp::from_microsecond(us).ok();
         let rule = Rule {
             id,

@@ -1,6 +1,8 @@
 //! The timetable, as the site's document holds it.
 
+pub(crate) mod raises;
 mod rows;
+mod sound_rows;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -19,7 +21,9 @@ use lanradio_core::site::{Document, TIMETABLE_TABLES};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{Key, Value};
+use raises::Standing;
 use rows::Rows;
+pub(crate) use sound_rows::{SoundRows, numbered};
 
 /// The most rules.
 pub const MAX_RULES: usize = 2_500;
@@ -50,8 +54,6 @@ pub(crate) const SOUNDS: Rows = Rows {
 /// It has the zone, and the dates without bells.
 const TIMETABLE: &str = "timetable";
 const SILENT: &str = "silent";
-/// A table of its own, because it is no part of a backup.
-const ALARM: &str = "alarm";
 
 /// A snapshot of the timetable.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -68,6 +70,8 @@ pub struct Timetable {
     pub sounds: Vec<Sound>,
     /// `None` unless the alarm is on.
     pub alarm: Option<Alarm>,
+    /// An alarm that some computer had stored, and that is not sounded because the others have run without it.
+    pub held_alarm: Option<Alarm>,
 }
 
 /// The hash of a sound's file. Its text is 32 hexadecimal digits.
@@ -102,15 +106,19 @@ impl Timetable {
     /// Reads the timetable, without the values that are invalid. `find_zone` looks up an IANA name.
     pub fn of(document: &Document, find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
         let text = |key: &Key| as_text(document.field(key)?.value.as_ref()?);
+        let sounds = SoundRows::of(document);
         let rules = RULES.texts(document).into_iter();
         let mut rules =
-            Vec::from_iter(rules.filter_map(|(row, text)| Rule::from_stored(RuleId(row), text)));
+            Vec::from_iter(rules.filter_map(|(row, text)| sounds.read_rule(RuleId(row), text)));
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
-        // Where simultaneous edits have given two rows the same days or name, the later one counts.
+        // Where simultaneous edits have given two rows the same days, the later one counts.
         let special = special_days(document).map(|(_, day)| (day.days, day));
-        let sounds = sounds(document).map(|(_, sound)| (sound.name.to_lowercase(), sound));
         let silent = (document.keys(TIMETABLE)).filter_map(|key| read_silent(key, text(key)?));
         let zone_name = text(&zone_key()).filter(|name| is_zone_name(name));
+        let raises = raises::listed(document);
+        let held = raises
+            .iter()
+            .rfind(|raise| raise.standing == Standing::Held);
         Timetable {
             zone_name: zone_name.map(Into::into),
             zone: zone_name.and_then(find_zone),
@@ -119,21 +127,22 @@ impl Timetable {
                 special: latest(special),
                 silent: Vec::from_iter(BTreeSet::from_iter(silent)),
             },
-            sounds: latest(sounds),
-            alarm: text(&alarm_key()).and_then(read_alarm),
+            sounds: sounds.into_sounds(),
+            alarm: raises::current(&raises).cloned(),
+            held_alarm: held.map(|raise| raise.alarm.clone()),
         }
     }
 
     /// A checksum of the timetable's part of a document, which is cheap to compute. It is 0 if there has never been one.
     pub fn digest(document: &Document) -> u64 {
-        let tables = TIMETABLE_TABLES.iter().chain(&[ALARM]);
+        let tables = TIMETABLE_TABLES.iter().chain(&[raises::TABLE]);
         tables.fold(0, |digest, table| digest ^ document.table_digest(table))
     }
 
     /// Whether a backup may have this value in one of the timetable's tables.
     pub fn is_valid(key: &Key, value: &Value) -> bool {
         as_text(value).is_some_and(|text| {
-            RULES.row_of(key).is_some() && Rule::from_stored(RuleId(0), text).is_some()
+            RULES.row_of(key).is_some() && Rule::from_stored(RuleId(0), text, |_| None).is_some()
                 || DAYS.row_of(key).is_some() && read_day(text).is_some()
                 || SOUNDS.row_of(key).is_some() && read_sound(text).is_some()
                 || *key == zone_key() && is_zone_name(text)
@@ -276,10 +285,6 @@ pub(crate) fn zone_key() -> Key {
     Key::new(TIMETABLE, "site", "zone")
 }
 
-pub(crate) fn alarm_key() -> Key {
-    Key::new(ALARM, "site", "alarm")
-}
-
 /// Each day of the year has one field, so past dates never fill the table.
 pub(crate) fn silent_key(date: Date) -> Key {
     Key::new(
@@ -292,11 +297,6 @@ pub(crate) fn silent_key(date: Date) -> Key {
 /// The special days with their rows, in the order in which they were written.
 pub(crate) fn special_days(document: &Document) -> impl Iterator<Item = (u32, SpecialDay)> {
     (DAYS.texts(document).into_iter()).filter_map(|(row, text)| Some((row, read_day(text)?)))
-}
-
-/// The same for the sounds.
-pub(crate) fn sounds(document: &Document) -> impl Iterator<Item = (u32, Sound)> {
-    (SOUNDS.texts(document).into_iter()).filter_map(|(row, text)| Some((row, read_sound(text)?)))
 }
 
 /// The last value for each key, in the order of the keys.
@@ -324,10 +324,6 @@ fn read_day(text: &str) -> Option<SpecialDay> {
 
 fn read_sound(text: &str) -> Option<Sound> {
     (serde_json::from_str::<Sound>(text).ok()).filter(|sound| sound.check().is_ok())
-}
-
-fn read_alarm(text: &str) -> Option<Alarm> {
-    (serde_json::from_str::<Alarm>(text).ok()).filter(|alarm| alarm.check().is_ok())
 }
 
 fn read_silent(key: &Key, text: &str) -> Option<Date> {

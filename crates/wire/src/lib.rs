@@ -59,6 +59,8 @@ pub mod time;
 
 use std::net::SocketAddr;
 
+use serde::{Deserialize, Deserializer};
+
 pub use ids::{
     FRAME, FRAME_MICROS, FrameIndex, NodeId, PlanDigest, RtpTimestamp, Seq, Slot, StationId, Term,
     TrackId,
@@ -93,6 +95,17 @@ pub fn clip(text: &str, limit: usize) -> &str {
         .rev()
         .find(|&at| text.is_char_boundary(at));
     &text[..fits.unwrap_or(0)]
+}
+
+/// Reads a field at the end of a datagram or a record, which an older release does not write.
+///
+/// # Errors
+/// Never: a field that is missing has its default.
+#[doc(hidden)]
+pub fn appended<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(deserializer).unwrap_or_default())
 }
 
 #[cfg(test)]

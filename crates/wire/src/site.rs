@@ -4,6 +4,7 @@
 
 pub mod clip;
 mod field;
+mod identity;
 mod presence;
 pub mod resume;
 pub mod time;
@@ -16,6 +17,7 @@ use super::NodeId;
 use super::control::ControlError;
 use super::keys::address_bytes;
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
+pub use identity::Identity;
 pub use presence::{
     Channel, Fixed, MAX_DELAY_US, Playback, Presence, ReleasedRoom, Speaker, SpeakerId, is_name,
 };
@@ -218,12 +220,13 @@ mod tests {
                     clock: time::ClockOffer::default(),
                     sounds: 4,
                     version: version.into(),
+                    identity: None,
                 },
             }))
         };
         let current = beacon("0.1.3").to_bytes();
         assert_eq!(Packet::parse(&current), Ok(beacon("0.1.3")));
-        let released = current.strip_suffix(b"\x050.1.3").unwrap();
+        let released = current.strip_suffix(b"\x050.1.3\0").unwrap();
         assert_eq!(Packet::parse(released), Ok(beacon("")));
     }
 

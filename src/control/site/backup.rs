@@ -131,7 +131,7 @@ mod tests {
             .into_iter()
             .map(|(key, value)| (key, Some(value)));
         let mut document = Document::default();
-        for (key, field) in document.stamp(changes.collect(), NodeId(1)).unwrap() {
+        for (key, field) in document.stamp(changes.collect(), NodeId(1), None).unwrap() {
             document.merge(&key, &field);
         }
         assert_eq!(write(&document), BACKUP);
@@ -148,7 +148,7 @@ mod tests {
         .map(|(table, row, column, text)| (Key::new(table, row, column), Value::Text(text.into())));
         let changes = values.clone().map(|(key, value)| (key, Some(value)));
         let mut document = Document::default();
-        for (key, field) in document.stamp(changes.into(), NodeId(1)).unwrap() {
+        for (key, field) in document.stamp(changes.into(), NodeId(1), None).unwrap() {
             document.merge(&key, &field);
         }
         let backup = write(&document);

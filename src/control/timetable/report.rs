@@ -177,7 +177,9 @@ impl Report {
             },
             today,
             alarm: Alarm::of(table),
-            alarm_warnings: warnings::of_alarm(&situation.view),
+            alarm_warnings: (table.held_alarm.iter().map(warnings::of_held_alarm))
+                .chain(warnings::of_alarm(&situation.view))
+                .collect(),
             rules: table.rules.iter().map(Rule::new).collect(),
             days: (dates.take(days.min(MAX_DAYS).into()))
                 .map(|date| Day::new(table, date, &zone))

@@ -6,7 +6,9 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::situation::Situation;
 use lanradio_core::site::{Member, View};
-use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, SpecialDay, Times, Timetable};
+use lanradio_timetable::{
+    Action, Alarm, DayType, Edge, Rule, RuleId, SpecialDay, Times, Timetable,
+};
 
 /// Why nothing is due.
 pub(crate) const NO_CLOCK: &str = "no clock can be trusted, so nothing rings; set the time with lanradio schedule time now, or give one computer NTP or a battery clock";
@@ -23,6 +25,7 @@ pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
         warnings.extend_from_slice(&situation.clock_warnings);
     }
     warnings.extend_from_slice(&situation.warnings);
+    warnings.extend(situation.table.held_alarm.iter().map(of_held_alarm));
     warnings
 }
 
@@ -94,6 +97,14 @@ pub(crate) fn of_alarm(view: &View) -> Vec<String> {
         "the alarm cannot sound, because there are no rooms; run lanradio listen in a room".into()
     });
     silent.chain(nowhere).collect()
+}
+
+/// Reports an alarm that is not sounded.
+pub(crate) fn of_held_alarm(alarm: &Alarm) -> String {
+    format!(
+        "a computer has come back with an old alarm ({}), which the other rooms do not sound; end it with lanradio alarm --clear, or start the alarm again if it is real",
+        alarm.sound
+    )
 }
 
 /// What may surprise the author of a new rule.

@@ -76,6 +76,20 @@ impl Residence {
         self.resumer.as_ref().is_some_and(Resumer::is_resuming)
     }
 
+    fn view(&mut self, site: &Site, now: Instant) -> SiteView {
+        let resuming = self
+            .resumer
+            .as_ref()
+            .filter(|resumer| resumer.is_resuming());
+        SiteView {
+            is_on_air: resuming.is_some_and(|resumer| is_on_air(site, resumer.name())),
+            history: self.history(site),
+            is_settled: site.is_settled(now),
+            id: site.presence().identity.map(|identity| identity.id),
+            time_ms: site.time_us().map(|time_us| time_us / 1_000),
+        }
+    }
+
     fn history(&mut self, site: &Site) -> History {
         let (document, Some(resumer)) = (site.document(), &self.resumer) else {
             return History::default();
@@ -111,19 +125,14 @@ impl Driver<'_> {
             self.residence.resumer = self.current_station().map(resumer);
         }
         self.take_queue_results(now);
-        let history = self.residence.history(&self.site);
+        let view = self.residence.view(&self.site, now);
         if let Some(resumer) = &mut self.residence.resumer {
-            let view = SiteView {
-                history,
-                is_settled: self.site.is_settled(now),
-                is_on_air: resumer.is_resuming() && is_on_air(&self.site, resumer.name()),
-            };
             resumer.advance(&mut self.participant.member.engine.node, view, now);
         }
         self.carry_out_resumer(now);
     }
 
-    /// Handles another node's offer to resume a station.
+    /// Handles another node's offer to resume a station, or its claim to one.
     pub(super) fn handle_resume(
         &mut self,
         _from: SocketAddr,
@@ -133,6 +142,10 @@ impl Driver<'_> {
         let now = self.now();
         if let Some(resumer) = &mut self.residence.resumer {
             resumer.handle_message(process, &message, now);
+        }
+        // Two leaders of one station decide within a few heartbeats.
+        if matches!(message, resume::Message::Claim { .. }) && !self.tuner.is_moving() {
+            self.run_resumer(now);
         }
     }
 
@@ -162,9 +175,9 @@ impl Driver<'_> {
     }
 
     fn leave_station_name(&mut self) {
-        let history = self.residence.history(&self.site);
+        let view = self.residence.view(&self.site, self.now());
         if let Some(resumer) = &mut self.residence.resumer {
-            resumer.handle_leave(&mut self.participant.member.engine.node, history);
+            resumer.handle_leave(&mut self.participant.member.engine.node, view);
         }
         self.carry_out_resumer(self.now());
         (self.residence.resumer, self.residence.history) = (None, None);
@@ -248,7 +261,7 @@ impl Driver<'_> {
         while let Some(job) = cache.poll_job() {
             let lane = match job {
                 SongJob::Read(_) => &mut disk.song_reads,
-                SongJob::List | SongJob::Write(..) => &mut disk.song_writes,
+                SongJob::List | SongJob::Write(..) | SongJob::Check(_) => &mut disk.song_writes,
             };
             // The cache has one job of each kind at a time, so a lane is never full.
             lane.submit(now, move |folder| song_files::run(folder, job));

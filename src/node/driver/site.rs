@@ -7,7 +7,7 @@ use super::config::{SiteOptions, SpeakerOptions};
 use crate::error::AppError;
 use crate::node::participant::Role;
 use crate::node::session::Session;
-use crate::notice::Notice;
+use crate::notice::{Merge, Notice};
 use crate::storage::folder::Folder;
 use crate::storage::identity::{Identity, Label};
 use crate::storage::site_file::SiteFile;
@@ -29,6 +29,8 @@ pub(super) struct SiteLink {
     pub(super) settings: Option<Settings>,
     /// The node has `--control guests`, and is still starting.
     pub(super) announces_guests: bool,
+    /// What merges have replaced in this second.
+    merge: Merge,
     /// The speakers that were last reported as online, with their names, and the site's revision then.
     online: (BTreeMap<SpeakerId, String>, u64),
 }
@@ -126,6 +128,7 @@ impl Driver<'_> {
                     file.write(write, &mut self.site, self.session.clock.now())
                 }
                 (Output::Settings(settings), _) => self.apply(settings),
+                (Output::Replaced(change), _) => self.link.merge.push(change),
                 (Output::Done(ticket, confirmation), _) => self.confirm(ticket, confirmation),
                 (Output::Write(_) | Output::ToGroup { .. } | Output::ToNode(..), _) => {}
             }
@@ -138,6 +141,9 @@ impl Driver<'_> {
         // The titles in it come from the directory, which has no revision.
         self.requests.published = None;
         self.report_rooms();
+        if let Some(merge) = self.link.merge.take() {
+            self.report(&Notice::Merged(merge));
+        }
         while let Some(warning) = self.link.storage.as_ref().and_then(Storage::poll_warning) {
             self.report(&Notice::Warning(warning));
         }

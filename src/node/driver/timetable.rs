@@ -46,7 +46,7 @@ impl Timekeeping {
             digest: 0,
             clock: clock::Clock::start(session, config),
             sounds: sounds::Sounds::start(storage)?,
-            alarm: alarm::Alarm::default(),
+            alarm: alarm::Alarm::new(session.clock.now()),
             bells: bells::Bells::start(session, storage),
             log: log::Log::default(),
             states: states::States::default(),
@@ -89,7 +89,13 @@ impl Driver<'_> {
         let document = self.site.document();
         let digest = Timetable::digest(document);
         if std::mem::replace(&mut self.timetable.digest, digest) != digest {
-            self.timetable.table = Arc::new(Timetable::of(document, find_zone));
+            let mut table = Timetable::of(document, find_zone);
+            // A node that was sounding an alarm continues when the others hold it back.
+            if table.alarm.is_none() && table.held_alarm.as_ref() == self.timetable.alarm.current()
+            {
+                table.alarm = table.held_alarm.take();
+            }
+            self.timetable.table = Arc::new(table);
         }
     }
 }

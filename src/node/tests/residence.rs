@@ -34,6 +34,8 @@ pub(super) struct Residence {
     pub(super) offers: Vec<Message>,
     /// The failures of its disk.
     pub(super) errors: Vec<StorageError>,
+    /// Its clock can be trusted.
+    pub(super) has_time: bool,
     card: Option<Card>,
     jobs: VecDeque<(Instant, Job)>,
     started: Instant,
@@ -57,6 +59,7 @@ impl Residence {
             has_news: true,
             offers: Vec::new(),
             errors: Vec::new(),
+            has_time: true,
             card,
             jobs: VecDeque::new(),
             started: now,
@@ -75,11 +78,7 @@ impl Residence {
         while self.jobs.front().is_some_and(|(at, _)| *at <= now) && self.fault() != Fault::Hangs {
             self.run_job(member, now);
         }
-        let view = SiteView {
-            history: self.history(),
-            is_settled: now >= self.started + SETTLES_AFTER,
-            is_on_air: false,
-        };
+        let view = self.view(now);
         self.resumer.advance(&mut member.engine.node, view, now);
         let kept_bytes = member.kept_bytes();
         if let Some(cache) = &mut member.song_cache {
@@ -96,8 +95,8 @@ impl Residence {
 
     /// A clean exit.
     pub(super) fn leave(&mut self, member: &mut Member, now: Instant) {
-        let history = self.history();
-        self.resumer.handle_leave(&mut member.engine.node, history);
+        let view = self.view(now);
+        self.resumer.handle_leave(&mut member.engine.node, view);
         self.carry_out(member, now);
         while !self.jobs.is_empty() && self.fault() != Fault::Hangs {
             self.run_job(member, now);
@@ -129,8 +128,14 @@ impl Residence {
         (self.card.as_ref()).map_or(Fault::None, |card| card.contents().fault)
     }
 
-    fn history(&self) -> History {
-        History::read("", |key| self.document.get(key)?.value.as_ref())
+    fn view(&self, now: Instant) -> SiteView {
+        SiteView {
+            history: History::read("", |key| self.document.get(key)?.value.as_ref()),
+            is_settled: now >= self.started + SETTLES_AFTER,
+            is_on_air: false,
+            id: None,
+            time_ms: self.has_time.then(|| now.as_micros() / 1_000),
+        }
     }
 
     fn carry_out(&mut self, member: &mut Member, now: Instant) {

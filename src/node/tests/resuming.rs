@@ -1,6 +1,7 @@
 //! Power cuts and reboots of resident nodes.
 
 mod disks;
+mod mishaps;
 
 use super::storage::{Card, Fault};
 use super::*;
@@ -270,6 +271,8 @@ fn resident_that_has_resumed_stops_when_it_learns_of_the_stop_unless_somebody_ha
     for is_used in [false, true] {
         let mut cafe = Cafe::new();
         cafe.world.kill(cafe.rooms[0]);
+        // The stop then counts for one room, like the station that is resumed.
+        cafe.world.run(5.0);
         cafe.stop();
         cafe.cut_power();
         let unaware = cafe.boot(0);

@@ -197,7 +197,6 @@ fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
         .map(|card| world.listen("room", &small(resident(card))));
     world.run(5.0);
     assert_two_laps(&mut world, rooms[0], &songs);
-    // Damage is noticed only by the node that reads the file, and one reader is enough for each song.
     let is_intact =
         |card: &Card, name: &String| StoredSong::parse(&card.contents().files[name].1).is_some();
     let intact = cards.each_ref().map(|card| {
@@ -205,7 +204,7 @@ fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
         assert_eq!(names.len(), songs.len());
         names.iter().filter(|name| is_intact(card, name)).count()
     });
-    assert!(intact[0] + intact[1] > songs.len(), "{intact:?}");
+    assert_eq!(intact, [songs.len(); 2]);
 }
 
 #[test]

@@ -32,21 +32,23 @@ pub(super) struct Alarm {
 }
 
 impl Alarm {
-    pub(super) fn new(from: Instant, percent: u16) -> Alarm {
+    pub(super) fn new(from: Instant) -> Alarm {
         Alarm {
             from,
             is_ending: false,
             mixer: ClipMixer::new(),
             packets: Arc::default(),
             number: 0,
-            gain: Gain::new(percent),
-            percent,
+            gain: Gain::new(0),
+            percent: 0,
             room_level: 1.0,
         }
     }
 
     pub(super) fn update(&mut self, packets: &Arc<Vec<Vec<u8>>>, repeats: Repeats, percent: u16) {
-        self.is_ending = false;
+        if self.packets.is_empty() {
+            self.gain = Gain::new(percent);
+        }
         if !Arc::ptr_eq(&self.packets, packets) {
             self.mixer.stop(self.id());
             (self.packets, self.number) = (Arc::clone(packets), self.number + 1);

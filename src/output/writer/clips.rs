@@ -102,19 +102,26 @@ impl Output {
         &mut self.clips.mixer
     }
 
-    /// Repeats a sound at `percent`, in place of the music and the clips, whatever the room's volume. All of it may be updated at any time.
-    pub(crate) fn sound_alarm(
-        &mut self,
-        packets: &Arc<Vec<Vec<u8>>>,
-        (repeats, percent): (Repeats, u16),
-        now: Instant,
-    ) {
+    /// Silences the music and the clips until [`Output::end_alarm`].
+    pub(crate) fn silence_for_alarm(&mut self, now: Instant) {
         let from = match self.clips.flow {
             Flow::Nowhere => now + self.output_latency(),
             Flow::Music | Flow::Filler => self.clips.written_until.max(now - FRAME),
         };
-        let alarm = (self.clips.alarm).get_or_insert_with(|| Box::new(Alarm::new(from, percent)));
-        alarm.update(packets, repeats, percent);
+        let alarm = (self.clips.alarm).get_or_insert_with(|| Box::new(Alarm::new(from)));
+        alarm.is_ending = false;
+    }
+
+    /// Repeats a sound at `percent` in that silence, whatever the room's volume. All of it may be updated at any time.
+    pub(crate) fn sound_alarm(
+        &mut self,
+        packets: &Arc<Vec<Vec<u8>>>,
+        repeats: Repeats,
+        percent: u16,
+    ) {
+        if let Some(alarm) = &mut self.clips.alarm {
+            alarm.update(packets, repeats, percent);
+        }
     }
 
     /// Fades the alarm out with the next block.
@@ -304,7 +311,8 @@ mod tests {
             clock: ClockMap::new(start, 0.0, 0.0),
             period_frames: 77,
         };
-        file.sound_alarm(&Arc::new(tone(1)), (repeats, 50), now);
+        file.silence_for_alarm(now);
+        file.sound_alarm(&Arc::new(tone(1)), repeats, 50);
     }
 
     fn channels(blocks: &Receiver<Block>) -> [Vec<i16>; 2] {

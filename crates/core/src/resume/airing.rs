@@ -3,16 +3,23 @@
 use std::time::Duration;
 
 use super::contest::Contest;
+use super::endings::{self, Running};
 use super::history::{Broadcast, Ending, History};
+use super::usage::Usage;
 use crate::station::Node;
-use crate::station::queue::is_idle_number;
 use lanradio_wire::control::EndReason;
-use lanradio_wire::site::resume::Version;
+use lanradio_wire::site::resume::{Command, Lineage, Side, Version};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, StationId};
+use lanradio_wire::{FRAME, FrameIndex, StationId};
 
+/// For this long, a resumed station is as new as the state from which it began. A switch or a router has started by then.
+const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
+/// Rooms that are new to a station may have just come from the other side, so they count against that side's claim only after this time.
+pub(super) const COUNTS_IN_CONTEST: Duration = Duration::from_secs(3);
+/// The same against that side's stop. Its rooms join at once, and the document that reports the stop can take several beacons.
+const COUNTS_AGAINST_STOP: Duration = Duration::from_secs(15);
 /// How long a follower leaves it to its leader to act on an end that the site reports. A released leader never does.
-const LEADER_ACTS_WITHIN: Duration = Duration::from_secs(3);
+pub(super) const LEADER_ACTS_WITHIN: Duration = Duration::from_secs(3);
 /// The pause before a node repeats a `started` field that another has overwritten. It doubles, so that two stations of one name do not
 /// wear out the disks.
 const REPEAT_AFTER: Duration = Duration::from_secs(2);
@@ -26,6 +33,8 @@ pub(super) struct Circumstances {
     pub(super) may_name: bool,
     /// The highest generation that it has stored or played.
     pub(super) generation: u64,
+    /// The site's time, if that is trusted.
+    pub(super) time_ms: Option<u64>,
     pub(super) now: Instant,
 }
 
@@ -35,9 +44,14 @@ pub(super) struct Airing {
     pub(super) station: StationId,
     /// None until a resident has named it.
     pub(super) broadcast: Option<Broadcast>,
-    /// The state from which this node has resumed it, and when.
-    pub(super) origin: Option<(Version, Instant)>,
     pub(super) contest: Option<Contest>,
+    /// When this node founded or joined it.
+    since: Instant,
+    /// The state from which this node has resumed it.
+    origin: Option<Side>,
+    usage: Usage,
+    /// This node's side when it was last on air.
+    last_side: Option<Side>,
     has_songs: bool,
     has_played: bool,
     /// Until then a follower waits for the leader to name the broadcast.
@@ -49,22 +63,31 @@ pub(super) struct Airing {
 }
 
 impl Airing {
-    pub(super) fn new(
-        station: StationId,
-        broadcast: Option<Broadcast>,
-        names_at: Instant,
-    ) -> Airing {
+    pub(super) fn new(station: StationId, names_at: Instant, now: Instant) -> Airing {
         Airing {
             station,
-            broadcast,
-            origin: None,
+            broadcast: None,
             contest: None,
+            since: now,
+            origin: None,
+            usage: Usage::default(),
+            last_side: None,
             has_songs: false,
             has_played: false,
             names_at,
             repeats_at: Instant::default(),
             repeat_after: REPEAT_AFTER,
             ended_since: None,
+        }
+    }
+
+    /// A broadcast that this node resumes from the state `origin`.
+    pub(super) fn resumed(broadcast: Broadcast, origin: Side, now: Instant) -> Airing {
+        Airing {
+            broadcast: Some(broadcast),
+            origin: Some(origin),
+            usage: Usage::stored(origin.command),
+            ..Airing::new(broadcast.station, now, now)
         }
     }
 
@@ -78,8 +101,11 @@ impl Airing {
             history,
             may_name,
             generation,
+            time_ms,
             now,
         } = circumstances;
+        self.usage.observe(node, time_ms, now);
+        self.last_side = Some(self.side(node, Duration::ZERO));
         self.has_songs |= !node.plan().queue().is_empty();
         self.has_played |= node.play_position() > FrameIndex(0);
         let leads = node.term().is_some();
@@ -92,7 +118,8 @@ impl Airing {
         let broadcast = self.broadcast?;
         if !history.has_ended(broadcast.lineage) {
             self.ended_since = None;
-        } else if is_obsolete(node, broadcast, history, now)
+        } else if (history.ended)
+            .is_some_and(|ending| self.is_obsolete(node, broadcast, ending, now))
             && node.handle_stop(EndReason::Stopped, now)
         {
             return None;
@@ -120,43 +147,74 @@ impl Airing {
     }
 
     /// What to tell the site of such an end. Nothing if a resumed station has played nothing, because another resident may have more.
+    /// Nothing either from a follower that has just joined and does not know the broadcast, because it would end all queues that it knows.
     pub(super) fn ending(
         &self,
         reason: EndReason,
-        history: History,
-        generation: u64,
+        has_led: bool,
+        circumstances: Circumstances,
     ) -> Option<Ending> {
-        let broadcast =
-            (self.broadcast).unwrap_or_else(|| history.next_broadcast(self.station, generation));
+        let Circumstances {
+            history,
+            generation,
+            time_ms,
+            now,
+            ..
+        } = circumstances;
+        let may_name = has_led || now >= self.names_at;
+        let unnamed = || may_name.then(|| history.next_broadcast(self.station, generation));
+        let broadcast = self.broadcast.or_else(unnamed)?;
         let was_stopped = reason == EndReason::Stopped;
+        // A stop leaves no receipt.
+        let number = !u64::from(self.station.0);
+        let command = time_ms.map(|at_ms| Command { number, at_ms });
         (was_stopped || self.has_played || broadcast.restarts == 0).then_some(Ending {
             broadcast,
             was_stopped,
+            side: self.last_side.map(|side| Side { command, ..side }),
         })
     }
-}
 
-/// Whether a broadcast whose queue has ended elsewhere should end here too. It continues if somebody evidently wants it.
-fn is_obsolete(node: &Node, broadcast: Broadcast, history: History, now: Instant) -> bool {
-    let (plan, queue) = (node.plan(), node.plan().queue());
-    let is_present = |owner| owner == node.config().node || node.roster().is_alive(owner, now);
-    let was_stopped = (history.ended)
-        .is_some_and(|ending| ending.was_stopped && ending.broadcast.station == broadcast.station);
-    // Whichever node is there adopts the picks, so they do not show that anybody wants the music.
-    let listed = || queue.encoded().filter(|entry| !entry.is_pick());
-    let is_sender = |owner: &_| {
-        queue.pick_owners().all(|other| other != *owner)
-            || listed().any(|entry| entry.owner == *owner)
-    };
-    // A resumed queue begins without receipts and packets, so a song that its owner has encoded was added since.
-    let is_untouched = broadcast.restarts > 0
-        && (queue.state().commands.iter()).all(|(number, _)| is_idle_number(*number))
-        && listed().all(|entry| !entry.is_encoded_by(entry.owner));
-    (was_stopped || is_untouched)
-        && !plan.timeline.is_live()
-        && !plan
-            .owners(node.play_position())
-            .into_iter()
-            .filter(is_sender)
-            .any(is_present)
+    /// This node's side now. Other rooms count once they have taken part for `known_for`.
+    pub(super) fn side(&self, node: &Node, known_for: Duration) -> Side {
+        let unnamed = Lineage {
+            generation: 0,
+            first_station: self.station,
+        };
+        Side {
+            rooms: node.rooms(known_for),
+            command: self.usage.command(),
+            version: Version {
+                lineage: self.broadcast.map_or(unnamed, |own| own.lineage),
+                restarts: self.broadcast.map_or(0, |own| own.restarts),
+                frame: node.play_position(),
+                operations: node.plan().queue().stamp().number,
+            },
+        }
+    }
+
+    /// The version from which this node has resumed the station, while that still counts.
+    pub(super) fn origin(&self, now: Instant) -> Option<Version> {
+        let origin = self.origin.filter(|_| now < self.since + ORIGIN_COUNTS_FOR);
+        origin.map(|origin| origin.version)
+    }
+
+    /// Whether the station was resumed lately, and nobody has used it since. It then stands for no more than the file that it came from.
+    pub(super) fn is_fresh(&self, node: &Node, now: Instant) -> bool {
+        let played = node.play_position().since(node.config().first_frame);
+        self.broadcast.is_some_and(|own| own.restarts > 0)
+            && now < self.since + ORIGIN_COUNTS_FOR
+            && u128::from(played) < ORIGIN_COUNTS_FOR.as_micros() / FRAME.as_micros()
+            && endings::is_untouched(node)
+    }
+
+    fn is_obsolete(&self, node: &Node, broadcast: Broadcast, ending: Ending, now: Instant) -> bool {
+        let has_outlived = (self.origin).is_some_and(|origin| endings::outlives(&origin, ending));
+        let running = Running {
+            broadcast,
+            side: self.side(node, COUNTS_AGAINST_STOP),
+            is_fresh: self.is_fresh(node, now),
+        };
+        !has_outlived && endings::is_obsolete(node, running, ending)
+    }
 }

@@ -1,64 +1,95 @@
-//! The choice between two stations of one name, of which at least one was resumed while the network was split.
+//! The choice between two leaders of one station name, when the parts of a split network meet.
 //!
-//! After a power cut, computers often start before their switch, and each of them resumes alone. When their leaders hear each other, each
-//! resumed one offers a version, and the older one yields. A station that was never resumed offers nothing, and wins against one
-//! that was resumed lately.
+//! Each leader claims the station for its side, and both compare the same two claims. If the two still have one station id, the result
+//! decides their contest for the lead. Otherwise the loser ends its station, and joins the other.
+//!
+//! 16134ff4 makes no claims. With such a leader, each resumed station offers a version instead, and the older one yields. A station that
+//! was never resumed offers nothing, and wins against one that was resumed lately.
 
+use std::cmp::Ordering;
 use std::time::Duration;
 
-use super::history::Broadcast;
 use crate::station::Node;
-use lanradio_wire::site::resume::Version;
+use lanradio_wire::site::resume::Side;
 use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, StationId};
 
-/// For this long, a resumed station is as new as the state from which it began. A switch or a router has started by then.
-const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
-/// A leader that has made no offer within this time will make none.
-const OFFERS_WITHIN: Duration = Duration::from_millis(1_500);
-/// A leader yields only while it is young, so the loser is made young again this often.
-const YIELD_EVERY: Duration = Duration::from_millis(1_700);
+/// A leader that has made no claim or offer within this time will make none.
+const ANSWERS_WITHIN: Duration = Duration::from_millis(1_500);
+/// The interval between claims doubles from the first to the second. Two leaders of one station id decide within 60 ms.
+const CLAIM_EVERY: [Duration; 2] = [Duration::from_millis(10), Duration::from_secs(1)];
+/// How long a claim counts.
+const CLAIM_LASTS: Duration = Duration::from_secs(3);
 
-/// A resumed leader's state while it hears another station.
+/// The claim of another leader.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Claim {
+    pub(super) station: StationId,
+    pub(super) leader: NodeId,
+    pub(super) side: Side,
+    pub(super) heard_at: Instant,
+}
+
+/// A leader's state while it hears another one.
 #[derive(Debug)]
 pub(super) struct Contest {
-    /// Fixed, so that both leaders compare the same two versions.
-    pub(super) version: Version,
-    /// When it has lost if there is no offer. `None` once the station has played for so long that it counts as established.
-    gives_up_at: Option<Instant>,
-    yields_at: Instant,
+    /// Fixed, so that both leaders compare the same two sides.
+    pub(super) side: Side,
+    since: Instant,
+    claims_at: Instant,
+}
+
+impl Claim {
+    pub(super) fn is_current(&self, now: Instant) -> bool {
+        now < self.heard_at + CLAIM_LASTS
+    }
 }
 
 impl Contest {
-    /// `origin` is the state from which this node has resumed the broadcast, and when.
-    pub(super) fn new(
-        node: &Node,
-        broadcast: Broadcast,
-        origin: Option<(Version, Instant)>,
-        now: Instant,
-    ) -> Contest {
-        let origin = origin.filter(|(_, at)| now < *at + ORIGIN_COUNTS_FOR);
-        let version = match origin {
-            Some((version, _)) => version,
-            None => Version {
-                lineage: broadcast.lineage,
-                restarts: broadcast.restarts,
-                frame: node.play_position(),
-                operations: node.plan().queue().stamp().number,
-            },
-        };
+    pub(super) fn new(side: Side, now: Instant) -> Contest {
         Contest {
-            version,
-            gives_up_at: origin.map(|_| now + OFFERS_WITHIN),
-            yields_at: now,
+            side,
+            since: now,
+            claims_at: now,
         }
     }
 
-    /// If the node has lost, it yields to the next station that it hears. `is_rival_newer` is `None` without an offer.
-    pub(super) fn advance(&mut self, node: &mut Node, is_rival_newer: Option<bool>, now: Instant) {
-        let has_lost = is_rival_newer.unwrap_or(self.gives_up_at.is_some_and(|at| now >= at));
-        if has_lost && now >= self.yields_at {
-            self.yields_at = now + YIELD_EVERY;
-            node.handle_network(now);
+    /// Whether to send this leader's claim now.
+    pub(super) fn poll_claim(&mut self, now: Instant) -> bool {
+        let is_due = now >= self.claims_at;
+        if is_due {
+            self.claims_at = now + now.since(self.since).clamp(CLAIM_EVERY[0], CLAIM_EVERY[1]);
+        }
+        is_due
+    }
+
+    pub(super) fn poll_timeout(&self) -> Instant {
+        self.claims_at
+    }
+
+    /// Whether the other leader would have made a claim by now.
+    pub(super) fn is_overdue(&self, now: Instant) -> bool {
+        now >= self.since + ANSWERS_WITHIN
+    }
+
+    /// Tells the node whether it has won against this claim.
+    pub(super) fn settle(&self, node: &mut Node, claim: &Claim) {
+        let order = compare(&self.side, &claim.side);
+        if claim.station != node.config().station {
+            let rest =
+                (self.side.version, node.config().node).cmp(&(claim.side.version, claim.leader));
+            node.yield_to(order.then(rest).is_lt().then_some(claim.station));
+        } else if order.is_ne() {
+            node.settle_contest(claim.leader, order.is_gt());
         }
     }
+}
+
+/// The side with more rooms is the greater, and then the one with the later command. They are equal if neither decides.
+pub(super) fn compare(one: &Side, other: &Side) -> Ordering {
+    // Two nodes see the same command at slightly different times.
+    let commands =
+        (one.command.zip(other.command)).filter(|(one, other)| one.number != other.number);
+    let by_command = commands.map_or(Ordering::Equal, |(one, other)| one.at_ms.cmp(&other.at_ms));
+    one.rooms.cmp(&other.rooms).then(by_command)
 }

@@ -4,11 +4,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use lanradio_wire::StationId;
-use lanradio_wire::site::resume::Lineage;
+use crate::site::QUEUES;
+use lanradio_wire::site::resume::{Command, Lineage, Side, Version};
 use lanradio_wire::site::{Key, Value};
+use lanradio_wire::{FrameIndex, StationId};
 
-const TABLE: &str = "queues";
 const STARTED: &str = "started";
 const ENDED: &str = "ended";
 
@@ -30,6 +30,8 @@ pub struct Ending {
     pub broadcast: Broadcast,
     /// A user has stopped it.
     pub was_stopped: bool,
+    /// The side on which it has ended; 16134ff4 does not record that. Its command is the end itself.
+    pub side: Option<Side>,
 }
 
 /// The row of one station name.
@@ -51,11 +53,8 @@ impl History {
     pub fn read<'a>(name: &str, get: impl Fn(&Key) -> Option<&'a Value>) -> History {
         let field = |column| get(&key(name, column)).and_then(parse);
         History {
-            started: field(STARTED).map(|(broadcast, _)| broadcast),
-            ended: field(ENDED).map(|(broadcast, was_stopped)| Ending {
-                broadcast,
-                was_stopped,
-            }),
+            started: field(STARTED).map(|started| started.broadcast),
+            ended: field(ENDED),
         }
     }
 
@@ -85,19 +84,30 @@ impl History {
 impl Broadcast {
     /// The field that records it as the latest of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
-        (key(name, STARTED), format(self, false))
+        (key(name, STARTED), Value::Text(format(self, false)))
     }
 }
 
 impl Ending {
     /// The field that records it as the latest of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
-        (key(name, ENDED), format(self.broadcast, self.was_stopped))
+        let mut text = format(self.broadcast, self.was_stopped);
+        // 16134ff4 ignores further words.
+        if let Some(Side {
+            rooms,
+            command,
+            version,
+        }) = self.side
+        {
+            text += &format!(" {rooms} {} {}", version.frame.0, version.operations);
+            text.extend(command.map(|command| format!(" {} {}", command.number, command.at_ms)));
+        }
+        (key(name, ENDED), Value::Text(text))
     }
 }
 
 fn key(name: &str, column: &str) -> Key {
-    Key::new(TABLE, &station_key(name), column)
+    Key::new(QUEUES, &station_key(name), column)
 }
 
 fn format(
@@ -107,19 +117,19 @@ fn format(
         station,
     }: Broadcast,
     was_stopped: bool,
-) -> Value {
+) -> String {
     let (generation, first, was_stopped) = (
         lineage.generation,
         lineage.first_station.0,
         u8::from(was_stopped),
     );
-    Value::Text(format!(
+    format!(
         "{generation} {first} {restarts} {} {was_stopped}",
         station.0
-    ))
+    )
 }
 
-fn parse(value: &Value) -> Option<(Broadcast, bool)> {
+fn parse(value: &Value) -> Option<Ending> {
     let Value::Text(text) = value else {
         return None;
     };
@@ -135,7 +145,26 @@ fn parse(value: &Value) -> Option<(Broadcast, bool)> {
         restarts: number()?,
         station: StationId(number()?),
     };
-    Some((broadcast, number()? == 1))
+    Some(Ending {
+        broadcast,
+        was_stopped: number()? == 1,
+        side: parse_side(words, broadcast),
+    })
+}
+
+fn parse_side<'a>(words: impl Iterator<Item = &'a str>, broadcast: Broadcast) -> Option<Side> {
+    let mut numbers = words.map_while(|word| word.parse::<u64>().ok());
+    Some(Side {
+        rooms: numbers.next()?.try_into().ok()?,
+        version: Version {
+            lineage: broadcast.lineage,
+            restarts: broadcast.restarts,
+            frame: FrameIndex(numbers.next()?),
+            operations: numbers.next()?,
+        },
+        command: (numbers.next().zip(numbers.next()))
+            .map(|(number, at_ms)| Command { number, at_ms }),
+    })
 }
 
 #[cfg(test)]
@@ -151,6 +180,19 @@ mod tests {
         let ending = Ending {
             broadcast: broadcast(7, 4),
             was_stopped: true,
+            side: Some(Side {
+                rooms: 3,
+                command: Some(Command {
+                    number: 1,
+                    at_ms: 2,
+                }),
+                version: Version {
+                    lineage: broadcast(7, 4).lineage,
+                    restarts: 0,
+                    frame: FrameIndex(500),
+                    operations: 6,
+                },
+            }),
         };
         let document = BTreeMap::from([ending.field("Bar"), broadcast(9, 8).field("Bar")]);
         let history = History::read("BAR", |key| document.get(key));

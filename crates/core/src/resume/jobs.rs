@@ -1,6 +1,6 @@
 //! The work that a resumer hands to its owner's disk, and the results.
 
-use super::journal::{Edits, Position, Record, Saved};
+use super::journal::{Edits, Merge, Position, Record, Saved};
 use crate::station::queue::Snapshot;
 use lanradio_wire::StationId;
 
@@ -9,14 +9,14 @@ use lanradio_wire::StationId;
 pub enum Job {
     /// Read it.
     Load,
-    /// Replace it. If it `merges`, first find the edits of the same lineage that only the file has.
+    /// Replace it. With a `merge`, first find the edits that only the file has.
     Replace {
         /// The queue.
         snapshot: Box<Snapshot>,
         /// The position.
         position: Position,
-        /// The file may hold edits that were never on air here.
-        merges: bool,
+        /// `None` unless the file may hold edits that were never on air here.
+        merge: Option<Merge>,
     },
     /// Append to it.
     Append(Box<Record>),

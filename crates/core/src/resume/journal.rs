@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::history::Broadcast;
 use super::sections;
 use crate::station::queue::{EntryId, Op, Place, Queue, SharedEntry, Snapshot, Stamp};
-use lanradio_wire::FrameIndex;
 use lanradio_wire::control::BUFFER_MS;
-use lanradio_wire::site::resume::Version;
+use lanradio_wire::site::resume::{Command, Side, Version};
+use lanradio_wire::{FrameIndex, appended};
 
 /// Where a station is, and the settings that its founder chose.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +29,12 @@ pub struct Position {
     pub buffer_ms: u32,
     /// The station's quorum.
     pub quorum: u16,
+    /// How many speakers played it; 0 in a file of 16134ff4, whose records end before this field.
+    #[serde(deserialize_with = "appended")]
+    pub rooms: u16,
+    /// The last command of a user, if its time is known.
+    #[serde(deserialize_with = "appended")]
+    pub command: Option<Command>,
 }
 
 /// One append to the file.
@@ -38,7 +44,7 @@ pub struct Record {
     pub from: Stamp,
     /// The operations since then, each with its author.
     pub ops: Vec<(u64, Op)>,
-    /// The position after them.
+    /// The position after them. This stays the last field, so that it can grow at its end.
     pub position: Position,
 }
 
@@ -60,6 +66,15 @@ pub struct Edits {
     pub additions: Vec<(SharedEntry, Place)>,
     /// The entries to remove.
     pub removals: Vec<EntryId>,
+}
+
+/// How a stored queue meets the one on air.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Merge {
+    /// As that of a side that has lost: only its single additions and removals count.
+    AfterPartition,
+    /// The station has just been resumed from another file. If this one is of the time before that, all of its edits count.
+    AfterPowerCut,
 }
 
 /// The contents of a new file.
@@ -122,18 +137,48 @@ impl Saved {
         }
     }
 
+    /// The side that has stored it.
+    pub fn side(&self) -> Side {
+        Side {
+            rooms: self.position.rooms,
+            command: self.position.command,
+            version: self.version(),
+        }
+    }
+
     /// The station's buffer.
     pub fn buffer(&self) -> Duration {
         Duration::from_millis(self.position.buffer_ms.into())
     }
 
-    /// The edits that `on_air` lacks. This takes long for a long queue.
-    pub fn edits_missing_from(&self, on_air: Snapshot) -> Edits {
-        let on_air = Queue::restore(on_air);
-        Edits {
+    /// The edits that the queue `on_air`, which plays in `broadcast`, lacks. This takes long for a long queue.
+    pub fn edits_missing_from(
+        &self,
+        on_air: Snapshot,
+        broadcast: Broadcast,
+        merge: Merge,
+    ) -> Edits {
+        let (stored, on_air) = (self.position.broadcast, Queue::restore(on_air));
+        let is_same_queue = stored.lineage == broadcast.lineage;
+        // A queue gets a new lineage when it outlives an end elsewhere.
+        if !is_same_queue
+            && !self
+                .queue
+                .entries()
+                .any(|entry| on_air.get(entry.id).is_some())
+        {
+            return Edits::default();
+        }
+        let mut edits = Edits {
             additions: self.queue.additions_missing_from(&on_air, |_| false),
             removals: (self.queue.removed().filter(|id| !on_air.has_dropped(*id))).collect(),
+        };
+        if merge == Merge::AfterPowerCut && is_same_queue && stored.restarts < broadcast.restarts {
+            edits.removals.retain(|id| !id.is_sweep_mark());
+        } else if self.queue.was_swept_without(&on_air) {
+            edits.additions.retain(|(entry, _)| !entry.is_looped_pick());
         }
+        edits
     }
 }
 
@@ -162,6 +207,8 @@ mod tests {
             is_paused: number % 2 == 1,
             buffer_ms: 500,
             quorum: 1,
+            rooms: 2,
+            command: None,
         }
     }
 

@@ -11,6 +11,7 @@ use crate::station::Node;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, Op, RequestId, Snapshot, Stamp};
 use lanradio_wire::FRAME;
+use lanradio_wire::site::resume::Side;
 use lanradio_wire::time::Instant;
 
 /// The longest time between two positions on disk. With a slow write, a resume is still less than a minute behind.
@@ -60,14 +61,14 @@ pub(super) struct Recorder {
 }
 
 impl Recorder {
-    pub(super) fn new(node: &Node, broadcast: Broadcast, now: Instant) -> Recorder {
+    pub(super) fn new(node: &Node, broadcast: Broadcast, side: Side, now: Instant) -> Recorder {
         Recorder {
             file: None,
             ops: None,
             seen: node.plan().queue().stamp(),
             weight: 0,
             has_edit: false,
-            position: position_of(node, broadcast),
+            position: position_of(node, broadcast, side),
             noted_at: now,
             written_at: now,
             rests_until: now,
@@ -77,7 +78,7 @@ impl Recorder {
     }
 
     /// Takes note of what has changed. The node must hold the whole queue.
-    pub(super) fn observe(&mut self, node: &Node, broadcast: Broadcast, now: Instant) {
+    pub(super) fn observe(&mut self, node: &Node, broadcast: Broadcast, side: Side, now: Instant) {
         let queue = node.plan().queue();
         let has_changed = queue.stamp() != self.seen;
         if has_changed {
@@ -99,7 +100,7 @@ impl Recorder {
         }
         if has_changed || now >= self.noted_at + NOTE_EVERY || broadcast != self.position.broadcast
         {
-            let old = std::mem::replace(&mut self.position, position_of(node, broadcast));
+            let old = std::mem::replace(&mut self.position, position_of(node, broadcast, side));
             self.has_edit |= (old.broadcast, old.is_paused) != (broadcast, self.position.is_paused);
             self.noted_at = now;
         }
@@ -148,6 +149,8 @@ impl Recorder {
         self.has_edit = false;
         let (stamp, written) = self.file.as_mut()?;
         let ops = self.ops.as_mut().map(std::mem::take).unwrap_or_default();
+        // Rooms come and go during a pause too, and are not worth a write.
+        written.rooms = self.position.rooms;
         if ops.is_empty() && *written == self.position {
             return None;
         }
@@ -194,7 +197,7 @@ fn is_edit(op: &Op) -> bool {
     )
 }
 
-fn position_of(node: &Node, broadcast: Broadcast) -> Position {
+fn position_of(node: &Node, broadcast: Broadcast, side: Side) -> Position {
     let buffer = node.station_buffer().unwrap_or(node.config().buffer);
     Position {
         broadcast,
@@ -203,6 +206,8 @@ fn position_of(node: &Node, broadcast: Broadcast) -> Position {
         is_paused: node.plan().queue().is_paused(),
         buffer_ms: buffer.as_millis().try_into().unwrap_or(u32::MAX),
         quorum: node.station_quorum().unwrap_or(1),
+        rooms: side.rooms,
+        command: side.command,
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::stamps;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 
@@ -14,8 +15,6 @@ use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 pub const MAX_FIELDS: usize = 28_000;
 /// Edits add no fields beyond this. The rest is room for edits that were made at the same time elsewhere.
 pub const FULL_AT: usize = 24_000;
-/// No honest counter gets this high. A forged one above it affects only its own field.
-const MAX_CLOCK: u64 = 1 << 48;
 /// The tables that describe the building. When the document overflows, they are dropped last.
 pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
 /// The tables of the timetable that belong in a backup. They are dropped last too. This crate does not read their values.
@@ -36,7 +35,7 @@ pub struct Document {
     sums: [u64; BUCKETS],
     /// The same for each table that has fields.
     table_sums: BTreeMap<String, u64>,
-    /// The highest counter seen.
+    /// The highest untimed counter seen.
     clock: u64,
 }
 
@@ -57,7 +56,7 @@ impl Document {
         if self.field(key).is_some_and(|known| known >= field) {
             return false;
         }
-        if field.stamp.counter < MAX_CLOCK {
+        if stamps::is_untimed(field.stamp.counter) {
             self.clock = self.clock.max(field.stamp.counter);
         }
         let bucket = (hash(key) % BUCKETS as u64) as u8;
@@ -67,9 +66,8 @@ impl Document {
         }
         if self.fields.len() > MAX_FIELDS
             && let Some(last) = self.least_needed().cloned()
-            && let Some((field, bucket)) = self.fields.remove(&last)
         {
-            self.toggle(&last, &field, bucket);
+            self.remove(&last);
             return last != *key;
         }
         true
@@ -77,11 +75,25 @@ impl Document {
 
     /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit, or a counter is exhausted.
     ///
-    /// They share one stamp, so two conflicting edits of the same fields are never mixed. A forged counter does not spread that way.
-    pub fn stamp(&self, changes: Changes, author: NodeId) -> Option<Vec<(Key, Field)>> {
+    /// `time_us` is the site's time, if that is trusted. The fields of a row share one stamp, so two conflicting edits of them are never
+    /// mixed. A forged counter does not spread that way.
+    pub fn stamp(
+        &self,
+        changes: Changes,
+        author: NodeId,
+        time_us: Option<u64>,
+    ) -> Option<Vec<(Key, Field)>> {
+        let known = |key: &Key| self.field(key).map_or(0, |field| field.stamp.counter);
+        let row = |key: &Key| (key.table.clone(), key.row.clone());
+        let mut highest = BTreeMap::new();
+        for (key, _) in &changes {
+            let counter = highest.entry(row(key)).or_insert(self.clock);
+            if !stamps::is_forged(known(key)) {
+                *counter = known(key).max(*counter);
+            }
+        }
         let fields = changes.into_iter().map(|(key, value)| {
-            let known = self.field(&key).map_or(0, |field| field.stamp.counter);
-            let counter = self.clock.max(known).checked_add(1)?;
+            let counter = stamps::next_counter(known(&key).max(highest[&row(&key)]), time_us)?;
             let stamp = Stamp { counter, author };
             Some((key, Field { stamp, value }))
         });
@@ -94,12 +106,33 @@ impl Document {
         (has_room && fields.iter().all(|(key, field)| field.fits(key))).then_some(fields)
     }
 
-    /// A tombstone that beats the current version of a field and nothing else, so a simultaneous edit of that field survives it.
-    pub(super) fn retraction(&self, key: Key) -> Option<(Key, Field)> {
+    /// The fields for defaults. They lose to whatever anybody has chosen, even if this copy does not have that yet.
+    pub fn assumptions(&self, changes: Changes, author: NodeId) -> Vec<(Key, Field)> {
+        let mut fields = self.stamp(changes, author, None).unwrap_or_default();
+        for (_, field) in &mut fields {
+            field.stamp.counter = 0;
+        }
+        fields
+    }
+
+    /// A version that beats the current one and nothing else, so a simultaneous edit of the field survives it.
+    pub fn amendment(&self, key: Key, value: Option<Value>) -> Option<(Key, Field)> {
         let Stamp { counter, author } = self.field(&key)?.stamp;
         let author = NodeId(author.0.checked_add(1)?);
-        let (stamp, value) = (Stamp { counter, author }, None);
+        let stamp = Stamp { counter, author };
         Some((key, Field { stamp, value }))
+    }
+
+    /// Forgets a field without a tombstone, so any other copy can bring it back.
+    pub(super) fn remove(&mut self, key: &Key) -> Option<Field> {
+        let (field, bucket) = self.fields.remove(key)?;
+        self.toggle(key, &field, bucket);
+        Some(field)
+    }
+
+    /// Whether an edit can add no further field.
+    pub fn is_full(&self) -> bool {
+        self.fields.len() >= FULL_AT
     }
 
     /// The current version of a field, which may be a tombstone.
@@ -270,7 +303,7 @@ mod tests {
         let changes = changes
             .iter()
             .map(|(row, n)| (key(*row), n.map(Value::Number)));
-        let fields = document.stamp(changes.collect(), NodeId(author));
+        let fields = document.stamp(changes.collect(), NodeId(author), None);
         fields.is_some_and(|fields| fields.iter().all(|(key, field)| document.merge(key, field)))
     }
 
@@ -339,7 +372,7 @@ mod tests {
         let mut document = of([(key(0), field(u64::MAX - 1, 9, None))]);
         assert!(edit(&mut document, 1, &[(0, Some(1)), (1, Some(1))]));
         assert!(edit(&mut document, 1, &[(1, Some(0))]));
-        assert_eq!(document.stamp(vec![(key(0), None)], NodeId(1)), None);
+        assert_eq!(document.stamp(vec![(key(0), None)], NodeId(1), None), None);
     }
 
     #[test]

@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::{Destination, Output, Site};
+use super::{Destination, Output, Replacement, Site, membership};
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Beacon, Body, MAX_RELEASED_ROOMS, Route, SpeakerId};
+use lanradio_wire::site::{Beacon, Body, Field, Key, MAX_RELEASED_ROOMS, Route, SpeakerId};
 use lanradio_wire::time::Instant;
 
 /// All nodes hear a beacon to the group at once. Each waits up to this long per node before it compares documents with the sender.
@@ -48,11 +48,7 @@ impl Site {
                 self.outputs
                     .extend(response.map(|body| Output::ToNode(from, body)));
             }
-            Body::Fields(fields) => {
-                if self.merge(fields.iter().map(|(key, field)| (key, field))) {
-                    self.pass_on(from, process);
-                }
-            }
+            Body::Fields(fields) => self.handle_fields(from, process, fields),
             Body::Released(rooms) => {
                 self.neighbours.handle_released(process, rooms, self.now);
                 self.revision += 1;
@@ -128,6 +124,28 @@ impl Site {
             };
             let wait = self.random.wait_ms(0..=SPREAD_FOR_EACH_MS * others);
             self.exchange.plan(from, beacon.digest, self.now + wait);
+        }
+    }
+
+    fn handle_fields(&mut self, from: SocketAddr, process: NodeId, mut fields: Vec<(Key, Field)>) {
+        // The sender's beacon may have come in the same turn.
+        self.review_identity();
+        let (own, sender) = (self.presence.identity, self.neighbours.get(process));
+        if !sender.is_some_and(|sender| membership::accepts(own, &sender.presence)) {
+            fields.retain(|(key, _)| !membership::is_private(key));
+        }
+        if self.exchange.is_in_round(from, self.now) {
+            let is_settled = self.is_settled(self.now);
+            for (key, field) in &fields {
+                let known = self.document.field(key);
+                // A node that starts with nothing loses nothing.
+                let replacement =
+                    Replacement::of(key, known, field).filter(|_| is_settled || known.is_some());
+                self.outputs.extend(replacement.map(Output::Replaced));
+            }
+        }
+        if self.merge(fields.iter().map(|(key, field)| (key, field))) {
+            self.pass_on(from, process);
         }
     }
 

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use super::journal::Write;
+use super::merges::Replacement;
 use super::pending::Confirmation;
 use super::schema::{Flags, Settings};
 use super::speaker::SpeakerConfig;
@@ -75,4 +76,6 @@ pub enum Output {
     Settings(Settings),
     /// The edit with this ticket is confirmed, or has waited long enough.
     Done(u64, Confirmation),
+    /// A merge has overruled an edit or changed a site-wide setting, and people should know.
+    Replaced(Replacement),
 }

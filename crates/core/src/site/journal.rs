@@ -1,14 +1,17 @@
 //! The document on a resident node's disk: a journal of fields.
 //!
 //! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their
-//! order does not matter.
+//! order does not matter. The site's identity follows the fields of a record, where 16134ff4 skips it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use serde::Deserialize;
+
 use super::document::Document;
 use super::framing::{frame, records};
-use lanradio_wire::site::{Field, Key, Storage};
+use lanradio_wire::appended;
+use lanradio_wire::site::{Field, Identity, Key, Storage};
 use lanradio_wire::time::Instant;
 
 /// The largest file that is read: twice a full document of the longest fields.
@@ -40,9 +43,18 @@ pub struct Contents {
     pub document: Document,
     /// The first record is broken, or one before an intact record. A power cut explains neither.
     pub is_damaged: bool,
+    /// The last one in the file.
+    pub(super) identity: Option<Identity>,
     /// Records can be appended.
     is_intact: bool,
     bytes: usize,
+}
+
+#[derive(Deserialize)]
+struct Record {
+    fields: Vec<(Key, Field)>,
+    #[serde(deserialize_with = "appended")]
+    identity: Option<Identity>,
 }
 
 impl Contents {
@@ -56,13 +68,14 @@ impl Contents {
         let mut has_gap = false;
         // The first record is written atomically.
         contents.is_damaged = bytes.first() == Some(&0);
-        for (number, fields) in records::<Vec<(Key, Field)>>(bytes).enumerate() {
-            let Some(fields) = fields else {
+        for (number, record) in records(bytes).enumerate() {
+            let Some(Record { fields, identity }) = record else {
                 contents.is_damaged |= number == 0;
                 (has_gap, contents.is_intact) = (true, false);
                 continue;
             };
             contents.is_damaged |= has_gap;
+            contents.identity = identity.or(contents.identity);
             for (key, field) in fields.iter().filter(|(key, field)| field.fits(key)) {
                 contents.document.merge(key, field);
             }
@@ -76,6 +89,9 @@ impl Contents {
 pub(super) struct Journal {
     state: State,
     unwritten: BTreeSet<Key>,
+    identity: Option<Identity>,
+    /// The identity in the file, or in the running write.
+    written_identity: Option<Identity>,
     /// The length of the file; `None` if it has to be rewritten.
     bytes: Option<usize>,
     /// When the blocks written so far would be due at the sustained rate.
@@ -98,6 +114,8 @@ impl Journal {
     /// The file has been read. `document` already includes its fields.
     pub(super) fn handle_read(&mut self, stored: &Contents, document: &Document) {
         self.state = State::Idle;
+        self.identity = stored.identity;
+        self.written_identity = stored.identity;
         self.bytes = (stored.is_intact && !stored.is_damaged).then_some(stored.bytes);
         let is_missing = |(key, field): &(&Key, &Field)| {
             stored.is_damaged || stored.document.field(key) != Some(field)
@@ -105,6 +123,14 @@ impl Journal {
         self.unwritten = (document.fields().filter(is_missing))
             .map(|(key, _)| key.clone())
             .collect();
+    }
+
+    pub(super) fn set_identity(&mut self, identity: Identity) {
+        // The settings of the former site must leave the file together with its id.
+        if self.identity.is_none_or(|old| old.id != identity.id) {
+            self.bytes = None;
+        }
+        self.identity = Some(identity);
     }
 
     pub(super) fn handle_change(&mut self, key: &Key) {
@@ -131,7 +157,7 @@ impl Journal {
     /// The next write. It is not urgent after a failure or a flood of edits, so it has no deadline of its own.
     pub(super) fn poll_write(&mut self, document: &Document, now: Instant) -> Option<Write> {
         let is_due = match self.state {
-            State::Idle => !self.unwritten.is_empty(),
+            State::Idle => !self.is_written(),
             State::Stalled(Some(retry_at)) => now >= retry_at,
             _ => false,
         };
@@ -161,10 +187,14 @@ impl Journal {
 
     pub(super) fn storage(&self) -> Storage {
         match self.state {
-            State::Idle if self.unwritten.is_empty() => Storage::Stored,
+            State::Idle if self.is_written() => Storage::Stored,
             State::Stalled(_) => Storage::None,
             _ => Storage::Pending,
         }
+    }
+
+    fn is_written(&self) -> bool {
+        self.unwritten.is_empty() && self.identity == self.written_identity
     }
 
     fn next_write(&mut self, document: &Document) -> Write {
@@ -172,14 +202,16 @@ impl Journal {
         let changed = keys
             .iter()
             .filter_map(|key| Some((key, document.field(key)?)));
-        let appended = frame(&changed.collect::<Vec<_>>());
+        let is_new = self.identity != self.written_identity;
+        self.written_identity = self.identity;
+        let appended = record(&Vec::from_iter(changed), self.identity.filter(|_| is_new));
         let Some(before) = self.bytes else {
-            return self.rewrite(snapshot(document));
+            return self.rewrite(snapshot(document, self.identity));
         };
         let after = before + appended.len();
         // A snapshot takes time, so the sizes are compared only now and then.
         if before / REWRITE_AFTER_BYTES != after / REWRITE_AFTER_BYTES {
-            let snapshot = snapshot(document);
+            let snapshot = snapshot(document, self.identity);
             if after > 2 * snapshot.len() {
                 return self.rewrite(snapshot);
             }
@@ -194,9 +226,20 @@ impl Journal {
     }
 }
 
-fn snapshot(document: &Document) -> Vec<u8> {
+fn snapshot(document: &Document, identity: Option<Identity>) -> Vec<u8> {
     let fields: Vec<_> = document.fields().collect();
-    fields.chunks(RECORD_FIELDS).flat_map(frame).collect()
+    let mut file: Vec<_> = fields.chunks(RECORD_FIELDS).flat_map(frame).collect();
+    if identity.is_some() {
+        file.extend(record(&[], identity));
+    }
+    file
+}
+
+fn record(fields: &[(&Key, &Field)], identity: Option<Identity>) -> Vec<u8> {
+    match identity {
+        Some(_) => frame(&(fields, identity)),
+        None => frame(fields),
+    }
 }
 
 #[cfg(test)]
@@ -229,7 +272,7 @@ mod tests {
                 Key::new("t", &row.to_string(), "c"),
                 Some(Value::Number(value)),
             )];
-            for (key, field) in self.document.stamp(changes, NodeId(1)).unwrap() {
+            for (key, field) in self.document.stamp(changes, NodeId(1), None).unwrap() {
                 self.document.merge(&key, &field);
                 self.journal.handle_change(&key);
             }
@@ -260,6 +303,17 @@ mod tests {
             Contents::parse(stored).document.get("t", "7", "c"),
             Some(&Value::Number(50))
         );
+    }
+
+    #[test]
+    fn file_with_an_identity_is_intact_for_16134ff4() {
+        let (mut bench, identity) = (Bench::new(), crate::site::membership::found(9));
+        bench.journal.set_identity(identity);
+        bench.set(7, 50, Instant::default());
+        assert_eq!(Contents::parse(&bench.file).identity, Some(identity));
+        let released = records::<Vec<(Key, Field)>>(&bench.file);
+        let counts = released.map(|fields| fields.unwrap().len());
+        assert_eq!(Vec::from_iter(counts), [1, 0]);
     }
 
     #[test]

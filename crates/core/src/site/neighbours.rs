@@ -180,7 +180,7 @@ impl Neighbours {
         self.nodes.get(&process)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Neighbour> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Neighbour> + Clone {
         self.nodes.values()
     }
 

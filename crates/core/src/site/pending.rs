@@ -3,7 +3,7 @@
 //! No edit is acknowledged by itself. A beacon with this node's own digest proves that its sender has every edit made here.
 //!
 //! A node that has missed an earlier edit may stamp its own too low, and lose to the past. It finds that out while it waits for another
-//! node to agree, and then repeats the edit with a higher stamp.
+//! node to agree, and then repeats the edit with a higher stamp. It does not if the rival edit is known to be the later one.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use super::document::Document;
 use super::neighbours::{Neighbour, Neighbours};
+use super::stamps;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
@@ -62,6 +63,8 @@ struct Waiting {
     unapplied: BTreeSet<NodeId>,
     /// Those that have not applied it, or are still writing it.
     unfinished: BTreeSet<NodeId>,
+    /// The neighbours that are known to have had it. Whatever they have written since then is meant to replace it.
+    holders: BTreeSet<NodeId>,
     /// Another node has had the same document as this one, or there is no other node.
     is_shared: bool,
     is_stored: bool,
@@ -93,23 +96,21 @@ impl Pending {
         &mut self,
         document: &Document,
         process: NodeId,
+        time_us: Option<u64>,
     ) -> Vec<(Key, Field)> {
         if self.edits.is_empty()
             || std::mem::replace(&mut self.compared, document.digest()) == document.digest()
         {
             return Vec::new();
         }
-        let has_lost = |(key, own): &(Key, Field)| {
-            (document.field(key))
-                .is_some_and(|field| field.stamp.author != process && field.value != own.value)
-        };
         let mut repeated = Vec::new();
         for edit in &mut self.edits {
-            if edit.repeats == MAX_REPEATS || !edit.fields.iter().any(has_lost) {
+            if edit.repeats == MAX_REPEATS || !edit.has_lost_to_the_past(document, process, time_us)
+            {
                 continue;
             }
             let changes = edit.fields.drain(..).map(|(key, field)| (key, field.value));
-            if let Some(fields) = document.stamp(changes.collect(), process) {
+            if let Some(fields) = document.stamp(changes.collect(), process, time_us) {
                 repeated.extend(fields.iter().cloned());
                 *edit = Waiting {
                     repeats: edit.repeats + 1,
@@ -142,6 +143,8 @@ impl Pending {
         let is_alone = is_settled && neighbours.iter().next().is_none();
         let is_shared = is_alone || neighbours.iter().any(has_all);
         let done = self.edits.extract_if(.., |edit| {
+            let holders = neighbours.iter().filter(|node| has_all(node));
+            edit.holders.extend(holders.map(|node| node.process));
             edit.is_shared |= is_shared;
             edit.is_stored |= is_stored;
             edit.unapplied
@@ -213,9 +216,27 @@ impl Waiting {
             unapplied: targets.clone(),
             unfinished: targets.clone(),
             targets,
+            holders: BTreeSet::new(),
             is_shared: false,
             is_stored: false,
             until,
         }
+    }
+
+    fn has_lost_to_the_past(
+        &self,
+        document: &Document,
+        process: NodeId,
+        time_us: Option<u64>,
+    ) -> bool {
+        self.fields.iter().any(|(key, own)| {
+            // A field is missing if this node has just joined another site.
+            document.field(key).is_none_or(|rival| {
+                let is_later = rival.stamp.author == process
+                    || self.holders.contains(&rival.stamp.author)
+                    || stamps::is_later(rival.stamp.counter, own.stamp.counter, time_us);
+                rival.value != own.value && !is_later
+            })
+        })
     }
 }

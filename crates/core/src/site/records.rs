@@ -16,7 +16,7 @@ use lanradio_wire::site::{Key, MAX_VALUE_BYTES, Stamp, Value};
 /// often take the same one.
 const MAX_VACANT_ROWS: usize = 128;
 /// The checksum of the copy in use; a tombstone once the record is deleted.
-const VERSION: &str = "version";
+pub(super) const VERSION: &str = "version";
 const COPIES: [&str; 2] = ["a", "b"];
 
 /// A table of records, and its limits.

@@ -19,6 +19,10 @@ pub(super) const SPEAKERS: &str = "speakers";
 pub(super) const STATIONS: &str = "stations";
 /// It has the one row [`SITE`].
 pub(super) const SETTINGS: &str = "settings";
+/// One row for each station; [`crate::resume`] reads it.
+pub(crate) const QUEUES: &str = "queues";
+/// Its row [`SITE`] has the time zone.
+pub(super) const TIMETABLE: &str = "timetable";
 pub(super) const SITE: &str = "site";
 
 pub(super) const NAME: &str = "name";

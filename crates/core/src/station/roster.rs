@@ -32,7 +32,9 @@ const HELLO_EVERY: Duration = Duration::from_secs(1);
 const MISSED_HELLOS: u32 = 3;
 /// An heir that has not confirmed for this long is none: ten heartbeats.
 const HEIR_SILENT: Duration = Duration::from_secs(1);
-/// For how long it is none then: others can be trusted more. Twice as long each time, if it has never confirmed.
+/// An heir that has not confirmed for this long is probably on the other side of a partition.
+const HEIR_DOUBTED: Duration = Duration::from_millis(500);
+/// For how long a silent heir is none: others can be trusted more. Twice as long each time, if it has never confirmed.
 const HEIR_PAUSE: Duration = Duration::from_secs(5);
 /// How often a pause is doubled: to 10 minutes.
 const MAX_FAILURES: u32 = 7;
@@ -70,6 +72,8 @@ pub struct Peer {
     pub fell_silent: bool,
     /// The newest heartbeat that it confirmed, and its plan then.
     pub confirmed: Option<Confirmation>,
+    /// Since when it has been known without a break.
+    known_since: Instant,
     /// Since when it has been an heir without a break.
     heir_since: Option<Instant>,
     /// It did not confirm as an heir: it is none before this.
@@ -276,6 +280,7 @@ impl Roster {
             own_held_to: None,
             heard_at: now,
             confirmed: None,
+            known_since: now,
             heir_since: None,
             no_heir_until: None,
             fell_silent: false,
@@ -442,6 +447,26 @@ impl Roster {
             )
         });
         able.into_iter().map(|(id, ..)| id).collect()
+    }
+
+    /// How many speakers have been known for `known_for`, and are still there. `led` is the term that this node leads, if any.
+    pub fn rooms(&self, led: Option<Term>, known_for: Duration, now: Instant) -> usize {
+        // A leader misses its heirs long before their hellos are overdue.
+        let is_missed = |peer: &Peer| {
+            let confirmed = peer
+                .confirmed
+                .filter(|confirmed| Some(confirmed.term) == led);
+            let since = confirmed.map(|confirmed| confirmed.at).max(peer.heir_since);
+            peer.heir_since.is_some() && since.is_some_and(|since| now.since(since) > HEIR_DOUBTED)
+                || peer.no_heir_until.is_some() && now.since(peer.heard_at) > HEIR_SILENT
+        };
+        let rooms = self.peers().filter(|(id, peer)| {
+            peer.volume.is_some()
+                && now.since(peer.known_since) >= known_for
+                && self.is_alive(*id, now)
+                && !(peer.fell_silent || led.is_some() && is_missed(peer))
+        });
+        rooms.count()
     }
 
     /// How many nodes have confirmed `term` since `since`.

@@ -8,12 +8,14 @@
 //! * `lending`: the songs that come from this node's disk
 //! * `picks`: adopting picks, and restoring removed songs
 //! * `proposing`: the next proposal
+//! * `rescuing`: the edits that only a displaced or stored queue has
 //! * `resuming`: recognising the songs of this sender's previous run
 
 mod encodings;
 mod lending;
 mod picks;
 mod proposing;
+mod rescuing;
 mod resuming;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -21,7 +23,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::plan::{Origin, Plan};
 use super::queue::{Entry, EntryId, Label, ListId, Place, SharedEntry, SourceId, Stamp, Turn};
 use super::random::Random;
-use super::replication::Displaced;
 pub use encodings::{EncoderEvent, Job};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
@@ -84,6 +85,7 @@ pub struct Supplier {
     /// The entries to add: its own, and those rescued from a displaced queue.
     additions: VecDeque<(SharedEntry, Place)>,
     removals: BTreeSet<EntryId>,
+    deferred: Option<rescuing::Deferred>,
     /// This node's version of each entry whose packets it has encoded and still holds.
     encodings: BTreeMap<EntryId, SharedEntry>,
     /// The same for the entries of other owners whose packets it supplies from its disk.
@@ -120,6 +122,7 @@ impl Supplier {
             undecided: VecDeque::new(),
             additions: VecDeque::new(),
             removals: BTreeSet::new(),
+            deferred: None,
             encodings: BTreeMap::new(),
             loans: BTreeMap::new(),
             has_lent: false,
@@ -199,7 +202,7 @@ impl Supplier {
 
     /// Whether it holds rescued edits that the queue does not show yet.
     pub fn has_rescued(&self) -> bool {
-        !self.additions.is_empty() || !self.removals.is_empty()
+        !self.additions.is_empty() || !self.removals.is_empty() || self.deferred.is_some()
     }
 
     /// Whether it has songs that only a leader can schedule.
@@ -264,50 +267,6 @@ impl Supplier {
         self.additions.iter().map(|(entry, _)| entry)
     }
 
-    /// Another queue has replaced this node's. What the old one had and the new one lacks is proposed again.
-    pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
-        let (old, new) = (&displaced.queue, plan.queue());
-        let additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
-        self.rescue_additions(additions, plan);
-        self.rescue_removals(old.removed(), plan);
-        let own = old
-            .entries()
-            .chain(old.fallback_entries())
-            .filter(|entry| entry.owner == self.me && !entry.is_pick());
-        for entry in own {
-            if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
-                self.resuming.claim(other.owner, entry.clone());
-            }
-        }
-        self.settled = None;
-    }
-
-    /// Proposes entries that the queue lacks, before this node's own new ones.
-    pub fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>, plan: &Plan) {
-        // A released leader takes only a node's own songs, and would play each of them.
-        let is_taken = |entry: &Entry, place| entry.owner == self.me && place != Place::Played;
-        additions.retain(|(entry, place)| !plan.is_released() || is_taken(entry, *place));
-        let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
-        additions.retain(|(entry, _)| !waiting.contains(&entry.id));
-        for (entry, place) in additions.into_iter().rev() {
-            let addition = match plan.is_released() {
-                // That leader has one id for a song and its packets, and placing each song would take one command per song.
-                true if entry.encoding != entry.id.into() => (self.renew(&entry), Place::End),
-                true => (entry, Place::End),
-                false => (entry, place),
-            };
-            self.additions.push_front(addition);
-        }
-        self.settled = None;
-    }
-
-    /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
-    pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
-        let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
-        self.removals.extend(removed.into_iter().filter(is_missing));
-        self.settled = None;
-    }
-
     /// This node leaves its station. Its songs that have not been heard by `position` go into the next one.
     pub fn handle_station_end(&mut self, plan: &Plan, position: FrameIndex, now: Instant) {
         let queue = plan.queue();
@@ -357,6 +316,7 @@ impl Supplier {
         }
         (self.removals, self.resets, self.played, self.settled) = Default::default();
         (self.loans, self.has_lent, self.orphans) = Default::default();
+        self.deferred = None;
         self.resuming.enter_station(now);
         self.proposing.enter_station();
     }

@@ -3,6 +3,7 @@
 //! * `world`: hosts and virtual time; `network`: what is between them; `disk`: torn writes, failures and hangs
 //! * `seeds`: random edits and faults, checked against the invariants D1 to D5, and planted flaws that those must catch
 //! * `rooms`: names, ids, flags and offline rooms; `edits`: partitions, stale editors and confirmations
+//! * `mishaps`: long separations, wrong clocks, and boxes from other sites
 //! * `saved`: playlists, radios and the settings for guests
 //! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
 
@@ -10,6 +11,7 @@ mod costs;
 mod disk;
 mod edits;
 mod limits;
+mod mishaps;
 mod network;
 mod rooms;
 mod saved;

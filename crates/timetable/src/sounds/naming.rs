@@ -5,13 +5,8 @@
 use super::copies::Copies;
 use super::recording::Recording;
 use crate::refusal::Refusal;
-use crate::rule::MAX_SOUND_NAME_BYTES;
-use crate::table::{BUILT_IN_SOUNDS, Sound, Timetable};
-use lanradio_wire::clip;
+use crate::table::{BUILT_IN_SOUNDS, Sound, Timetable, numbered};
 use lanradio_wire::directory::is_same_name;
-
-/// The longest ending that a name keeps when it is numbered or shortened, with its dot.
-const MAX_EXTENSION_BYTES: usize = 6;
 
 /// The timetable's entry for an upload. It is an existing one if the same file has been uploaded under this name before.
 ///
@@ -49,17 +44,4 @@ pub fn entry_for(
     let name = names.iter().enumerate().find(may_take);
     let name = name.map_or("", |(_, name)| name);
     Ok(upload.listed_as(table.sound(name).map_or(name, |old| &old.name).to_owned()))
-}
-
-/// `bell.mp3`, `bell-2.mp3` and so on, shortened to fit.
-fn numbered(name: &str, number: usize) -> String {
-    let dot = name.rfind('.');
-    let dot = dot.filter(|dot| *dot > 0 && name.len() - dot <= MAX_EXTENSION_BYTES);
-    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
-    let ending = match number {
-        1 => extension.to_owned(),
-        _ => format!("-{number}{extension}"),
-    };
-    let stem = clip(stem, MAX_SOUND_NAME_BYTES - ending.len());
-    format!("{stem}{ending}").trim().to_owned()
 }

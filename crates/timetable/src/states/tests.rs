@@ -92,6 +92,7 @@ fn presence(n: usize) -> Presence {
     };
     Presence {
         version: String::new(),
+        identity: None,
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,
@@ -365,7 +366,7 @@ impl Site {
     fn write(&mut self, n: usize, key: Key, value: Value) {
         let document = &mut self.nodes[n].document;
         for (key, field) in document
-            .stamp(vec![(key, Some(value))], NodeId(n as u64))
+            .stamp(vec![(key, Some(value))], NodeId(n as u64), None)
             .unwrap()
         {
             document.merge(&key, &field);

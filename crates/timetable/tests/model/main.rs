@@ -1,8 +1,10 @@
-//! Tests of the timetable's data: its syntax, its occurrences and its edits.
+//! Tests of the timetable's data: its syntax, its occurrences, its edits, and their merges.
 
 #![allow(clippy::unwrap_used, reason = "these are tests")]
 
+mod alarm;
 mod edits;
+mod merges;
 mod occurrences;
 mod site;
 mod syntax;

@@ -6,6 +6,7 @@ use jiff::tz::TimeZone;
 use lanradio_core::site::{Changes, Document};
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, SpecialDay, Timetable};
 use lanradio_wire::NodeId;
+use lanradio_wire::site::{Field, Key};
 
 #[derive(Clone)]
 pub(crate) struct Site {
@@ -40,12 +41,20 @@ impl Site {
         self.edits += 1;
         let seed = self.author << 32 | self.edits;
         let effect = edit.effect(&self.table(), &self.document, self.now, seed)?;
+        let assumed = (self.document).assumptions(effect.assumed.clone(), NodeId(self.author));
+        self.put(assumed);
         self.write(effect.changes.clone());
         Ok(effect)
     }
 
     pub(crate) fn write(&mut self, changes: Changes) {
-        for (key, field) in self.document.stamp(changes, NodeId(self.author)).unwrap() {
+        let time_us = self.now.map(|now| now.as_microsecond() as u64);
+        let fields = self.document.stamp(changes, NodeId(self.author), time_us);
+        self.put(fields.unwrap());
+    }
+
+    pub(crate) fn put(&mut self, fields: Vec<(Key, Field)>) {
+        for (key, field) in fields {
             self.document.merge(&key, &field);
         }
     }

@@ -191,7 +191,9 @@ impl World {
         ) else {
             return false;
         };
-        for (key, field) in process.document.stamp(effect.changes, process.id).unwrap() {
+        let mut fields = process.document.assumptions(effect.assumed, process.id);
+        fields.extend((process.document.stamp(effect.changes, process.id, None)).unwrap());
+        for (key, field) in fields {
             Rc::make_mut(&mut process.document).merge(&key, &field);
         }
         self.handle_document(room);

@@ -3,12 +3,13 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
+use super::Identity;
 use super::time::ClockOffer;
-use crate::NodeId;
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
+use crate::{NodeId, appended};
 
 /// The largest delay of a speaker, in either direction.
 pub const MAX_DELAY_US: i64 = 5_000_000;
@@ -39,6 +40,9 @@ pub struct Presence {
     /// Its version of lanradio; empty for 16134ff4, whose beacons end before this field.
     #[serde(deserialize_with = "appended")]
     pub version: String,
+    /// The site that it belongs to; `None` for 16134ff4, and until it has met a resident.
+    #[serde(deserialize_with = "appended")]
+    pub identity: Option<Identity>,
 }
 
 /// What a node's station is doing.
@@ -120,13 +124,6 @@ pub struct ReleasedRoom {
 /// Whether `text` is short enough to name a node or a station.
 pub fn is_name(text: &str) -> bool {
     text.len() <= MAX_NAME_BYTES
-}
-
-/// Reads a field at the end of a datagram, which an older release does not send.
-fn appended<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
-    deserializer: D,
-) -> Result<T, D::Error> {
-    Ok(T::deserialize(deserializer).unwrap_or_default())
 }
 
 impl Presence {

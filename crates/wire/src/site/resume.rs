@@ -1,9 +1,9 @@
-//! The message by which resident nodes agree which of them resumes a station.
+//! The messages by which nodes agree which of them resumes a station, and which of two sides keeps it.
 
 use serde::{Deserialize, Serialize};
 
 use super::presence::is_name;
-use crate::{FrameIndex, StationId};
+use crate::{FrameIndex, NodeId, StationId};
 
 /// A message about resuming. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +15,37 @@ pub enum Message {
         /// The state that the sender has stored.
         version: Version,
     },
+    /// The sender leads a station, and has heard another leader. 16134ff4 rejects this as malformed.
+    Claim {
+        /// The station's name.
+        station: String,
+        /// Its id, which the other leader's station may have too.
+        id: StationId,
+        /// The sender's id in that station.
+        leader: NodeId,
+        /// What speaks for it.
+        side: Side,
+    },
+}
+
+/// One part of a network that was split, with what decides whether its music continues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Side {
+    /// How many speakers play the station there.
+    pub rooms: u16,
+    /// The last command of a user; `None` without a trusted time.
+    pub command: Option<Command>,
+    /// Its state.
+    pub version: Version,
+}
+
+/// A command of a user, as a node has seen it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Command {
+    /// Tells it from other commands.
+    pub number: u64,
+    /// It was given at this time or before, in milliseconds since 1970.
+    pub at_ms: u64,
 }
 
 /// Names a queue from the founding of its station to its end, through any number of power cuts.
@@ -41,7 +72,7 @@ pub struct Version {
 
 impl Message {
     pub(super) fn is_valid(&self) -> bool {
-        let Message::Offer { station, .. } = self;
+        let (Message::Offer { station, .. } | Message::Claim { station, .. }) = self;
         is_name(station)
     }
 }

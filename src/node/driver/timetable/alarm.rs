@@ -1,21 +1,54 @@
 //! The driver's part of the alarm: it passes the document's alarm to the loudspeaker.
 
 use super::super::Driver;
+use crate::control::timetable::warnings::of_held_alarm;
 use crate::notice::{Notice, TimetableNotice};
 use crate::timetable::sounds::built_in::{BuiltIn, SIREN};
-use lanradio_timetable::alarm::{LEAD, volume_in_room};
+use lanradio_timetable::alarm::{LEAD, Output, RoomAlarm, Watch, volume_in_room};
+use lanradio_wire::time::Instant;
 
-pub(super) use lanradio_timetable::alarm::RoomAlarm as Alarm;
+/// Which alarm this node sounds, and its timing.
+pub(super) struct Alarm {
+    watch: Watch,
+    room: RoomAlarm,
+}
+
+impl Alarm {
+    pub(super) fn new(started: Instant) -> Alarm {
+        Alarm {
+            watch: Watch::new(started),
+            room: RoomAlarm::default(),
+        }
+    }
+
+    /// The alarm, while this node sounds it.
+    pub(super) fn current(&self) -> Option<&lanradio_timetable::Alarm> {
+        self.room.current()
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.watch.poll_timeout()
+    }
+}
 
 impl Driver<'_> {
     pub(super) fn run_alarm(&mut self) {
-        if self.timetable.table.alarm.is_none() && self.timetable.alarm.is_off() {
-            return;
-        }
         let (now, clock) = (self.now(), self.site_time().map(|time| time.clock));
         let is_booting = self.site.presence().is_resident && !self.site.is_settled(now);
-        let listed = self.timetable.table.alarm.as_ref();
-        if self.timetable.alarm.follow(listed, clock, is_booting, now) {
+        let watch = &mut self.timetable.alarm.watch;
+        for output in watch.advance(self.site.document(), is_booting, now) {
+            match output {
+                Output::Amend(changes) => self.site.amend(changes),
+                // Only a forged counter refuses this, and the raise stays ended anyway.
+                Output::Write(changes) => drop(self.site.write(changes)),
+                Output::Held(alarm) => {
+                    self.report(&Notice::Warning(of_held_alarm(&alarm)));
+                    self.report(&Notice::Timetable(TimetableNotice::HeldAlarm(alarm)));
+                }
+            }
+        }
+        let Alarm { watch, room } = &mut self.timetable.alarm;
+        if room.follow(watch.sounded(), clock, now) {
             self.report_alarm();
         }
         self.play_alarm();
@@ -38,14 +71,17 @@ impl Driver<'_> {
         else {
             return;
         };
-        let Some(current) = alarm.current() else {
+        if !alarm.watch.is_alert() {
             return speaker.output.end_alarm();
-        };
-        if let Some(packets) = packets
-            && let Some(repeats) = alarm.repeats(packets.len() as u64, settings.delay_us, now)
+        }
+        speaker.output.silence_for_alarm(now);
+        if let Some((current, packets)) = alarm.current().zip(packets)
+            && let Some(repeats) = alarm
+                .room
+                .repeats(packets.len() as u64, settings.delay_us, now)
         {
             let percent = volume_in_room(current, self.config.site.max_volume);
-            (speaker.output).sound_alarm(&packets, (repeats, percent), now);
+            speaker.output.sound_alarm(&packets, repeats, percent);
         }
     }
 

@@ -183,6 +183,8 @@ impl Driver<'_> {
             return;
         };
         machine.handle_timeout(now);
+        let trusted = machine.time().filter(SiteTime::is_trusted);
+        self.site.set_time(trusted.map(|time| time.clock));
         let is_new = std::mem::replace(&mut clock.offer, machine.offer()) != clock.offer;
         self.send_time_messages();
         if is_new {

@@ -213,10 +213,13 @@ impl Driver<'_> {
         Ok((site::Edit::Write(effect.changes), Some(edited)))
     }
 
+    /// Works out an edit, and writes the defaults that it needs.
     fn effect_of(&mut self, edit: Edit) -> Result<Effect, RequestError> {
         self.read_timetable();
         let (time, seed) = (self.trusted_now(), self.participant.member.command_number());
-        Ok(edit.effect(&self.timetable.table, self.site.document(), time, seed)?)
+        let effect = edit.effect(&self.timetable.table, self.site.document(), time, seed)?;
+        self.site.assume(effect.assumed.clone());
+        Ok(effect)
     }
 
     fn try_rule(&mut self, id: RuleId, number: u64, request: Request) {

@@ -105,7 +105,9 @@ impl Node {
                 };
                 is_needed || self.is_candidate_founder()
             }
-            Role::Leading(leader) => is_same || leader.may_yield(self.latest),
+            Role::Leading(leader) => {
+                is_same || leader.may_yield(self.latest) || leader.yields_to == Some(station)
+            }
             Role::Over { .. } | Role::Gone => false,
         }
     }

@@ -21,6 +21,8 @@ const LISTEN_LONGER: Duration = Duration::from_millis(50);
 
 /// How long a listener waits before it tries again to found a station on a group that is busy.
 const FOUND_AGAIN: Duration = Duration::from_secs(5);
+/// Two stations of one site have chosen between them by then, so a warning would be needless.
+const SETTLED_WITHIN: Duration = Duration::from_millis(800);
 
 impl Node {
     /// Asks again, and founds the station when nobody has answered.
@@ -117,14 +119,14 @@ impl Node {
     }
 
     /// Until now nobody but this machine could hear this node, and now it comes to a network: there its station is as good as founded
-    /// now, and yields to one that is on air.
+    /// now, and yields to one that is on air. A resumed station may be the building's, so it contends instead.
     pub fn handle_network(&mut self, now: Instant) {
         self.latest = self.latest.max(now);
         match &mut self.role {
             Role::Founding { .. } => {
                 self.become_founding(self.latest);
             }
-            Role::Leading(leader) => {
+            Role::Leading(leader) if !self.session.is_resumed => {
                 (leader.is_founder, leader.founded_at, leader.sighting) = (true, self.latest, None);
             }
             _ => {}
@@ -182,23 +184,31 @@ impl Node {
                 self.handle_heartbeat_as_leader(from, beat, arrived);
                 return true;
             }
-            Role::Leading(leader) if !over => {
-                self.session.heard_other_at = Some(self.latest);
-                match (leader.may_yield(self.latest), beat.young) {
-                    // The other one is to yield.
-                    (true, true) if self.config.node < beat.term.leader => {}
-                    (true, _) if leader.is_there(beat, arrived) => {
-                        self.give_way(from, beat, arrived)
-                    }
-                    // A resumed station settles this by itself.
-                    (false, false) if !self.session.is_resumed => self.warn_of(from, beat),
-                    _ => {}
-                }
-            }
+            Role::Leading(_) if !over => self.handle_other_station(from, beat, arrived),
             _ => {}
         }
         // Of another station, or of the first leader of all.
         false
+    }
+
+    fn handle_other_station(&mut self, from: SocketAddr, beat: &Heartbeat, arrived: Instant) {
+        self.handle_contact(beat.station);
+        let is_unsettled =
+            (self.heard_other()).is_some_and(|other| self.latest >= other.since + SETTLED_WITHIN);
+        let Role::Leading(leader) = &mut self.role else {
+            return;
+        };
+        let is_young = leader.may_yield(self.latest);
+        // Of two young stations, that of the lower id stays.
+        let yields = leader.yields_to == Some(beat.station)
+            || is_young && !(beat.young && self.config.node < beat.term.leader);
+        if yields {
+            if leader.is_there(beat, arrived) {
+                self.give_way(from, beat, arrived);
+            }
+        } else if is_unsettled && !is_young && !beat.young && !self.session.is_resumed {
+            self.warn_of(from, beat);
+        }
     }
 
     fn warn_of(&mut self, from: SocketAddr, beat: &Heartbeat) {
@@ -223,9 +233,14 @@ impl Node {
             addr: from,
         };
         self.tell(joined);
+        let is_new = !self.session.is_resumed
+            && matches!(&self.role, Role::Leading(leader) if leader.yields_to.is_none());
         if let Role::Leading(_) = self.role {
             self.say_goodbye();
         }
         self.become_following(from, beat, arrived);
+        if !is_new {
+            self.supplier.drop_former_loop();
+        }
     }
 }

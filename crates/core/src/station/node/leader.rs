@@ -53,6 +53,8 @@ pub(super) struct Leader {
     pub(super) contact: Option<Contact>,
     /// Another station to which this one would yield, if it is heard once more.
     pub(super) sighting: Option<Sighting>,
+    /// Another station that has won a contest with this one.
+    pub(super) yields_to: Option<StationId>,
     /// A cover that was ahead of what is due, and when it came.
     pub(super) covered_ahead: Option<(FrameIndex, Instant)>,
     /// When it last went on in a higher term.
@@ -143,7 +145,8 @@ impl Leader {
 
     /// Whether this station is young, or has heard another one while it was.
     pub(super) fn may_yield(&self, now: Instant) -> bool {
-        let heard = self.sighting.map(|sighting| sighting.heard_at);
+        let sighting = self.sighting.filter(|_| self.yields_to.is_none());
+        let heard = sighting.map(|sighting| sighting.heard_at);
         self.is_young(now) || heard.is_some_and(|at| now.since(at) <= SIGHTING_FORGOTTEN)
     }
 
@@ -173,6 +176,7 @@ impl Leader {
             again_from: None,
             contact: None,
             sighting: None,
+            yields_to: None,
             covered_ahead: None,
             raised_at: None,
             commands: Commands::default(),
@@ -223,6 +227,8 @@ pub(super) struct Contact {
     pub(super) counted: bool,
     /// This one has won: the other's term is over.
     pub(super) won: bool,
+    /// Whether this one is to win, if the rooms or the users' commands have decided that.
+    pub(super) verdict: Option<bool>,
 }
 
 /// The promises of the others, as far as a leader knows them.

@@ -14,7 +14,7 @@
 //! * `session`: the state that ends with a station; `timers`, `rate_limits`: when the node wakes, and how much it answers
 //! * `founding`, `following`, `succession`, `membership`: finding a station, following its leader, and knowing the others
 //! * `transmit`, `heartbeat`, `payloads`, `live`: what a leader sends; `covering`: what a standby sends in its place
-//! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`: one leader at a time
+//! * `handover`, `departing`: leaving without a gap; `leader_lease`, `split_brain`, `rivals`: one leader at a time
 //! * `resuming`: founding from a stored queue, and songs from disk
 //! * `picks`: adoption and undo
 //! * `delivery`: behaviour without multicast; `commands`: delivery of users' commands
@@ -46,6 +46,7 @@ mod repairing;
 mod replicating;
 mod reporting;
 mod resuming;
+mod rivals;
 mod roles;
 mod rooms;
 mod session;

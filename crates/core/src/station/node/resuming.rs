@@ -16,9 +16,6 @@ const AWAITED_SONGS: usize = 3;
 /// A resumed station without any song stays on air for this long, because a slow disk or a sender that boots later may bring them.
 const AWAITS_ANY_SONG_FOR: Duration = Duration::from_secs(300);
 
-/// Another station counts as heard for this long. Without multicast, its leader announces it every five seconds.
-const OTHER_LASTS: Duration = Duration::from_secs(7);
-
 /// Whether a founder waits, because a resident node is about to resume the station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Hold {
@@ -73,18 +70,6 @@ impl Node {
         self.session.is_resumed && (self.is_founding() || self.is_candidate_founder())
     }
 
-    /// The search has found a leader of `station` on this node's group.
-    pub(crate) fn handle_contact(&mut self, station: StationId) {
-        if self.term().is_some() && station != self.config.station {
-            self.session.heard_other_at = Some(self.latest);
-        }
-    }
-
-    /// Whether this node, as a leader, has lately heard of another station on its group.
-    pub fn hears_other_station(&self) -> bool {
-        (self.session.heard_other_at).is_some_and(|at| self.latest < at + OTHER_LASTS)
-    }
-
     /// The station whose end this node has announced or heard since the last call.
     pub fn poll_end(&mut self) -> Option<(StationId, EndReason)> {
         self.last_end.take()
@@ -94,8 +79,7 @@ impl Node {
     pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
         let plan = &self.session.plan;
         if !plan.is_released() {
-            self.supplier.rescue_additions(additions, plan);
-            self.supplier.rescue_removals(removals, plan);
+            self.supplier.rescue_stored(additions, removals, plan);
             self.timers.is_due = true;
         }
     }

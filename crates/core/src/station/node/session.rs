@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::Config;
 use super::payloads::Mixed;
+use super::rivals::OtherStation;
 use crate::station::clock::Clock;
 use crate::station::frame_history::FrameHistory;
 use crate::station::plan::Plan;
@@ -55,8 +56,8 @@ pub(super) struct Session {
     pub(super) removed: Vec<EntryId>,
     /// This node founds the station with a queue from its disk.
     pub(super) is_resumed: bool,
-    /// When this node, as a leader, last heard the leader of another station.
-    pub(super) heard_other_at: Option<Instant>,
+    /// The last one that this node has heard as a leader.
+    pub(super) other_station: Option<OtherStation>,
 }
 
 /// What is needed to rebuild the last packets of a station that has ended.
@@ -91,7 +92,7 @@ impl Session {
             ended: None,
             removed: Vec::new(),
             is_resumed: false,
-            heard_other_at: None,
+            other_station: None,
         }
     }
 

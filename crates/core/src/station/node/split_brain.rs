@@ -3,7 +3,8 @@
 //! After a partition, or when a node that was away returns. Both sides have sent the same frames until somebody changed the plan,
 //! so nobody hears anything if one of them steps down. Which one is decided by those that follow: each side
 //! counts the heirs that go on confirming heartbeats since the contact, and the one with more supporters stays; a lone node that
-//! returns has none (trace 4). With a quorum the higher term is right at once.
+//! returns has none (trace 4). With a quorum the higher term is right at once. After a longer separation, a verdict from
+//! `rivals` takes the place of that count.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -145,6 +146,9 @@ impl Node {
             Some(contact) => {
                 // Its supporters count as of now, not as of a second ago.
                 contact.counted |= now.since(contact.since) >= CONTEST;
+                if contact.other.2.leader != beat.term.leader {
+                    contact.verdict = None;
+                }
                 (contact.heard_at, contact.other) = (now, other);
             }
             contact => {
@@ -155,6 +159,7 @@ impl Node {
                     other,
                     counted: false,
                     won: false,
+                    verdict: None,
                 });
                 leader.beat_due = leader.clock.slot(now);
             }
@@ -178,7 +183,7 @@ impl Node {
             return;
         }
         let counted = contact.counted;
-        let wins = (supporters, version, mine) > contact.other;
+        let wins = (contact.verdict).unwrap_or((supporters, version, mine) > contact.other);
         if counted && wins {
             let other = contact.other.2;
             if let Some(contact) = &mut leader.contact {

@@ -102,7 +102,10 @@ impl Planning<'_> {
                     before.map(|before| before.id),
                 ));
             }
-            Change::Clear => self.reorder(Op::Clear(self.coming_song())),
+            Change::Clear => {
+                self.mark_sweep();
+                self.reorder(Op::Clear(self.coming_song()));
+            }
             Change::Shuffle => {
                 let seed = self.planner.random.bits();
                 self.reorder(Op::Shuffle(seed));
@@ -116,6 +119,12 @@ impl Planning<'_> {
     pub(super) fn reorder(&mut self, op: Op) {
         self.unschedule();
         self.apply(op);
+    }
+
+    /// Marks the removals that follow as wholesale. They do not pass to the side that wins after a partition.
+    pub(super) fn mark_sweep(&mut self) {
+        let mark = EntryId::sweep_mark(self.planner.random.bits());
+        self.apply(Op::Remove(mark));
     }
 
     pub(super) fn remove(&mut self, song: EntryId) {

@@ -155,6 +155,7 @@ impl Planning<'_> {
         if let Some(first) = first.map(|span| span.first.max(horizon)) {
             self.cut(first);
         }
+        self.mark_sweep();
         gone.into_iter()
             .for_each(|owner| self.apply(Op::Evict(owner)));
         self.finish_edit(horizon);

@@ -30,6 +30,21 @@ impl EntryId {
     /// Bytes 8 to 11 of a wish's id. Its guest follows. An id is all that every release and every stored queue preserves.
     const WISH: [u8; 4] = *b"wish";
 
+    /// The same bytes of a sweep mark.
+    const SWEEP: [u8; 4] = *b"swep";
+
+    /// The id of no song. Its tombstone precedes those of a `clear` or a replaced list, so that a merge can tell them from single removals.
+    pub fn sweep_mark(random: u64) -> EntryId {
+        let mut id = (u128::from(random) << 64).to_be_bytes();
+        id[8..12].copy_from_slice(&EntryId::SWEEP);
+        EntryId(id)
+    }
+
+    /// Whether it is a [sweep mark](EntryId::sweep_mark).
+    pub fn is_sweep_mark(self) -> bool {
+        self == EntryId::sweep_mark((u128::from_be_bytes(self.0) >> 64) as u64)
+    }
+
     /// This id, marked as the wish of the guest with this tag, or of the staff if the tag is 0.
     pub fn wished_by(mut self, guest: u32) -> EntryId {
         self.0[8..12].copy_from_slice(&EntryId::WISH);
@@ -265,6 +280,11 @@ impl Entry {
     /// Whether it is a *pick*: a song that any node can look up by its source, and that belongs to no sender's list.
     pub fn is_pick(&self) -> bool {
         self.source.is_some() && self.list.is_none()
+    }
+
+    /// Whether it is a pick that repeats, as those do that replace a queue.
+    pub fn is_looped_pick(&self) -> bool {
+        self.is_pick() && self.turn == Turn::Looped
     }
 
     /// Whether it is encoded to its end, and none of its frames is lost.

@@ -48,6 +48,11 @@ impl Queue {
         additions
     }
 
+    /// Whether this queue was cleared or replaced, and `other` has not seen that.
+    pub fn was_swept_without(&self, other: &Queue) -> bool {
+        (self.removed()).any(|id| id.is_sweep_mark() && !other.knows(id))
+    }
+
     /// The entries that were removed from this queue, as opposed to played.
     pub fn removed(&self) -> impl Iterator<Item = EntryId> {
         let removed = self.tombstones().filter(|tombstone| tombstone.was_removed);

@@ -63,12 +63,17 @@ impl Supplier {
             ..
         } = situation;
         let (queue, now) = (plan.queue(), peers.now);
+        // A new leader's queue may lack its last proposal, and the station would end before that is repeated.
+        if leads && self.proposing.repeat_at.is_some() {
+            self.settled = None;
+        }
         if self
             .settled
             .is_some_and(|(stamp, until)| stamp == queue.stamp() && now < until)
         {
             return None;
         }
+        self.review_deferred(situation);
         self.forget_done(situation);
         self.review_loans(situation);
         self.decide(situation);

@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 
 use lanradio_core::site::{
-    Config, Confirmation, Contents, Edit, Flags, Member, Output, Refusal, Settings, Site,
-    SpeakerConfig,
+    Config, Confirmation, Contents, Edit, Flags, Member, Output, Refusal, Replacement, Settings,
+    Site, SpeakerConfig,
 };
 use lanradio_core::station::random::Random;
 use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::{Body, Packet, SiteId, SpeakerId};
-use lanradio_wire::time::Instant;
+use lanradio_wire::time::{ClockMap, Instant};
 
 use super::disk::{Disk, Job, Outcome};
 use super::network::{Network, Reach};
@@ -21,6 +21,8 @@ pub(super) const MS: u64 = 1_000;
 pub(super) const SECOND: u64 = 1_000_000;
 /// With its seal and headers, a datagram of this size still fits the smallest IPv6 packet.
 const MAX_DATAGRAM_BYTES: usize = 1_200;
+/// The true time at which every run begins, in 2027.
+const BEGINS_US: u64 = 1_800_000_000 * SECOND;
 const HANGS_AFTER_US: u64 = 10 * SECOND;
 
 /// A computer.
@@ -30,6 +32,8 @@ pub(super) struct Host {
     pub(super) speaker: SpeakerConfig,
     pub(super) reach: Reach,
     pub(super) disk: Disk,
+    /// How far its clock is ahead; `None` if that cannot be trusted.
+    pub(super) clock_error_us: Option<u64>,
     pub(super) process: Option<Process>,
 }
 
@@ -38,6 +42,8 @@ pub(super) struct Process {
     pub(super) site: Site,
     /// All settings that it has given its speaker, in order.
     pub(super) settings: Vec<Settings>,
+    /// What it has reported of merges.
+    pub(super) replaced: Vec<Replacement>,
     addr: SocketAddr,
     /// Its clock starts at zero with the process.
     started_us: u64,
@@ -112,6 +118,7 @@ impl World {
             },
             reach: Reach::Multicast,
             disk: Disk::default(),
+            clock_error_us: None,
             process: None,
         });
         self.hosts.len() - 1
@@ -131,6 +138,7 @@ impl World {
         host.process = Some(Process {
             site: Site::new(config, Instant::default()),
             settings: Vec::new(),
+            replaced: Vec::new(),
             addr: ([10, 0, 0, number as u8], port).into(),
             started_us: self.now_us,
             tick_us: self.now_us + SECOND,
@@ -280,8 +288,11 @@ impl World {
     }
 
     fn with<T>(&mut self, host: usize, input: impl FnOnce(&mut Site, Instant) -> T) -> T {
+        let error_us = self.hosts[host].clock_error_us;
         let process = self.hosts[host].process.as_mut().unwrap();
         let now = Instant::from_micros(self.now_us - process.started_us);
+        let time_us = error_us.map(|error_us| BEGINS_US + self.now_us + error_us);
+        (process.site).set_time(time_us.map(|time_us| ClockMap::new(now, time_us as f64, 0.0)));
         input(&mut process.site, now)
     }
 
@@ -326,6 +337,9 @@ impl World {
                         disk.id = Some(settings.speaker.id);
                     }
                     process.as_mut().unwrap().settings.push(settings);
+                }
+                Output::Replaced(replacement) => {
+                    process.as_mut().unwrap().replaced.push(replacement);
                 }
                 Output::Done(ticket, confirmation) => {
                     assert!(self.done.insert(ticket, confirmation).is_none());

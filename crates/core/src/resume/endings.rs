@@ -1,0 +1,77 @@
+//! Whether an end that the site's document reports applies to a queue that is on air or stored here.
+//!
+//! The end may come from a box that was cut off, and must not silence the building. Or this queue may be the one that was cut off.
+
+use std::cmp::Ordering;
+
+use super::contest::compare;
+use super::history::{Broadcast, Ending};
+use super::usage::last_command;
+use crate::station::Node;
+use lanradio_wire::site::resume::Side;
+
+/// A broadcast that is on air, as one of its nodes sees it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Running {
+    pub(super) broadcast: Broadcast,
+    pub(super) side: Side,
+    /// It was resumed lately, from a state that this end may have been meant for.
+    pub(super) is_fresh: bool,
+}
+
+/// Whether a broadcast whose queue has ended elsewhere should end here too.
+pub(super) fn is_obsolete(node: &Node, running: Running, ending: Ending) -> bool {
+    let (own, theirs) = (running.broadcast, ending.broadcast);
+    if node.plan().timeline.is_live() {
+        return false;
+    }
+    let is_untouched = own.restarts > 0 && is_untouched(node);
+    let Some(side) = ending.side else {
+        let was_stopped = ending.was_stopped && theirs.station == own.station;
+        return (was_stopped || is_untouched) && !has_sender(node);
+    };
+    let is_same_queue = theirs.lineage == own.lineage;
+    let was_resumed_since = is_same_queue && own.restarts > theirs.restarts;
+    if own.restarts > 0 && theirs.station != own.station && has_sender(node) {
+        return false;
+    }
+    if is_untouched && theirs.station != own.station {
+        return was_resumed_since && running.is_fresh || running.side.rooms <= side.rooms;
+    }
+    let has_lost = match compare(&running.side, &side) {
+        Ordering::Equal => !was_resumed_since,
+        order => order.is_lt(),
+    };
+    is_same_queue && ending.was_stopped && has_lost
+}
+
+/// Whether a stored state is from a side with more rooms that has played on after the end.
+pub(super) fn outlives(stored: &Side, ending: Ending) -> bool {
+    ending.side.is_some_and(|ended| {
+        stored.version.lineage == ending.broadcast.lineage
+            && stored.version > ended.version
+            && stored.rooms > ended.rooms
+    })
+}
+
+/// Whether nobody has used a resumed station. Its queue begins without receipts and packets, so a song that its owner has encoded was added
+/// since.
+pub(super) fn is_untouched(node: &Node) -> bool {
+    let mut listed = node
+        .plan()
+        .queue()
+        .encoded()
+        .filter(|entry| !entry.is_pick());
+    last_command(node).is_none() && listed.all(|entry| !entry.is_encoded_by(entry.owner))
+}
+
+/// Whether a node that sends songs is there. Whichever node is there adopts the picks, so they do not show that anybody wants the music.
+fn has_sender(node: &Node) -> bool {
+    let (plan, queue) = (node.plan(), node.plan().queue());
+    let is_sender = |owner: &_| {
+        queue.pick_owners().all(|other| other != *owner)
+            || (queue.encoded()).any(|entry| !entry.is_pick() && entry.owner == *owner)
+    };
+    let owners = plan.owners(node.play_position()).into_iter();
+    owners.filter(is_sender).any(|owner| node.is_present(owner))
+}

@@ -1,0 +1,149 @@
+//! What a [`Resumer`] does while its station is on air: it records the queue, defends a later one on its disk, and contends with other leaders.
+
+use std::time::Duration;
+
+use super::airing::COUNTS_IN_CONTEST;
+use super::contest::Contest;
+use super::history::{Broadcast, Ending};
+use super::jobs::{Job, Purpose};
+use super::journal::Merge;
+use super::recorder::{Recorder, Write};
+use super::{LOADS_WITHIN, Output, Resumer, Rival, SiteView, Stored};
+use crate::station::Node;
+use lanradio_wire::site::resume::Message;
+
+impl Resumer {
+    pub(super) fn follow(&mut self, node: &mut Node, site: SiteView) {
+        let now = self.latest;
+        if self.resuming.take().is_some() && node.term().is_some() {
+            self.outputs.push_back(Output::Resumed);
+        }
+        if let Stored::Ready { since, .. } = &mut self.stored {
+            *since = now;
+        }
+        let circumstances = self.circumstances(site);
+        let Some(airing) = &mut self.airing else {
+            return;
+        };
+        if let Some((key, value)) =
+            (airing.advance(node, circumstances)).map(|started| started.field(&self.name))
+        {
+            self.outputs.push_back(Output::Write(key, value));
+        }
+        if let Some(broadcast) = airing.broadcast {
+            self.generation = self.generation.max(broadcast.lineage.generation);
+            let can_record =
+                self.is_resident && node.config().standby && node.plan().has_whole_queue();
+            if can_record && !self.defend_file(node, broadcast, site) {
+                self.record(node, broadcast);
+            }
+        }
+        self.contend(node);
+    }
+
+    /// Returns whether the file holds a later queue than `broadcast`, which a box that missed that queue has resumed. That broadcast is
+    /// then reported as ended, so that its leader stops it and the later queue resumes.
+    fn defend_file(&mut self, node: &Node, broadcast: Broadcast, site: SiteView) -> bool {
+        let (stored, rooms) = match &self.stored {
+            Stored::Loading { since } => return self.latest < *since + LOADS_WITHIN,
+            Stored::Ready { saved, .. } => (saved.version().lineage, saved.side().rooms),
+            Stored::Unread | Stored::Nothing => return false,
+        };
+        if stored.generation <= broadcast.lineage.generation || site.history.has_ended(stored) {
+            return false;
+        }
+        if !site.is_settled || site.history.has_ended(broadcast.lineage) {
+            return true;
+        }
+        // The rooms on air include those that have played the stored queue, unless that is a stray's. 16134ff4 stores no count.
+        let is_stray = rooms > 0 && node.rooms(Duration::ZERO) > rooms.saturating_mul(2);
+        let is_stale = !is_stray
+            && (self.airing.as_ref()).is_some_and(|airing| airing.is_fresh(node, self.latest));
+        if is_stale {
+            let ending = Ending {
+                broadcast,
+                was_stopped: false,
+                side: None,
+            };
+            self.ending
+                .get_or_insert((ending, self.latest + self.follower_delay()));
+        }
+        is_stale
+    }
+
+    /// Claims the station while another leader is heard, and yields if that one's claim is better.
+    fn contend(&mut self, node: &mut Node) {
+        let (now, rival) = (self.latest, self.rival(self.latest));
+        let claim = self.claim.filter(|claim| claim.is_current(now));
+        let Some(airing) = &mut self.airing else {
+            return;
+        };
+        let is_elsewhere = claim.is_some_and(|claim| claim.station != airing.station);
+        let has_other = node.other_station().is_some() || is_elsewhere || rival.is_some();
+        if !(node.is_established() && (has_other || node.has_rival_leader())) {
+            airing.contest = None;
+            return node.yield_to(None);
+        }
+        let (origin, mut side) = (airing.origin(now), airing.side(node, COUNTS_IN_CONTEST));
+        side.version = origin.unwrap_or(side.version);
+        let is_resumed = airing.broadcast.is_some_and(|own| own.restarts > 0);
+        let contest = airing
+            .contest
+            .get_or_insert_with(|| Contest::new(side, now));
+        let side = contest.side;
+        if contest.poll_claim(now) {
+            self.outputs.push_back(Output::Send(Message::Claim {
+                station: self.name.clone(),
+                id: airing.station,
+                leader: node.config().node,
+                side,
+            }));
+        }
+        if let Some(claim) = &claim {
+            contest.settle(node, claim);
+        } else if is_resumed && has_other {
+            let is_newer = |rival: Rival| rival.offer > (side.version, self.process);
+            let has_lost = contest.is_overdue(now) && rival.map_or(origin.is_some(), is_newer);
+            node.yield_to(node.other_station().filter(|_| has_lost));
+            self.offer(side.version);
+        }
+    }
+
+    fn record(&mut self, node: &Node, broadcast: Broadcast) {
+        let now = self.latest;
+        if self.recorder.is_none() {
+            self.set_stored(Stored::Unread);
+            self.has_recorded = false;
+        }
+        let Some(airing) = &self.airing else {
+            return;
+        };
+        let side = airing.side(node, Duration::ZERO);
+        let recorder =
+            (self.recorder).get_or_insert_with(|| Recorder::new(node, broadcast, side, now));
+        recorder.observe(node, broadcast, side, now);
+        if !self.jobs.is_empty() {
+            return;
+        }
+        let job = match recorder.poll_write(node.plan(), now) {
+            None => return,
+            Some(Write::Append(record)) => Job::Append(record.into()),
+            Some(Write::Replace(snapshot, position)) => {
+                let merge = if self.has_written || !airing.is_fresh(node, now) {
+                    Merge::AfterPartition
+                } else {
+                    Merge::AfterPowerCut
+                };
+                let merges = !self.has_recorded && !node.plan().is_released();
+                self.has_recorded = true;
+                self.has_written = true;
+                Job::Replace {
+                    snapshot,
+                    position,
+                    merge: merges.then_some(merge),
+                }
+            }
+        };
+        self.submit(Purpose::Record(broadcast.station), job);
+    }
+}

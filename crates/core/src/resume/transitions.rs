@@ -1,0 +1,116 @@
+//! What a [`Resumer`] does when a station begins or ends, and what it tells the site of an end.
+
+use std::time::Duration;
+
+use super::airing::{Airing, Circumstances, LEADER_ACTS_WITHIN};
+use super::history::{Ending, History};
+use super::jobs::{Job, Purpose};
+use super::recorder::Recorder;
+use super::{Output, Resumer, SiteView, Stored};
+use crate::station::Node;
+use lanradio_wire::control::{EndReason, State};
+
+/// Followers write to the document between one and two of these after their leader should have, so that usually only one node does.
+const FOLLOWER_DELAY: Duration = Duration::from_millis(300);
+
+impl Resumer {
+    /// Notices that a station has ended or begun.
+    pub(super) fn notice_station(&mut self, node: &mut Node, site: SiteView) {
+        let is_over = matches!(node.state(), Some(State::Over(_)));
+        let is_on_air = node.followed_term().is_some() && !is_over || node.is_resuming();
+        let station = is_on_air.then_some(node.config().station);
+        if let Some((ended, reason)) = node.poll_end()
+            && let Some(airing) = self
+                .airing
+                .take_if(|airing| airing.station == ended && airing.ends_queue(reason))
+        {
+            self.end_queue(&airing, reason, is_over, site);
+        }
+        if self.airing.as_ref().map(|airing| airing.station) != station {
+            self.leave_station();
+            // A new name would outrank the stored queue, so the leader gets more time to repeat its own.
+            let delay = match self.stored {
+                Stored::Loading { .. } | Stored::Ready { .. } => LEADER_ACTS_WITHIN,
+                Stored::Unread | Stored::Nothing => self.follower_delay(),
+            };
+            let now = self.latest;
+            self.airing = station.map(|station| Airing::new(station, now + delay, now));
+        }
+    }
+
+    fn end_queue(&mut self, airing: &Airing, reason: EndReason, has_led: bool, site: SiteView) {
+        // Otherwise the file is of another queue, which may be the next to play.
+        let holds_it = !matches!(self.stored, Stored::Loading { .. } | Stored::Ready { .. });
+        if reason == EndReason::SourceLost {
+            // The file stays, because the missing songs may be there after a restart. Resuming it now would only end again.
+            self.recorder.iter_mut().for_each(Recorder::clear_cues);
+            self.leave_station();
+            if holds_it {
+                self.set_stored(Stored::Nothing);
+            }
+            return;
+        }
+        // A site without residents records nothing.
+        if self.is_resident || site.history != History::default() {
+            let delay = if has_led {
+                Duration::ZERO
+            } else {
+                self.follower_delay()
+            };
+            let ending = airing.ending(reason, has_led, self.circumstances(site));
+            self.ending = ending.map(|ending| (ending, self.latest + delay));
+        }
+        self.recorder = None;
+        self.resuming = None;
+        if holds_it {
+            self.forget();
+        }
+    }
+
+    /// Writes the latest end again if the field has fallen back. It merges by its stamp, but its generation must only rise.
+    pub(super) fn restore_end(&mut self, site: SiteView) {
+        let generation = |ending: Ending| ending.broadcast.lineage.generation;
+        match (self.latest_end, site.history.ended) {
+            (Some((latest, id)), Some(shown))
+                if id == site.id && generation(shown) < generation(latest) =>
+            {
+                let at = self.latest + self.follower_delay();
+                self.ending.get_or_insert((latest, at));
+            }
+            (_, shown) => self.latest_end = shown.map(|shown| (shown, site.id)),
+        }
+    }
+
+    pub(super) fn follower_delay(&self) -> Duration {
+        FOLLOWER_DELAY + FOLLOWER_DELAY * (self.process.0 % 100) as u32 / 100
+    }
+
+    pub(super) fn circumstances(&self, site: SiteView) -> Circumstances {
+        Circumstances {
+            history: site.history,
+            may_name: self.is_resident && site.is_settled,
+            generation: self.generation,
+            time_ms: site.time_ms,
+            now: self.latest,
+        }
+    }
+
+    pub(super) fn record_end(&mut self, ending: Ending, history: History) {
+        if !history.has_ended(ending.broadcast.lineage) {
+            let (key, value) = ending.field(&self.name);
+            self.outputs.push_back(Output::Write(key, value));
+        }
+    }
+
+    /// The node has lost its station, which has not ended.
+    pub(super) fn leave_station(&mut self) {
+        (self.airing, self.resuming) = (None, None);
+        if let Some(record) = self
+            .recorder
+            .take()
+            .and_then(|mut recorder| recorder.take_record())
+        {
+            self.submit(Purpose::Other, Job::Append(record.into()));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! How a [`Site`] stamps its own changes to the document, and sends them to the others.
+
+use super::{Changes, Destination, Refusal, Site, exchange};
+use lanradio_wire::site::{Field, Key};
+use lanradio_wire::time::ClockMap;
+
+impl Site {
+    /// Writes defaults, which lose to whatever anybody has chosen.
+    pub fn assume(&mut self, changes: Changes) {
+        self.publish(&self.document.assumptions(changes, self.process));
+    }
+
+    /// Corrects existing fields, without overruling any edit that this node has not heard of.
+    pub fn amend(&mut self, changes: Changes) {
+        let changes = changes.into_iter();
+        let fields = changes.filter_map(|(key, value)| self.document.amendment(key, value));
+        self.publish(&fields.collect::<Vec<_>>());
+    }
+
+    /// Sets the site's time, by which edits are stamped; `None` unless it is trusted.
+    pub fn set_time(&mut self, time: Option<ClockMap>) {
+        self.time = time;
+    }
+
+    pub(super) fn stamp(&self, changes: Changes) -> Result<Vec<(Key, Field)>, Refusal> {
+        (self.document.stamp(changes, self.process, self.time_us())).ok_or(Refusal::Full)
+    }
+
+    /// The site's time in microseconds since 1970, if that is trusted.
+    pub fn time_us(&self) -> Option<u64> {
+        u64::try_from(self.time?.shown_us(self.now)).ok()
+    }
+
+    /// Merges this node's own fields, and broadcasts them.
+    pub(super) fn publish(&mut self, fields: &[(Key, Field)]) {
+        self.merge(fields.iter().map(|(key, field)| (key, field)));
+        for body in exchange::broadcast(fields) {
+            self.send(Destination::All, body);
+        }
+    }
+}

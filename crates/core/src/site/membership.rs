@@ -1,0 +1,117 @@
+//! The site that a node belongs to, and what happens to its settings when it meets another.
+//!
+//! A box that was set up on a desk, or in another building, has settings that nobody has meant for this one. No order of stamps can tell
+//! that, so each site has an id. Nodes with different ids exchange everything but the site-wide settings. The nodes of the lesser site give
+//! theirs up, and take the other id.
+//!
+//! A site's rank only rises, and travels with its id. So two sites never both give way, whichever of their nodes are running.
+
+use std::cmp::Reverse;
+
+use super::document::Document;
+use super::schema::{self, Row};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Field, Identity, Key, Presence, Stamp};
+
+/// A site that is older by a day was in use before the other one was set up.
+const ESTABLISHED_MIN: u32 = 24 * 60;
+const MINUTE_US: u64 = 60_000_000;
+
+/// Whether a field is one of those that only the site's own nodes can change. Another site's queues have nothing to do with this one's.
+pub(super) fn is_private(key: &Key) -> bool {
+    is_site_wide(key) || key.table == schema::QUEUES
+}
+
+/// Whether a field is a setting of the whole site.
+pub(super) fn is_site_wide(key: &Key) -> bool {
+    key.row == schema::SITE && [schema::SETTINGS, schema::TIMETABLE].contains(&key.table.as_str())
+}
+
+/// Whether a node accepts the private fields of another one. A node without an id may belong to any site.
+pub(super) fn accepts(own: Option<Identity>, sender: &Presence) -> bool {
+    (sender.identity).is_none_or(|other| own.is_some_and(|own| own.id == other.id))
+}
+
+/// The identity of a new site.
+pub(super) fn found(id: u64) -> Identity {
+    Identity {
+        id,
+        residents: 1,
+        has_settings: false,
+        since_min: u32::MAX,
+    }
+}
+
+/// The identity of a site that 16134ff4 has stored; `None` if it has no residents. All such sites share one id, because nothing in their
+/// files tells another building from a spare box that has missed some changes.
+pub(super) fn inherit(stored: &Document) -> Option<Identity> {
+    let residents = Row::residents(stored).count();
+    (residents > 0).then(|| Identity {
+        residents: u16::try_from(residents).unwrap_or(u16::MAX),
+        since_min: 0,
+        ..found(0)
+    })
+}
+
+/// `own`, with all that this node and the other `nodes` know about the same site.
+pub(super) fn updated<'a>(
+    mut own: Identity,
+    nodes: impl Iterator<Item = &'a Presence>,
+    document: &Document,
+    time_us: Option<u64>,
+) -> Identity {
+    let mut residents: u16 = 0;
+    for node in nodes {
+        if let Some(other) = node.identity.filter(|other| other.id == own.id) {
+            residents = residents.saturating_add(node.is_resident.into());
+            own.residents = own.residents.max(other.residents);
+            own.has_settings |= other.has_settings;
+            own.since_min = own.since_min.min(other.since_min);
+        }
+    }
+    own.residents = own.residents.max(residents);
+    own.has_settings = own.has_settings
+        || private_fields(document)
+            .any(|(key, field)| is_site_wide(key) && field.stamp.counter > 0);
+    if let Some(now_min) = time_us.and_then(|us| u32::try_from(us / MINUTE_US).ok()) {
+        own.since_min = own.since_min.min(now_min);
+    }
+    own
+}
+
+/// The site with the greater rank keeps its settings.
+pub(super) fn rank(site: &Identity) -> impl Ord + use<> {
+    (
+        site.residents,
+        site.has_settings,
+        Reverse(site.since_min),
+        site.id,
+    )
+}
+
+/// The private fields of a document.
+pub(super) fn private_fields(document: &Document) -> impl Iterator<Item = (&Key, &Field)> {
+    let tables = [schema::SETTINGS, schema::TIMETABLE, schema::QUEUES];
+    let keys = tables.into_iter().flat_map(|table| document.keys(table));
+    keys.filter(|key| is_private(key))
+        .filter_map(|key| Some((key, document.field(key)?)))
+}
+
+/// What remains of a private field when its site gives way: a default for the other site, or nothing.
+///
+/// The name and the time zone remain, because a site is no better off without them. So does everything of an established site, such as a
+/// café with one box, which is joined by two new ones that were set up together.
+pub(super) fn remnant(key: &Key, field: Field, own: Identity, other: Identity) -> Option<Field> {
+    let is_established = other.since_min.saturating_sub(own.since_min) > ESTABLISHED_MIN;
+    let remains = is_established || key.column == schema::NAME || key.table == schema::TIMETABLE;
+    let value = field.value.filter(|_| remains && is_site_wide(key))?;
+    // What an established site has chosen beats a default. Anything else loses to every other stamp.
+    let stamp = Stamp {
+        counter: (is_established && field.stamp.counter > 0).into(),
+        author: NodeId(0),
+    };
+    Some(Field {
+        stamp,
+        value: Some(value),
+    })
+}

@@ -1,0 +1,42 @@
+//! The values that a node loses when it merges its document with that of a node that it has not heard for a while.
+
+use super::TIMETABLE_TABLES;
+use super::membership::is_site_wide;
+use super::records::VERSION;
+use super::saved::Saved;
+use super::schema::{CHANNEL, DELAY, MUTED, NAME, SPEAKERS, STATION, VOLUME};
+use lanradio_wire::site::{Field, Key, Value};
+
+/// A value that a merge has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replacement {
+    /// The field.
+    pub key: Key,
+    /// What this node had; `None` if that was not set.
+    pub before: Option<Value>,
+    /// What it has now.
+    pub after: Option<Value>,
+}
+
+impl Replacement {
+    /// The effect of `new` on `known`, if it overrules somebody's edit or changes a site-wide setting.
+    pub(super) fn of(key: &Key, known: Option<&Field>, new: &Field) -> Option<Replacement> {
+        let is_edit = known.is_some_and(|known| known.stamp.counter > 0) && is_edited(key);
+        let before = known.and_then(|known| known.value.as_ref());
+        let is_changed = known < Some(new) && before != new.value.as_ref();
+        (is_changed && (is_edit || is_site_wide(key))).then(|| Replacement {
+            key: key.clone(),
+            before: before.cloned(),
+            after: new.value.clone(),
+        })
+    }
+}
+
+/// Whether people edit this field, as opposed to the nodes' own bookkeeping.
+fn is_edited(key: &Key) -> bool {
+    match key.table.as_str() {
+        SPEAKERS => [NAME, STATION, VOLUME, MUTED, DELAY, CHANNEL].contains(&key.column.as_str()),
+        _ if Saved::has_key(key) => key.column == VERSION,
+        table => TIMETABLE_TABLES.contains(&table),
+    }
+}

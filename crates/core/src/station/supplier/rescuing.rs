@@ -1,0 +1,112 @@
+//! Rescue of the edits that this node's queue had, and that the leader's lacks.
+//!
+//! Single additions and removals are proposed again. A `clear` or a replace is not: it was meant for the rooms of a side that has lost.
+
+use std::collections::BTreeSet;
+
+use super::Supplier;
+use super::proposing::Situation;
+use crate::station::plan::Plan;
+use crate::station::queue::{Entry, EntryId, Place, SharedEntry, Turn};
+use crate::station::replication::Displaced;
+
+/// The first so many added songs are watched for one that can play.
+const WATCHED_SONGS: usize = 16;
+
+/// Removals from a stored queue. They wait until a song that was added with them can play, or the station would end in between.
+#[derive(Debug)]
+pub(super) struct Deferred {
+    removals: Vec<EntryId>,
+    successors: Vec<EntryId>,
+}
+
+impl Supplier {
+    /// Another queue has replaced this node's. What the old one had and the new one lacks is proposed again.
+    pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
+        let (old, new) = (&displaced.queue, plan.queue());
+        let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
+        if !plan.is_released() && old.was_swept_without(new) {
+            additions.retain(|(entry, _)| !entry.is_looped_pick());
+        }
+        self.rescue_additions(additions, plan);
+        self.rescue_removals(old.removed(), plan);
+        let own = old
+            .entries()
+            .chain(old.fallback_entries())
+            .filter(|entry| entry.owner == self.me && !entry.is_pick());
+        for entry in own {
+            if let Some(other) = new.get(entry.id).filter(|other| other.owner != self.me) {
+                self.resuming.claim(other.owner, entry.clone());
+            }
+        }
+        self.settled = None;
+    }
+
+    /// Proposes the edits of a stored queue.
+    pub fn rescue_stored(
+        &mut self,
+        additions: Vec<(SharedEntry, Place)>,
+        removals: Vec<EntryId>,
+        plan: &Plan,
+    ) {
+        let coming = (additions.iter())
+            .filter(|(entry, place)| *place != Place::Played && entry.turn != Turn::Fallback);
+        let successors = coming.map(|(entry, _)| entry.id).take(WATCHED_SONGS);
+        self.deferred = Some(Deferred {
+            removals,
+            successors: successors.collect(),
+        });
+        self.rescue_additions(additions, plan);
+    }
+
+    /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
+    /// `removed` is in the order of removal, and counts up to the first sweep that the queue has not seen.
+    pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
+        let is_missing = |id: &EntryId| !plan.is_released() && !plan.queue().has_dropped(*id);
+        let missing = removed.into_iter().filter(is_missing);
+        self.removals
+            .extend(missing.take_while(|id| !id.is_sweep_mark()));
+        self.settled = None;
+    }
+
+    /// This node joins another station. A loop from the library that it has played in its last one does not replace the music there.
+    pub fn drop_former_loop(&mut self) {
+        (self.undecided).retain(|(entry, _)| !(entry.is_looped_pick() && entry.added != 0));
+    }
+
+    /// Proposes the deferred removals, if their time has come.
+    pub(super) fn review_deferred(&mut self, Situation { plan, peers, .. }: Situation<'_>) {
+        let queue = plan.queue();
+        let can_play = |id: &EntryId| {
+            queue.get(*id).is_some_and(|entry| {
+                entry.packets.is_some() || peers.is_present(entry.owner) && !entry.is_missing
+            })
+        };
+        let is_due = |deferred: &mut Deferred| {
+            deferred.successors.iter().any(can_play)
+                || deferred.successors.iter().all(|id| queue.has_dropped(*id))
+        };
+        if let Some(deferred) = self.deferred.take_if(is_due) {
+            self.rescue_removals(deferred.removals, plan);
+        }
+    }
+
+    /// Proposes entries that the queue lacks, before this node's own new ones.
+    fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>, plan: &Plan) {
+        // A released leader takes only a node's own songs, and would play each of them.
+        let is_taken = |entry: &Entry, place| entry.owner == self.me && place != Place::Played;
+        additions.retain(|(entry, place)| !plan.is_released() || is_taken(entry, *place));
+        let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
+        additions.retain(|(entry, _)| !waiting.contains(&entry.id));
+        for (entry, place) in additions.into_iter().rev() {
+            let addition = match plan.is_released() {
+                // That leader has one id for a song and its packets, and placing each song would take one command per song.
+                true if entry.encoding != entry.id.into() => (self.renew(&entry), Place::End),
+                true => (entry, Place::End),
+                false => (entry, place),
+            };
+            self.additions.push_front(addition);
+        }
+        self.settled = None;
+    }
+}

@@ -1,0 +1,201 @@
+//! Which edits survive a long separation, a wrong clock, or the arrival of a box from another site.
+
+use lanradio_core::site::{Edit, Replacement};
+use lanradio_wire::room::{Volume, VolumeChange};
+use lanradio_wire::site::Value;
+
+use super::world::{MS, SECOND, World};
+
+const HOUR: u64 = 3_600 * SECOND;
+const HEALS_WITHIN_US: u64 = 15 * SECOND;
+
+/// A site of three rooms with right clocks.
+fn building() -> World {
+    let mut world = World::of(&["bar", "hall", "yard"]);
+    (world.hosts.iter_mut()).for_each(|host| host.clock_error_us = Some(0));
+    world.run(10 * SECOND);
+    world
+}
+
+/// Starts a new box with a right clock, which reaches only the others that are apart.
+fn box_on_a_desk(world: &mut World, name: &str) -> usize {
+    let host = world.add(name, true);
+    world.hosts[host].clock_error_us = Some(0);
+    world.network.apart.insert(host);
+    world.start(host);
+    world.run(10 * SECOND);
+    host
+}
+
+fn restart(world: &mut World, host: usize) {
+    world.run(SECOND);
+    world.cut_power(host);
+    world.start(host);
+    world.run(5 * SECOND);
+}
+
+fn heal(world: &mut World) {
+    world.network.apart.clear();
+    world.run(HEALS_WITHIN_US);
+    assert!(world.has_converged());
+}
+
+fn delay(us: i64) -> Edit {
+    Edit::Delay("hall".into(), us)
+}
+
+/// What a node has reported of merges: each column, with its values before and after.
+fn reported(world: &World, host: usize) -> Vec<(&str, Option<Value>, Option<Value>)> {
+    let replaced = world.hosts[host].process.as_ref().unwrap().replaced.iter();
+    let reports = replaced
+        .map(|Replacement { key, before, after }| (&*key.column, before.clone(), after.clone()));
+    reports.collect()
+}
+
+#[test]
+fn one_later_edit_beats_many_earlier_ones_on_either_side_and_the_loser_says_so() {
+    for (busy, quiet) in [(0, 2), (2, 0)] {
+        let mut world = building();
+        world.network.apart.insert(2);
+        world.run(20 * SECOND);
+        (1..=20).for_each(|us| _ = world.edit(busy, delay(us)));
+        restart(&mut world, busy);
+        world.run(3 * HOUR);
+        restart(&mut world, quiet);
+        world.edit(quiet, delay(99));
+        heal(&mut world);
+        assert_eq!(world.settings(1).speaker.delay_us, 99);
+        let (before, after) = (Some(Value::Number(20)), Some(Value::Number(99)));
+        assert_eq!(reported(&world, busy), [("delay_us", before, after)]);
+        assert_eq!(reported(&world, quiet), []);
+    }
+}
+
+#[test]
+fn edit_beats_one_that_its_author_knew_whatever_the_clocks_show() {
+    for (first, second) in [
+        (Some(9_000 * HOUR), Some(0)),
+        (Some(0), None),
+        (None, Some(0)),
+    ] {
+        let mut world = building();
+        world.hosts[0].clock_error_us = first;
+        world.hosts[2].clock_error_us = second;
+        world.edit(0, delay(1));
+        world.edit(2, delay(2));
+        world.run(10 * SECOND);
+        assert_eq!(world.settings(1).speaker.delay_us, 2);
+        assert_eq!(reported(&world, 0), []);
+    }
+}
+
+#[test]
+fn time_that_was_once_wrong_does_not_decide_later_conflicts() {
+    for (busy, quiet) in [(0, 2), (2, 0)] {
+        let mut world = building();
+        world.hosts[0].clock_error_us = Some(9_000 * HOUR);
+        world.edit(0, delay(1));
+        world.hosts[0].clock_error_us = Some(0);
+        world.network.apart.insert(2);
+        world.run(20 * SECOND);
+        (2..=20).for_each(|us| _ = world.edit(busy, delay(us)));
+        world.run(HOUR);
+        world.edit(quiet, delay(99));
+        heal(&mut world);
+        assert_eq!(world.settings(1).speaker.delay_us, 99);
+    }
+}
+
+#[test]
+fn edit_that_waits_for_a_dead_speaker_does_not_undo_a_later_one() {
+    for clock_error_us in [Some(0), None] {
+        let mut world = building();
+        (world.hosts.iter_mut()).for_each(|host| host.clock_error_us = clock_error_us);
+        world.cut_power(2);
+        world
+            .submit(0, Edit::Volumes(None, VolumeChange::To(50)))
+            .unwrap();
+        world.run(700 * MS);
+        let (percent, is_muted) = (20, false);
+        world.input(1, |site, _| {
+            site.handle_volume(Volume { percent, is_muted })
+        });
+        world.run(10 * SECOND);
+        assert_eq!(world.seen(0, 1).unwrap().speaker.volume.percent, 20);
+    }
+}
+
+#[test]
+fn new_box_keeps_its_own_settings_and_overrules_none_of_the_site() {
+    let mut world = building();
+    world.edit(0, Edit::SiteName(Some("school".into())));
+    world.edit(0, Edit::MaxVolume(Some(80)));
+    world.run(HOUR);
+    let new = box_on_a_desk(&mut world, "gym");
+    for edit in [
+        Edit::SiteName(Some("test".into())),
+        Edit::MaxVolume(Some(5)),
+        Edit::Guests(true),
+        Edit::Delay("gym".into(), 7),
+    ] {
+        world.edit(new, edit);
+    }
+    restart(&mut world, new);
+    heal(&mut world);
+    for host in [0, new] {
+        world.reboot(&[host]);
+        let (view, guests) = (world.site(host).view(), world.site(host).guests());
+        assert_eq!(view.name.as_deref(), Some("school"));
+        assert_eq!((view.max_volume, guests.is_on), (Some(80), false));
+        assert_eq!(world.seen(host, new).unwrap().speaker.delay_us, 7);
+    }
+}
+
+#[test]
+fn new_box_reports_the_settings_that_it_gives_up_and_the_site_reports_nothing() {
+    let mut world = building();
+    let new = box_on_a_desk(&mut world, "gym");
+    world.edit(new, Edit::MaxVolume(Some(5)));
+    heal(&mut world);
+    let given_up = ("max_volume", Some(Value::Number(5)), None);
+    assert_eq!(reported(&world, new), [given_up]);
+    assert_eq!(reported(&world, 0), []);
+}
+
+#[test]
+fn box_that_has_met_the_site_changes_its_settings_from_afar_and_the_site_says_so() {
+    let mut world = building();
+    let new = box_on_a_desk(&mut world, "gym");
+    heal(&mut world);
+    world.network.apart.insert(new);
+    world.run(HOUR);
+    restart(&mut world, new);
+    world.edit(new, Edit::MaxVolume(Some(60)));
+    heal(&mut world);
+    assert_eq!(world.site(0).view().max_volume, Some(60));
+    let changed = [("max_volume", None, Some(Value::Number(60)))];
+    assert!((0..3).any(|host| reported(&world, host) == changed));
+}
+
+#[test]
+fn building_keeps_its_settings_even_if_only_one_of_its_boxes_meets_two_new_ones() {
+    let mut world = building();
+    world.edit(0, Edit::MaxVolume(Some(80)));
+    world.reboot(&[0]);
+    let [new, _] = ["gym", "pool"].map(|name| box_on_a_desk(&mut world, name));
+    world.edit(new, Edit::MaxVolume(Some(5)));
+    heal(&mut world);
+    assert_eq!(world.site(new).view().max_volume, Some(80));
+}
+
+#[test]
+fn established_box_that_two_new_ones_outnumber_keeps_the_settings_that_they_lack() {
+    let mut world = World::of(&["bar"]);
+    world.hosts[0].clock_error_us = Some(0);
+    world.edit(0, Edit::MaxVolume(Some(80)));
+    world.run(25 * HOUR);
+    let [new, _] = ["gym", "pool"].map(|name| box_on_a_desk(&mut world, name));
+    world.edit(new, Edit::WishLimit(5));
+    heal(&mut world);
+    assert_eq!(world.site(new).view().max_volume, Some(80));
+}

@@ -1,0 +1,201 @@
+//! The alarm in the site's document: an observed-remove set (Shapiro et al. 2011) of raises.
+//!
+//! Each raise has a field of its own, and a clear deletes those that its author knows. So no clear from elsewhere ends an alarm that it has
+//! not seen.
+//!
+//! 16134ff4 reads and writes only the field `alarm`. This release keeps a marked copy of the current raise there, or the text `off`. Any
+//! other value comes from that release, and replaces the raises that were stamped before it. All these fields are in one row, so that their
+//! stamps can be compared.
+
+use serde::{Deserialize, Serialize};
+
+use super::Alarm;
+use lanradio_core::site::{Changes, Document, hash};
+use lanradio_wire::site::{Field, Key, Value};
+
+/// A table of its own, because it is no part of a backup.
+pub(crate) const TABLE: &str = "alarm";
+const ROW: &str = "site";
+/// The column that 16134ff4 knows.
+const SUMMARY: &str = "alarm";
+/// The other columns begin with this.
+const RAISE: &str = "raise-";
+/// The summary without an alarm. A tombstone would look like a clear by 16134ff4.
+const OFF: &str = "off";
+/// Tombstones never go, so the fields of past raises are used again once there are this many.
+const MAX_FIELDS: usize = 256;
+
+/// One use of the alarm that nobody has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Raise {
+    pub(crate) alarm: Alarm,
+    pub(crate) standing: Standing,
+    key: Key,
+    /// A change of the standing keeps it.
+    counter: u64,
+}
+
+/// How far a raise can be believed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Standing {
+    /// It has come from its author through running nodes.
+    Live,
+    /// A node has read it from its disk.
+    Restored,
+    /// It was restored, and a node has run for a long time without it.
+    Held,
+    /// It is the summary's copy of another field.
+    Copy,
+    /// 16134ff4 has written it.
+    #[default]
+    Released,
+}
+
+/// The JSON in a field.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    #[serde(flatten)]
+    alarm: Alarm,
+    #[serde(default)]
+    state: Standing,
+}
+
+/// Marks the raises in a document that has just been read from a disk.
+pub fn mark_restored(stored: &mut Document) {
+    for raise in listed(stored) {
+        let (key, value) = raise.with_standing(Standing::Restored);
+        if raise.standing == Standing::Live
+            && let Some((key, field)) = stored.amendment(key, value)
+        {
+            stored.merge(&key, &field);
+        }
+    }
+}
+
+impl Raise {
+    /// Whether both are the same use of the alarm, whatever their standing.
+    pub(crate) fn is_same(&self, other: &Raise) -> bool {
+        self.key == other.key && self.counter == other.counter
+    }
+
+    /// The amendment that gives it another standing.
+    pub(crate) fn with_standing(&self, standing: Standing) -> (Key, Option<Value>) {
+        (self.key.clone(), Some(value(&self.alarm, standing)))
+    }
+}
+
+/// The raises that nobody has ended, the latest last.
+pub(crate) fn listed(document: &Document) -> Vec<Raise> {
+    let ended_before = ended_before(document);
+    let mut raises: Vec<_> = all(document)
+        .filter(|raise| raise.standing != Standing::Copy && raise.counter >= ended_before)
+        .collect();
+    raises.sort_by_key(|raise| raise.counter);
+    raises
+}
+
+/// The alarm that these raises ask for.
+pub(crate) fn current(raises: &[Raise]) -> Option<&Alarm> {
+    let latest = raises
+        .iter()
+        .rfind(|raise| raise.standing != Standing::Held);
+    latest.map(|raise| &raise.alarm)
+}
+
+/// The changes that end all known raises, and make a new one if there is an `alarm`. `seed` chooses its field.
+pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> Changes {
+    let known = document.row(TABLE, ROW).map(|(key, _)| key);
+    let ended = known.filter(|key| key.column.starts_with(RAISE));
+    let mut changes: Changes = ended.map(|key| (key.clone(), None)).collect();
+    let summary = match (alarm, free_key(document, seed)) {
+        (Some(alarm), Some(key)) => {
+            changes.push((key, Some(value(alarm, Standing::Live))));
+            value(alarm, Standing::Copy)
+        }
+        // Even a full document can sound the alarm.
+        (Some(alarm), None) => value(alarm, Standing::Released),
+        (None, _) => Value::Text(OFF.into()),
+    };
+    changes.push((summary_key(), Some(summary)));
+    changes
+}
+
+/// The changes that delete the raises which 16134ff4 has ended. They must not return when the summary changes again.
+pub(crate) fn delete_ended(document: &Document) -> Changes {
+    let ended_before = ended_before(document);
+    let ended = all(document).filter(|raise| raise.counter < ended_before);
+    ended.map(|raise| (raise.key, None)).collect()
+}
+
+/// The amendment that makes 16134ff4 sound the current alarm, if it would not.
+pub(crate) fn correct_summary(document: &Document) -> Changes {
+    let (key, raises) = (summary_key(), listed(document));
+    let summary = document.field(&key).and_then(|field| read(&key, field));
+    let wanted = current(&raises);
+    if summary.as_ref().map(|raise| &raise.alarm) == wanted {
+        return Changes::new();
+    }
+    let value = wanted.map_or(Value::Text(OFF.into()), |alarm| {
+        value(alarm, Standing::Copy)
+    });
+    vec![(key, Some(value))]
+}
+
+fn all(document: &Document) -> impl Iterator<Item = Raise> {
+    let keys = document.row(TABLE, ROW).map(|(key, _)| key);
+    keys.filter(|key| key.column == SUMMARY || key.column.starts_with(RAISE))
+        .filter_map(|key| read(key, document.field(key)?))
+}
+
+/// The counter of the summary, if 16134ff4 has written that.
+fn ended_before(document: &Document) -> u64 {
+    let key = summary_key();
+    let is_released = |field: &&Field| {
+        let raise = read(&key, field);
+        field.value.is_none() || raise.is_some_and(|raise| raise.standing == Standing::Released)
+    };
+    let summary = document.field(&key).filter(is_released);
+    summary.map_or(0, |field| field.stamp.counter)
+}
+
+/// A field for a new raise. It is chosen at random, so that the two sides of a partition rarely choose the same one.
+fn free_key(document: &Document, seed: u64) -> Option<Key> {
+    let random = hash(&seed);
+    let used = Vec::from_iter(
+        document
+            .keys(TABLE)
+            .filter(|key| key.column.starts_with(RAISE)),
+    );
+    let new = Key::new(TABLE, ROW, &format!("{RAISE}{random:016x}"));
+    if used.len() < MAX_FIELDS && !document.is_full() && document.field(&new).is_none() {
+        return Some(new);
+    }
+    let is_vacant = |key: &&Key| key.row == ROW && document.get(TABLE, ROW, &key.column).is_none();
+    let vacant = Vec::from_iter(used.into_iter().filter(is_vacant));
+    let index = (random as usize).checked_rem(vacant.len())?;
+    Some(vacant[index].clone())
+}
+
+fn read(key: &Key, field: &Field) -> Option<Raise> {
+    let Some(Value::Text(text)) = &field.value else {
+        return None;
+    };
+    let stored: Stored = serde_json::from_str(text).ok()?;
+    stored.alarm.check().ok()?;
+    Some(Raise {
+        alarm: stored.alarm,
+        standing: stored.state,
+        key: key.clone(),
+        counter: field.stamp.counter,
+    })
+}
+
+fn value(alarm: &Alarm, state: Standing) -> Value {
+    let alarm = alarm.clone();
+    Value::Text(serde_json::to_string(&Stored { alarm, state }).unwrap_or_default())
+}
+
+fn summary_key() -> Key {
+    Key::new(TABLE, ROW, SUMMARY)
+}

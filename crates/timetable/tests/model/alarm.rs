@@ -1,0 +1,316 @@
+//! The alarm across partitions, reboots and power cuts, in virtual time.
+
+use std::time::Duration;
+
+use jiff::SignedDuration;
+
+use crate::site::Site;
+use lanradio_timetable::alarm::{Output, Watch, mark_restored};
+use lanradio_timetable::{Alarm, Edit};
+use lanradio_wire::site::{Key, Value};
+use lanradio_wire::time::Instant;
+
+const STEP: Duration = Duration::from_millis(250);
+/// A node takes this long to hear the others.
+const BOOTS_FOR: Duration = Duration::from_secs(1);
+const HOUR_S: u64 = 3_600;
+
+struct Room {
+    site: Site,
+    /// With the time of its start; `None` while the room is off.
+    watch: Option<(Watch, Instant)>,
+    is_cut_off: bool,
+    has_sounded: bool,
+    /// How often it has reported an alarm that it holds back.
+    reports: usize,
+}
+
+/// Three resident rooms, which have been running for an hour.
+struct School {
+    rooms: [Room; 3],
+    now: Instant,
+}
+
+impl School {
+    fn new() -> School {
+        let now = Instant::default();
+        let rooms = [1, 2, 3].map(|author| {
+            let mut site = Site::empty();
+            site.author = author;
+            Room {
+                site,
+                watch: Some((Watch::new(now), now)),
+                is_cut_off: false,
+                has_sounded: false,
+                reports: 0,
+            }
+        });
+        let mut school = School { rooms, now };
+        school.run(HOUR_S);
+        school
+    }
+
+    fn raise(&mut self, room: usize, sound: &str) {
+        self.edit(room, Some(alarm(sound)));
+    }
+
+    fn clear(&mut self, room: usize) {
+        self.edit(room, None);
+    }
+
+    fn edit(&mut self, room: usize, alarm: Option<Alarm>) {
+        self.rooms[room].site.edit(Edit::Alarm(alarm)).unwrap();
+        self.run(5);
+    }
+
+    /// The edit of a room with 16134ff4.
+    fn edit_as_released(&mut self, room: usize, alarm: Option<Alarm>) {
+        let value = alarm.map(|alarm| Value::Text(serde_json::to_string(&alarm).unwrap()));
+        let site = &mut self.rooms[room].site;
+        let time = site.now.take();
+        site.write(vec![(released_key(), value)]);
+        site.now = time;
+        self.run(5);
+    }
+
+    fn switch_off(&mut self, room: usize) {
+        self.rooms[room].watch = None;
+    }
+
+    fn boot(&mut self, room: usize) {
+        let room = &mut self.rooms[room];
+        mark_restored(&mut room.site.document);
+        room.watch = Some((Watch::new(self.now), self.now));
+        room.has_sounded = false;
+    }
+
+    /// Runs the first five seconds step by step. Nothing happens after those.
+    fn run(&mut self, seconds: u64) {
+        let until = self.now + Duration::from_secs(seconds);
+        let quiet_from = self.now + Duration::from_secs(5);
+        while self.now < until {
+            let step = if self.now < quiet_from {
+                STEP
+            } else {
+                until.since(self.now)
+            };
+            self.step();
+            self.now += step;
+            for room in &mut self.rooms {
+                room.site.now = room
+                    .site
+                    .now
+                    .map(|now| now + SignedDuration::try_from(step).unwrap());
+            }
+        }
+    }
+
+    fn step(&mut self) {
+        let now = self.now;
+        self.rooms.iter_mut().for_each(|room| room.advance(now));
+        let is_reached = |room: &&mut Room| {
+            !room.is_cut_off
+                && room
+                    .watch
+                    .as_ref()
+                    .is_some_and(|(_, started)| now >= *started + STEP)
+        };
+        let mut reached = Vec::from_iter(self.rooms.iter_mut().filter(is_reached));
+        let mut all = Site::empty();
+        reached.iter().for_each(|room| all.merge(&room.site));
+        reached.iter_mut().for_each(|room| room.site.merge(&all));
+    }
+
+    /// The sound in each room, or an empty name.
+    fn sounds(&self) -> [&str; 3] {
+        self.rooms.each_ref().map(|room| {
+            let sounded = room.watch.as_ref().and_then(|(watch, _)| watch.sounded());
+            sounded.map_or("", |alarm| &alarm.sound)
+        })
+    }
+
+    /// The sound that a room with 16134ff4 finds in the document of this one.
+    fn released_sound(&self, room: usize) -> Option<String> {
+        let Value::Text(text) = self.rooms[room]
+            .site
+            .document
+            .field(&released_key())?
+            .value
+            .as_ref()?
+        else {
+            return None;
+        };
+        Some(serde_json::from_str::<Alarm>(text).ok()?.sound)
+    }
+}
+
+impl Room {
+    fn advance(&mut self, now: Instant) {
+        let Some((watch, started)) = &mut self.watch else {
+            return;
+        };
+        for output in watch.advance(&self.site.document, now < *started + BOOTS_FOR, now) {
+            match output {
+                Output::Amend(changes) => {
+                    let amend = |(key, value)| self.site.document.amendment(key, value);
+                    self.site
+                        .put(changes.into_iter().filter_map(amend).collect());
+                }
+                Output::Write(changes) => self.site.write(changes),
+                Output::Held(_) => self.reports += 1,
+            }
+        }
+        self.has_sounded |= watch.sounded().is_some();
+    }
+}
+
+fn alarm(sound: &str) -> Alarm {
+    Alarm {
+        sound: sound.into(),
+        volume: 100,
+        start_us: 0,
+    }
+}
+
+fn released_key() -> Key {
+    Key::new("alarm", "site", "alarm")
+}
+
+/// Somebody has tested the alarm on room 2 alone, and has pulled its plug. It returns a day later.
+fn after_a_test_on_a_desk() -> School {
+    let mut school = School::new();
+    school.rooms[2].is_cut_off = true;
+    school.raise(2, "test");
+    school.switch_off(2);
+    school.run(24 * HOUR_S);
+    school.rooms[2].is_cut_off = false;
+    school
+}
+
+#[test]
+fn old_test_from_a_disk_is_reported_once_and_sounds_nowhere() {
+    let mut school = after_a_test_on_a_desk();
+    school.boot(2);
+    school.run(HOUR_S);
+    for room in &school.rooms {
+        assert_eq!((room.has_sounded, room.reports), (false, 1));
+        assert_eq!(room.site.table().held_alarm, Some(alarm("test")));
+    }
+    assert_eq!(school.released_sound(0), None);
+
+    (0..3).for_each(|room| school.boot(room));
+    school.run(HOUR_S);
+    assert!(school.rooms.iter().all(|room| !room.has_sounded));
+    school.raise(0, "siren");
+    assert_eq!(school.sounds(), ["siren"; 3]);
+    school.clear(1);
+    assert_eq!(school.rooms[2].site.table().held_alarm, None);
+}
+
+#[test]
+fn alarm_from_a_disk_sounds_unless_another_room_has_run_for_two_minutes() {
+    for (uptime_s, sound) in [(110, "test"), (125, "")] {
+        let mut school = after_a_test_on_a_desk();
+        (0..2).for_each(|room| school.boot(room));
+        school.run(uptime_s);
+        school.boot(2);
+        school.run(5);
+        assert_eq!(school.sounds(), [sound; 3]);
+    }
+}
+
+#[test]
+fn alarm_continues_after_a_power_cut_however_late_the_rooms_boot() {
+    let mut school = School::new();
+    school.raise(0, "siren");
+    (0..3).for_each(|room| school.switch_off(room));
+    school.run(HOUR_S);
+    for room in [1, 0, 2] {
+        school.boot(room);
+        school.run(300);
+        assert_eq!(school.sounds()[room], "siren");
+    }
+    assert_eq!(school.sounds(), ["siren"; 3]);
+    assert_eq!(school.released_sound(0).unwrap(), "siren");
+}
+
+#[test]
+fn room_that_restarts_during_an_alarm_is_alert_at_once_and_sounds_it_again() {
+    let mut school = School::new();
+    school.raise(0, "siren");
+    school.run(HOUR_S);
+    school.boot(0);
+    school.step();
+    assert!(school.rooms[0].watch.as_ref().unwrap().0.is_alert());
+    school.run(2);
+    assert_eq!(school.sounds(), ["siren"; 3]);
+}
+
+#[test]
+fn room_that_was_off_during_the_clear_stays_silent() {
+    let mut school = School::new();
+    school.raise(0, "siren");
+    school.switch_off(2);
+    school.clear(1);
+    school.boot(2);
+    school.run(HOUR_S);
+    assert!(!school.rooms[2].has_sounded);
+    assert_eq!((school.sounds(), school.rooms[0].reports), ([""; 3], 0));
+}
+
+#[test]
+fn clear_from_a_stray_room_ends_only_the_raises_that_it_knew() {
+    for is_clear_later in [false, true] {
+        let mut school = School::new();
+        school.raise(0, "drill");
+        school.rooms[2].is_cut_off = true;
+        (0..10).for_each(|_| school.clear(2));
+        school.boot(2);
+        school.run(5 * HOUR_S);
+        school.raise(0, "fire");
+        if is_clear_later {
+            school.clear(2);
+        }
+        school.rooms[2].is_cut_off = false;
+        school.run(5);
+        assert_eq!(school.sounds(), ["fire"; 3]);
+        assert_eq!(school.released_sound(1).unwrap(), "fire");
+        school.clear(2);
+        assert_eq!((school.sounds(), school.released_sound(1)), ([""; 3], None));
+    }
+}
+
+#[test]
+fn alarm_that_is_still_sounding_on_the_other_side_spreads() {
+    let mut school = School::new();
+    school.rooms[2].is_cut_off = true;
+    school.raise(2, "fire");
+    school.run(5 * HOUR_S);
+    school.clear(0);
+    school.rooms[2].is_cut_off = false;
+    school.run(5);
+    assert_eq!(school.sounds(), ["fire"; 3]);
+}
+
+#[test]
+fn room_with_16134ff4_raises_and_ends_the_alarm() {
+    let mut school = School::new();
+    school.raise(0, "siren");
+    school.edit_as_released(2, None);
+    assert_eq!((school.sounds(), school.released_sound(0)), ([""; 3], None));
+    school.edit_as_released(2, Some(alarm("old")));
+    assert_eq!(school.sounds(), ["old"; 3]);
+    school.clear(0);
+    assert_eq!((school.sounds(), school.released_sound(2)), ([""; 3], None));
+}
+
+#[test]
+fn weekly_drills_do_not_fill_the_document() {
+    let mut school = School::new();
+    for _ in 0..300 {
+        school.raise(0, "drill");
+        assert_eq!(school.sounds(), ["drill"; 3]);
+        school.clear(1);
+    }
+    assert_eq!(school.rooms[0].site.document.fields().count(), 257);
+}

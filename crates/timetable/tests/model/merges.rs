@@ -1,0 +1,91 @@
+//! Time zones and sounds that were chosen on both sides of a partition.
+
+use jiff::ToSpan;
+use jiff::tz::TimeZone;
+
+use crate::site::{Site, bell};
+use lanradio_timetable::{Action, Edit, Rule, Sound, SoundId};
+
+/// Adds the first rule on a computer with this zone.
+fn assume_zone(site: &mut Site, zone: &str) {
+    let edit = Edit::AddRules {
+        rules: vec![bell("08:00")],
+        replaces: false,
+        zone: TimeZone::get(zone).ok(),
+    };
+    site.edit(edit).unwrap();
+}
+
+/// Stores a sound called `message.wav`, and a rule that rings it.
+fn record_message(site: &mut Site, contents: u8, when: &str) {
+    let sound = Sound {
+        name: "message.wav".into(),
+        id: SoundId([contents; 16]),
+        frames: 50,
+        bytes: 9,
+    };
+    site.edit(Edit::PutSound(sound)).unwrap();
+    let rule = Rule {
+        action: Action::Announce("message.wav".into()),
+        ..bell(when)
+    };
+    site.add([rule], false).unwrap();
+}
+
+/// The contents of each rule's sound.
+fn rung(site: &Site) -> Vec<u8> {
+    let table = site.table();
+    let contents = |rule: &Rule| {
+        let is_rung = |sound: &&Sound| rule.action == Action::Announce(sound.name.clone());
+        table.sounds.iter().find(is_rung).unwrap().id.0[0]
+    };
+    table.rules.iter().map(contents).collect()
+}
+
+#[test]
+fn assumed_zone_never_beats_a_chosen_one() {
+    // 16134ff4 stamps without a time.
+    for is_released in [false, true] {
+        let mut school = Site::empty();
+        let mut desk = school.fork();
+        school.now.take_if(|_| is_released);
+        let berlin = TimeZone::get("Europe/Berlin").unwrap();
+        school.edit(Edit::Zone(berlin)).unwrap();
+        desk.now = desk.now.map(|now| now + 500.hours());
+        assume_zone(&mut desk, "America/New_York");
+        desk.merge(&school);
+        assert_eq!(desk.table().zone_name.unwrap(), "Europe/Berlin");
+        assert_eq!(desk.table().rules.len(), 1);
+    }
+}
+
+#[test]
+fn two_sounds_of_one_name_both_survive_and_each_rule_rings_its_own() {
+    let mut one = Site::new("UTC", []);
+    let mut other = one.fork();
+    record_message(&mut one, 1, "08:00");
+    record_message(&mut other, 2, "09:00");
+    one.merge(&other);
+    let names = Vec::from_iter(one.table().sounds.into_iter().map(|sound| sound.name));
+    assert_eq!(names, ["message-2.wav", "message.wav"]);
+    assert_eq!(rung(&one), [1, 2]);
+
+    // The numbered one keeps its name when the other goes.
+    let rules = one.table().rules;
+    let is_plain = |rule: &&Rule| rule.action == Action::Announce("message.wav".into());
+    let plain = rules.iter().find(is_plain).unwrap().id;
+    one.edit(Edit::RemoveRules(vec![plain])).unwrap();
+    one.edit(Edit::RemoveSound("message.wav".into())).unwrap();
+    assert_eq!(one.table().sounds[0].name, "message-2.wav");
+    assert_eq!(rung(&one).len(), 1);
+}
+
+#[test]
+fn same_sound_that_is_added_on_both_sides_is_one() {
+    let mut one = Site::new("UTC", []);
+    let mut other = one.fork();
+    record_message(&mut one, 1, "08:00");
+    record_message(&mut other, 1, "09:00");
+    one.merge(&other);
+    assert_eq!((one.table().sounds.len(), rung(&one)), (1, vec![1, 1]));
+}
