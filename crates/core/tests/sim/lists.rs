@@ -1,6 +1,7 @@
 //! Tests of the queue while senders join, leave and stall.
 
-use lanradio_core::station::queue::{Entry, SourceId};
+use lanradio_core::station::queue::{Entry, Place, SourceId, Turn};
+use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::command::Change;
 
 use crate::directed::runs;
@@ -454,4 +455,117 @@ fn a_restart_beside_a_lone_survivor(world: &mut World) {
 #[test]
 fn a_sender_that_is_restarted_at_once_joins_a_lone_survivor() {
     runs(a_restart_beside_a_lone_survivor, seeds(10, 40));
+}
+
+/// The restarted sender is slow to scan its folder and to fetch. Once it has the queue, both computers stall now and then.
+fn a_restart_under_heavy_load(world: &mut World) {
+    let listener = world.add_listener(true);
+    let mut feed = loop_of(&[3_000; 5], 10);
+    feed.looped = false;
+    let first = world.add_sender(&feed);
+    world.run_for(6 * SECOND);
+    let fourth = upcoming(world).find(|entry| entry.source == Some(SourceId(13)));
+    let fourth = fourth.unwrap().id;
+    for change in [Change::Remove(fourth.into()), Change::Next(None)] {
+        assert_eq!(world.ask(listener, change), Ok(()));
+    }
+    world.run_for(2 * SECOND);
+    let files = |world: &World| {
+        let leader = world.leaders().first().copied();
+        let queue = leader.map(|leader| world.hosts[leader].engine.node.plan().queue());
+        Vec::from_iter(
+            queue
+                .into_iter()
+                .flat_map(|queue| queue.entries().map(|entry| entry.source)),
+        )
+    };
+    let before = files(world);
+    world.strike(&Fault::Leave(first));
+    world.run_for(2 * SECOND);
+    assert!(is_done(world, first), "{}", world.told());
+
+    world.slowest_fetch_us = world.pick(&[4_000, 300_000, 2 * SECOND]);
+    feed.listed_at_once = world.pick(&[1, 5]);
+    let again = world.add_sender(&feed);
+    while !world.hosts[again].engine.node.plan().queue().knows(fourth) {
+        assert!(world.now_us < 30 * SECOND, "{}", world.told());
+        world.run_for(10_000);
+    }
+    for _ in 0..4 {
+        let (host, stall_us) = (world.pick(&[listener, again]), world.random(SECOND));
+        let gap_us = world.random(600_000);
+        world.run_for(gap_us);
+        world.strike(&Fault::Pause(host, stall_us));
+        world.run_for(stall_us);
+    }
+    world.slowest_fetch_us = 4_000;
+    world.run_for(12 * SECOND);
+    if files(world) != before {
+        world.violate("Q6", format!("{before:?} has become {:?}", files(world)));
+    }
+}
+
+#[test]
+fn a_restarted_sender_that_has_the_queue_adds_nothing_under_heavy_load() {
+    runs(a_restart_under_heavy_load, seeds(40, 2_000));
+}
+
+/// The leader's songs in order, including those that have been played, each by the last byte of its id.
+fn order(world: &World) -> Vec<u8> {
+    let queue = world.hosts[world.leaders()[0]].engine.node.plan().queue();
+    queue.entries().map(|entry| entry.id.0[15]).collect()
+}
+
+#[test]
+fn an_addition_that_the_losing_side_has_skipped_stays_in_the_queue_as_played() {
+    let mut world = World::new(1);
+    let mut feed = loop_of(&[3_000; 2], 10);
+    feed.looped = false;
+    world.add_sender(&feed);
+    let [_, stray] = [(); 2].map(|()| world.add_listener(true));
+    world.run_for(4 * SECOND);
+    world.strike(&Fault::Partition(vec![0, 0, 1]));
+    world.run_for(2 * SECOND);
+    let wish = NewSong {
+        place: Place::Next,
+        ..world.new_song(stray, 7, 3_000)
+    };
+    world.start_encoder(stray, &feed);
+    world.hosts[stray].engine.node.add_song(&wish);
+    for _ in 0..2 {
+        world.run_for(2 * SECOND);
+        assert_eq!(world.ask(stray, Change::Next(None)), Ok(()));
+    }
+    world.run_for(SECOND);
+    world.strike(&Fault::Heal);
+    world.run_for(4 * SECOND);
+    assert_eq!(order(&world), [7, 0, 1], "{}", world.told());
+    assert!(upcoming(&world).all(|entry| entry.id != wish.id));
+    assert!(world.violations.is_empty(), "{}", world.told());
+}
+
+#[test]
+fn next_passes_over_an_unavailable_song_and_leaves_the_order_alone() {
+    let mut world = World::new(1);
+    let feed = Feed {
+        ready: Some(500),
+        ..loop_of(&[3_000; 3], 10)
+    };
+    let sender = world.add_sender(&feed);
+    let listener = world.add_listener(true);
+    world.run_for(4 * SECOND);
+    let song = NewSong {
+        turn: Turn::Looped,
+        ..world.new_song(listener, 7, 3_000)
+    };
+    world.start_encoder(listener, &feed);
+    world.hosts[listener].engine.node.add_song(&song);
+    world.hosts[sender].source.is_away = true;
+    world.run_for(SECOND);
+    assert_eq!(world.ask(listener, Change::Next(None)), Ok(()));
+    world.run_for(3 * SECOND);
+    let (current, _) = world.hosts[sender].engine.node.current_song().unwrap();
+    assert_eq!(current.song(), Some(song.id), "{}", world.told());
+    assert_eq!(order(&world), [0, 1, 2, 7]);
+    assert!(world.violations.is_empty(), "{}", world.told());
 }

@@ -102,7 +102,7 @@ impl World {
     }
 
     pub(crate) fn later(&mut self, what: What) {
-        let at = self.now_us + 2_000 + self.random(4_000);
+        let at = self.now_us + 2_000 + self.random(self.slowest_fetch_us);
         self.at(at, what);
     }
 

@@ -101,6 +101,8 @@ pub(crate) struct World {
     pub(crate) stingy: Vec<usize>,
     /// Replaces the response to every request for a plan: with these bytes, or with none at all.
     pub(crate) plan_answer: Option<Option<Vec<u8>>>,
+    /// An HTTP request takes 2 ms, and up to this much more.
+    pub(crate) slowest_fetch_us: u64,
     pub(crate) parts: Vec<u8>,
     pub(crate) seed: u64,
     queue: BinaryHeap<Reverse<(u64, u64)>>,
@@ -159,6 +161,7 @@ impl World {
             starts_released: false,
             stingy: Vec::new(),
             plan_answer: None,
+            slowest_fetch_us: 4_000,
             parts: Vec::new(),
             seed,
             queue: BinaryHeap::new(),
