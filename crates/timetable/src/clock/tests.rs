@@ -286,8 +286,7 @@ fn battery_clocks_that_agreed_vote_again_an_hour_after_a_laptop_has_left() {
         world.boot(id + 10, Battery, 2 * SECOND);
         world.run(15 * DAY);
         world.assert_all(Battery, 2 * SECOND);
-        let is_stale = |problem: &Problem| matches!(problem, Problem::Stale { .. });
-        assert!(!world.problems(3).iter().any(is_stale));
+        assert_eq!(world.problems(3), []);
     }
 }
 

@@ -257,12 +257,22 @@ impl World {
             addr: addr(*id),
             is_resident: true,
             offer: *offer,
-            age: Duration::from_micros((self.now_us - booted_us) as u64),
+            age: self.age(*id, *booted_us),
         });
         if node.is_settled {
             let peers: Vec<_> = peers.collect();
             self.turn(id, |clock, now| clock.handle_peers(peers, now));
         }
+    }
+
+    /// A process measures its age by its own quartz, as it does the start time in its offer.
+    fn age(&self, id: u16, booted_us: i64) -> Duration {
+        let booted = Instant::from_micros(booted_us as u64);
+        let age_us = match self.nodes.get(&id) {
+            Some(node) => node.quartz.shown_us(self.instant()) - node.quartz.shown_us(booted),
+            None => self.now_us - booted_us,
+        };
+        Duration::from_micros(age_us as u64)
     }
 
     /// One turn of a node, as the driver takes it.
