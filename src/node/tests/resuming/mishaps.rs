@@ -106,9 +106,12 @@ impl Building {
     }
 
     /// Heals the network. The stray room must join, and the others must not notice.
+    ///
+    /// `mishap` runs after the building's last command, so that only the number of rooms favours the building.
     #[track_caller]
-    fn assert_building_wins(&mut self) {
+    fn assert_building_wins(&mut self, mishap: impl FnOnce(&mut Building)) {
         self.change(0, Change::Play, "c");
+        mishap(self);
         self.world.run(1.0);
         self.world[self.rooms[0]].heard.clear();
         self.heal();
@@ -133,8 +136,7 @@ fn building_keeps_its_song_however_long_a_room_was_away_and_whoever_has_rebooted
         (0..building_boots).for_each(|_| building.reboot_building());
         (0..stray_boots).for_each(|_| building.reboot_stray());
         building.world.run(apart_s);
-        building.change(STRAY, |_| Change::Pause, "a");
-        building.assert_building_wins();
+        building.assert_building_wins(|building| building.change(STRAY, |_| Change::Pause, "a"));
     }
 }
 
@@ -203,8 +205,7 @@ fn single_removal_of_a_stray_room_is_merged_and_its_clear_is_not() {
             building.reboot_stray();
         }
         building.change(STRAY, Change::Remove, "b");
-        building.change(STRAY, |_| Change::Clear, "a");
-        building.assert_building_wins();
+        building.assert_building_wins(|building| building.change(STRAY, |_| Change::Clear, "a"));
         assert_eq!(building.titles(0), ["a", "c", "d"], "{is_rebooted}");
     }
 }
@@ -217,13 +218,26 @@ fn stop_of_a_stray_room_does_not_silence_the_building_even_after_a_power_cut() {
         if is_rebooted {
             building.reboot_stray();
         }
-        building.stop(STRAY);
         building.world.run(400.0);
-        building.assert_building_wins();
+        building.assert_building_wins(|building| building.stop(STRAY));
         building.cut_power();
         (0..3).rev().for_each(|room| building.boot(room));
         building.world.run(UNITES_WITHIN_S);
         assert_eq!(building.common_song(&[0, 1, STRAY]).as_deref(), Some("c"));
+    }
+}
+
+#[test]
+fn old_stop_of_a_stray_room_does_not_silence_the_building() {
+    for is_rebooted in [false, true] {
+        let mut building = Building::new();
+        building.cut_off();
+        if is_rebooted {
+            building.reboot_stray();
+        }
+        building.stop(STRAY);
+        building.world.run(400.0);
+        building.assert_building_wins(|_| ());
     }
 }
 
