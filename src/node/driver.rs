@@ -314,7 +314,7 @@ impl<'a> Driver<'a> {
     /// Updates the participant's view of the network and the loudspeaker.
     fn refresh(&mut self) {
         self.participant.member.network = network(&self.session, &self.servers);
-        self.participant.has_neighbours = self.site.neighbours().next().is_some();
+        self.participant.has_site_peers = self.site.neighbours().next().is_some();
         self.participant.speaker = self.speaker.as_ref().map(|speaker| SpeakerState {
             underruns: speaker.output.underruns(),
             cuts: speaker.output.cuts(),

@@ -94,7 +94,7 @@ pub(crate) struct Participant {
     /// The loudspeaker as the driver last saw it; `None` without one.
     pub(crate) speaker: Option<SpeakerState>,
     /// Other nodes of its site are running, as the driver last saw it.
-    pub(crate) has_neighbours: bool,
+    pub(crate) has_site_peers: bool,
     role: Role,
     sources: Sources,
     phase: Phase,
@@ -140,7 +140,7 @@ impl Participant {
             idle_pause: Default::default(),
             member,
             speaker: None,
-            has_neighbours: false,
+            has_site_peers: false,
             role,
             sources,
             phase: Phase::Running,
@@ -394,14 +394,14 @@ impl Participant {
         self.member.emit(Output::Tick);
     }
 
-    /// A sender without a passphrase does not talk over a station that has one, unless it has a site of its own: then that station is a
-    /// neighbour's. A sender with a passphrase yields to nobody.
+    /// A sender without a passphrase does not talk over a station that has one, unless it has a site of its own: the locked station then
+    /// belongs to another site. A sender with a passphrase yields to nobody.
     fn yield_to_locked_station(&mut self) {
         let network = &self.member.network;
         if let Some(stranger) = network.stranger
             && !network.has_passphrase
             && self.role.sends()
-            && !self.has_neighbours
+            && !self.has_site_peers
             && !self.member.keeps_running
             && self.now >= self.knows_stations_at
             && self.member.engine.node.is_founding()

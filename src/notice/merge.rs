@@ -19,7 +19,7 @@ pub(crate) struct Merge {
 }
 
 impl Merge {
-    /// Adds a change. A setting that is given up and then comes back from the other site is none.
+    /// Adds a change. A setting that is given up and then returns with the same value is not reported.
     pub(crate) fn push(&mut self, mut change: Replacement) {
         if let Some(earlier) = self.listed.remove(&change.key) {
             change.before = earlier.before;

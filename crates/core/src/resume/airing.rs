@@ -147,7 +147,7 @@ impl Airing {
     }
 
     /// What to tell the site of such an end. Nothing if a resumed station has played nothing, because another resident may have more.
-    /// Nothing either from a follower that has just joined and does not know the broadcast, because it would end all queues that it knows.
+    /// A follower that does not know the broadcast yet reports nothing either: a new lineage would mark every earlier queue as ended.
     pub(super) fn ending(
         &self,
         reason: EndReason,
@@ -165,7 +165,7 @@ impl Airing {
         let unnamed = || may_name.then(|| history.next_broadcast(self.station, generation));
         let broadcast = self.broadcast.or_else(unnamed)?;
         let was_stopped = reason == EndReason::Stopped;
-        // A stop leaves no receipt.
+        // A stop has no receipt to take a number from. This number differs from the one that `Usage` gives an unused station.
         let number = !u64::from(self.station.0);
         let command = time_ms.map(|at_ms| Command { number, at_ms });
         (was_stopped || self.has_played || broadcast.restarts == 0).then_some(Ending {

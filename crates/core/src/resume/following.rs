@@ -55,7 +55,7 @@ impl Resumer {
         if !site.is_settled || site.history.has_ended(broadcast.lineage) {
             return true;
         }
-        // The rooms on air include those that have played the stored queue, unless that is a stray's. 16134ff4 stores no count.
+        // A queue that fewer than half of these rooms played comes from a stray box. A file of 16134ff4 has no count.
         let is_stray = rooms > 0 && node.rooms(Duration::ZERO) > rooms.saturating_mul(2);
         let is_stale = !is_stray
             && (self.airing.as_ref()).is_some_and(|airing| airing.is_fresh(node, self.latest));

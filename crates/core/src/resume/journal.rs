@@ -71,9 +71,9 @@ pub struct Edits {
 /// How a stored queue meets the one on air.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Merge {
-    /// As that of a side that has lost: only its single additions and removals count.
+    /// The stored queue is from a side that has lost, so only its single additions and removals count.
     AfterPartition,
-    /// The station has just been resumed from another file. If this one is of the time before that, all of its edits count.
+    /// The station has just been resumed from another file. If the stored queue predates that resume, all of its edits count.
     AfterPowerCut,
 }
 

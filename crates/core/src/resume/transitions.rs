@@ -28,7 +28,7 @@ impl Resumer {
         }
         if self.airing.as_ref().map(|airing| airing.station) != station {
             self.leave_station();
-            // A new name would outrank the stored queue, so the leader gets more time to repeat its own.
+            // A lineage that this node names would outrank its stored queue, so the leader gets more time to name one.
             let delay = match self.stored {
                 Stored::Loading { .. } | Stored::Ready { .. } => LEADER_ACTS_WITHIN,
                 Stored::Unread | Stored::Nothing => self.follower_delay(),
@@ -39,13 +39,14 @@ impl Resumer {
     }
 
     fn end_queue(&mut self, airing: &Airing, reason: EndReason, has_led: bool, site: SiteView) {
-        // Otherwise the file is of another queue, which may be the next to play.
-        let holds_it = !matches!(self.stored, Stored::Loading { .. } | Stored::Ready { .. });
+        // A file that is still waiting to be resumed holds another queue, which may be the next to play.
+        let is_file_of_this_queue =
+            !matches!(self.stored, Stored::Loading { .. } | Stored::Ready { .. });
         if reason == EndReason::SourceLost {
             // The file stays, because the missing songs may be there after a restart. Resuming it now would only end again.
             self.recorder.iter_mut().for_each(Recorder::clear_cues);
             self.leave_station();
-            if holds_it {
+            if is_file_of_this_queue {
                 self.set_stored(Stored::Nothing);
             }
             return;
@@ -62,7 +63,7 @@ impl Resumer {
         }
         self.recorder = None;
         self.resuming = None;
-        if holds_it {
+        if is_file_of_this_queue {
             self.forget();
         }
     }

@@ -43,7 +43,7 @@ pub struct Contents {
     pub document: Document,
     /// The first record is broken, or one before an intact record. A power cut explains neither.
     pub is_damaged: bool,
-    /// The last one in the file.
+    /// The site's identity, as the file last recorded it.
     pub(super) identity: Option<Identity>,
     /// Records can be appended.
     is_intact: bool,

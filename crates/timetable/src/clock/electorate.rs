@@ -47,7 +47,7 @@ impl Electorate {
         match held.time.source {
             _ if voter.source == Source::Ntp => true,
             Source::Untrusted => true,
-            // A time with a generation goes back to a better source.
+            // A generation shows that the time first came from staff or a time server.
             Source::Battery => has_agreed || held.generation == 0,
             Source::Staff | Source::Ntp => has_agreed && now >= expiry(held),
         }

@@ -23,7 +23,7 @@ pub enum Message {
         id: StationId,
         /// The sender's id in that station.
         leader: NodeId,
-        /// What speaks for it.
+        /// The sender's side.
         side: Side,
     },
 }

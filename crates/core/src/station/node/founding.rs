@@ -21,7 +21,7 @@ const LISTEN_LONGER: Duration = Duration::from_millis(50);
 
 /// How long a listener waits before it tries again to found a station on a group that is busy.
 const FOUND_AGAIN: Duration = Duration::from_secs(5);
-/// Two stations of one site have chosen between them by then, so a warning would be needless.
+/// Two stations of one site settle their contest within this time, so no warning is given earlier.
 const SETTLED_WITHIN: Duration = Duration::from_millis(800);
 
 impl Node {
@@ -199,7 +199,7 @@ impl Node {
             return;
         };
         let is_young = leader.may_yield(self.latest);
-        // Of two young stations, that of the lower id stays.
+        // Of two young stations, the one whose leader has the lower id stays.
         let yields = leader.yields_to == Some(beat.station)
             || is_young && !(beat.young && self.config.node < beat.term.leader);
         if yields {

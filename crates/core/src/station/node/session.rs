@@ -56,7 +56,7 @@ pub(super) struct Session {
     pub(super) removed: Vec<EntryId>,
     /// This node founds the station with a queue from its disk.
     pub(super) is_resumed: bool,
-    /// The last one that this node has heard as a leader.
+    /// The other station that this node last heard while it was leading.
     pub(super) other_station: Option<OtherStation>,
 }
 

@@ -63,7 +63,7 @@ impl Supplier {
             ..
         } = situation;
         let (queue, now) = (plan.queue(), peers.now);
-        // A new leader's queue may lack its last proposal, and the station would end before that is repeated.
+        // A new leader repeats its unconfirmed proposal at once. Without it the queue may look finished, and the station would end.
         if leads && self.proposing.repeat_at.is_some() {
             self.settled = None;
         }

@@ -10,7 +10,7 @@ use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, Place, SharedEntry, Turn};
 use crate::station::replication::Displaced;
 
-/// The first so many added songs are watched for one that can play.
+/// How many of the added songs are checked for one that can play.
 const WATCHED_SONGS: usize = 16;
 
 /// Removals from a stored queue. They wait until a song that was added with them can play, or the station would end in between.
