@@ -9,6 +9,8 @@ use crate::music;
 
 /// A slow core encodes an hour in two minutes.
 const TIMEOUT: Duration = Duration::from_secs(420);
+/// A measurement plus 20 %.
+const MAX_ANONYMOUS_MIB: f64 = 2.9;
 const MIB: f64 = (1 << 20) as f64;
 
 pub(crate) fn scene() -> Vec<Figure> {
@@ -28,14 +30,22 @@ pub(crate) fn scene() -> Vec<Figure> {
     standby.set_timeout(TIMEOUT);
     let copy = standby.wait_event_that("replica", |event| event["complete"] == true);
     let copy_mib = copy["bytes"].as_f64().unwrap() / MIB;
-    vec![Figure {
+    let figure = |what: &str, kib: u64, goal| Figure {
         topic: Topic::Cost,
-        what: "Memory of a standby, apart from its copy of the music".into(),
+        what: format!("{what} of a standby, apart from its copy of the music"),
         unit: "MiB",
-        values: vec![standby.peak_memory_kib() as f64 / 1024.0 - copy_mib],
-        goal: Some(Goal::AtMost(12.0)),
+        values: vec![kib as f64 / 1024.0 - copy_mib],
+        goal,
         method: format!(
             "`listen --output null` once it has copied an hour of music, less the copy itself ({copy_mib:.1} MiB)."
         ),
-    }]
+    };
+    vec![
+        figure("Memory", standby.peak_memory_kib(), None),
+        figure(
+            "Anonymous memory",
+            standby.anonymous_memory_kib(),
+            Some(Goal::AtMost(MAX_ANONYMOUS_MIB)),
+        ),
+    ]
 }

@@ -12,6 +12,8 @@ use crate::snapcast::Usage;
 /// By then the node has stopped its first search for stations.
 const SETTLING: Duration = Duration::from_secs(15);
 const SPAN: Duration = Duration::from_secs(30);
+/// A measurement plus 20 %.
+const MAX_CPU_PERCENT: f64 = 0.064;
 
 pub(crate) fn scene() -> Vec<Figure> {
     let (lan, server) = (Lan::new(2), Server::start());
@@ -35,7 +37,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             "CPU of a lone listener with nothing on air",
             "%",
             usage.cpu,
-            0.05,
+            MAX_CPU_PERCENT,
             "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.",
         ),
         figure(

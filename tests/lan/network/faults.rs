@@ -340,15 +340,15 @@ fn garbage_by_the_thousand_is_counted_by_reason_and_not_heard() {
     send_garbage(2_000, BUFFER_MS);
 }
 
-/// Floods a station with invalid datagrams. Returns the peak memory of each node in KiB.
+/// Floods a station with invalid datagrams. Returns each node's anonymous memory at the end of the flood, in KiB.
 pub(super) fn send_garbage(per_second: u32, buffer_ms: usize) -> Vec<u64> {
     let on_air = OnAir::start(7.0, buffer_ms);
     let sent = flood(&on_air, per_second);
-    let peaks_kib: Vec<_> = on_air
+    let memory_kib: Vec<_> = on_air
         .listeners
         .iter()
         .chain([&on_air.sender])
-        .map(Process::peak_memory_kib)
+        .map(Process::anonymous_memory_kib)
         .collect();
     on_air.end();
     let frames = on_air.frames();
@@ -377,5 +377,5 @@ pub(super) fn send_garbage(per_second: u32, buffer_ms: usize) -> Vec<u64> {
         );
         missed_exactly(&on_air, host, &expected, &BTreeSet::new());
     }
-    peaks_kib
+    memory_kib
 }

@@ -91,11 +91,11 @@ fn stalled_sender_catches_up_at_once_and_keeps_its_grid() {
 #[test]
 #[ignore = "measured by make figures"]
 fn flood_of_garbage_takes_no_memory() {
-    let peaks_kib = faults::send_garbage(20_000, DEFAULT_BUFFER_MS);
+    let memory_kib = faults::send_garbage(20_000, DEFAULT_BUFFER_MS);
     assert_at_most(
-        "peak memory in MiB",
-        peaks_kib.iter().map(|kib| *kib as f64 / 1024.0),
-        16.0,
+        "anonymous memory in MiB",
+        memory_kib.iter().map(|kib| *kib as f64 / 1024.0),
+        2.9, // a measurement plus 20 %
     );
 }
 
