@@ -457,7 +457,7 @@ fn a_sender_that_is_restarted_at_once_joins_a_lone_survivor() {
     runs(a_restart_beside_a_lone_survivor, seeds(10, 40));
 }
 
-/// The restarted sender is slow to scan its folder and to fetch. Once it has the queue, both computers stall now and then.
+/// The restarted sender is slow to scan its folder and to fetch, and both computers stall now and then.
 fn a_restart_under_heavy_load(world: &mut World) {
     let listener = world.add_listener(true);
     let mut feed = loop_of(&[3_000; 5], 10);
@@ -487,10 +487,6 @@ fn a_restart_under_heavy_load(world: &mut World) {
     world.slowest_fetch_us = world.pick(&[4_000, 300_000, 2 * SECOND]);
     feed.listed_at_once = world.pick(&[1, 5]);
     let again = world.add_sender(&feed);
-    while !world.hosts[again].engine.node.plan().queue().knows(fourth) {
-        assert!(world.now_us < 30 * SECOND, "{}", world.told());
-        world.run_for(10_000);
-    }
     for _ in 0..4 {
         let (host, stall_us) = (world.pick(&[listener, again]), world.random(SECOND));
         let gap_us = world.random(600_000);
@@ -506,7 +502,7 @@ fn a_restart_under_heavy_load(world: &mut World) {
 }
 
 #[test]
-fn a_restarted_sender_that_has_the_queue_adds_nothing_under_heavy_load() {
+fn a_restarted_sender_adds_nothing_under_heavy_load() {
     runs(a_restart_under_heavy_load, seeds(40, 2_000));
 }
 

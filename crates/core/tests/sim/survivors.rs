@@ -175,3 +175,19 @@ fn a_command_at_an_isolated_node_does_not_change_the_station() {
     assert_eq!((world.concealed(1), world.concealed(2)), (0, 0));
     is_sound(&mut world);
 }
+
+#[test]
+fn a_sender_without_the_queue_waits_out_a_stall_but_replaces_a_dead_leader() {
+    let mut world = World::new(1);
+    let leader = world.add_sender(&Feed::of(&[3_000]));
+    world.run_for(3 * SECOND);
+    world.slowest_fetch_us = 100_000 * SECOND;
+    let newcomer = world.add_sender(&Feed::of(&[2_000]));
+    world.run_for(SECOND);
+    world.strike(&Fault::Pause(leader, 2 * SECOND));
+    world.run_for(3 * SECOND);
+    assert_eq!(world.leaders(), [leader], "{}", world.told());
+    world.strike(&Fault::Crash(leader));
+    world.run_for(4 * SECOND);
+    assert_eq!(world.leaders(), [newcomer], "{}", world.told());
+}

@@ -40,6 +40,9 @@ const RETRY_DEFEATED_MS: RangeInclusive<u64> = 30..=90;
 const NOT_ELIGIBLE: Duration = Duration::from_millis(150);
 /// The extra wait of a node that is not an heir.
 const NOT_NAMED: Duration = Duration::from_millis(200);
+/// The least wait of a node that has not fetched the queue yet. It has no music to continue, so replacing a leader that has only stalled
+/// would do nothing but harm: the station would end, or a restarted sender would add its songs a second time.
+const NO_QUEUE: Duration = Duration::from_secs(3);
 /// How long a candidate yields to a better one: until that one has asked for votes.
 const GIVES_WAY: Duration = Duration::from_millis(60);
 
@@ -282,6 +285,9 @@ fn required_silence(view: &View, followed: &Followed, back_off: u32) -> Duration
     let mut silence = followed.claim_after * back_off;
     if view.follows_itself(followed) {
         return silence;
+    }
+    if !view.has_queue {
+        silence = silence.max(NO_QUEUE);
     }
     if !view.eligible {
         silence += NOT_ELIGIBLE;

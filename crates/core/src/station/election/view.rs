@@ -19,6 +19,8 @@ pub(in crate::station) struct View {
     pub(in crate::station) rank: usize,
     /// It holds the next seconds of music and knows the station clock.
     pub(in crate::station) eligible: bool,
+    /// It holds the station's queue, or at least the part around the current song.
+    pub(in crate::station) has_queue: bool,
     /// The digest of the plan that it holds.
     pub(in crate::station) plan: PlanDigest,
     /// The version of that plan.

@@ -9,6 +9,7 @@ use super::leader::Lease;
 use super::roles::Role;
 use super::{Frames, Node, PLANNED_FRAMES};
 use crate::station::election::{Action, Outcome, SETTLING, Stance, View};
+use crate::station::plan::Origin;
 use lanradio_wire::control::Message;
 use lanradio_wire::election::{Round, VoteRequest, VoteResponse};
 use lanradio_wire::time::Instant;
@@ -22,6 +23,7 @@ impl Node {
             node: self.config.node,
             rank: self.rank(),
             eligible: self.session.standing.eligible,
+            has_queue: *self.session.plan.origin() != Origin::Empty,
             plan: self.session.plan.digest(),
             version: self.session.plan.version(),
             http_port: self.config.http_port,

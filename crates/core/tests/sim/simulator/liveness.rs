@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lanradio_core::station::node::Frames;
+use lanradio_core::station::plan::Origin;
 use lanradio_wire::control::State;
 use lanradio_wire::{NodeId, StationId};
 
@@ -162,7 +163,8 @@ impl World {
             } else if host.engine.node.followed_term().is_some()
                 && host.engine.node.config().standby
             {
-                entry.1 = true;
+                // A standby without the queue waits longer, which `survivors.rs` tests.
+                entry.1 |= *host.engine.node.plan().origin() != Origin::Empty;
                 entry.2 |= backs_off;
                 entry.0 += usize::from(host.watch.is_solo);
             }
