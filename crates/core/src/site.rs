@@ -87,6 +87,8 @@ pub struct Site {
     activity: Activity,
     presence: Presence,
     neighbours: Neighbours,
+    /// Since when nodes of another site have been running beside this one.
+    other_site_since: Option<Instant>,
     beacons: Beacons,
     exchange: Exchange,
     pending: Pending,
@@ -137,6 +139,7 @@ impl Site {
             },
             flags,
             neighbours: Neighbours::default(),
+            other_site_since: None,
             beacons: Beacons::new(now),
             exchange: Exchange::new(),
             pending: Pending::default(),

@@ -1,6 +1,6 @@
 //! How a [`Site`] applies the rules of `membership`: it founds a site or joins one, and keeps out the settings of others.
 
-use super::membership;
+use super::membership::{self, RunningSite};
 use super::merges::Replacement;
 use super::{Output, Site};
 use lanradio_wire::site::Identity;
@@ -12,22 +12,18 @@ impl Site {
             return;
         }
         let others = self.neighbours.iter().map(|node| &node.presence);
-        let greatest =
-            (others.clone().filter_map(|node| node.identity)).max_by_key(membership::rank);
-        let own = self.presence.identity.map(|own| {
-            let nodes = others.chain([&self.presence]);
-            membership::updated(own, nodes, &self.document, self.time_us())
-        });
+        let mut sites = RunningSite::of(others.chain([&self.presence]));
+        let own = (self.presence.identity).and_then(|own| sites.remove(&own.id));
+        let greatest = sites.into_values().max_by_key(RunningSite::standing);
         // Until then, the node may not have heard how its own site has grown.
         let is_settled = self.is_settled(self.now);
         match (own, greatest) {
-            (Some(own), Some(other))
-                if is_settled && membership::rank(&other) > membership::rank(&own) =>
-            {
-                self.give_up_settings(own, other);
-                self.set_identity(other);
+            (Some(mut own), other) => {
+                own.identity = membership::updated(own.identity, &self.document, self.time_us());
+                self.set_identity(own.identity);
+                self.meet(&own, other.filter(|_| is_settled));
             }
-            (Some(identity), _) | (None, Some(identity)) => self.set_identity(identity),
+            (None, Some(site)) => self.set_identity(site.identity),
             (None, None) if is_settled && self.presence.is_resident => {
                 let id = self.random.bits();
                 self.set_identity(membership::found(id));
@@ -42,6 +38,20 @@ impl Site {
         }
         if self.presence.identity.replace(identity) != Some(identity) {
             self.beacons.handle_news();
+        }
+    }
+
+    /// Joins the other site, if there is one and it overrules this node's own.
+    fn meet(&mut self, own: &RunningSite, other: Option<RunningSite>) {
+        let Some(other) = other else {
+            self.other_site_since = None;
+            return;
+        };
+        let since = *self.other_site_since.get_or_insert(self.now);
+        if other.overrules(own, self.now.since(since)) {
+            self.give_up_settings(own.identity, other.identity);
+            self.set_identity(other.identity);
+            self.other_site_since = None;
         }
     }
 

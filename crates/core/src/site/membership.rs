@@ -5,8 +5,13 @@
 //! theirs up, and take the other id.
 //!
 //! A site's rank only rises, and travels with its id. So two sites never both give way, whichever of their nodes are running.
+//!
+//! A single box of a larger site is either the first of its building to boot, or has been brought from another building. Neither side
+//! gives way until the rest of its site has had time to boot.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::document::Document;
 use super::schema::{self, Row};
@@ -16,6 +21,56 @@ use lanradio_wire::site::{Field, Identity, Key, Presence, Stamp};
 /// A site that is older by a day was in use before the other one was set up.
 const ESTABLISHED_MIN: u32 = 24 * 60;
 const MINUTE_US: u64 = 60_000_000;
+/// The computers of one building boot within this time of each other.
+const BOOTED_WITHIN: Duration = Duration::from_secs(120);
+
+/// A site that has running nodes on this network.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RunningSite {
+    pub(super) identity: Identity,
+    /// How many of its residents are running.
+    running: u16,
+}
+
+impl RunningSite {
+    /// The sites of these nodes, by their ids.
+    pub(super) fn of<'a>(nodes: impl Iterator<Item = &'a Presence>) -> BTreeMap<u64, RunningSite> {
+        let mut sites = BTreeMap::new();
+        for node in nodes {
+            let Some(identity) = node.identity else {
+                continue;
+            };
+            let site = sites.entry(identity.id).or_insert(RunningSite {
+                identity,
+                running: 0,
+            });
+            site.running = site.running.saturating_add(node.is_resident.into());
+            let known = &mut site.identity;
+            known.residents = known.residents.max(identity.residents).max(site.running);
+            known.has_settings |= identity.has_settings;
+            known.since_min = known.since_min.min(identity.since_min);
+        }
+        sites
+    }
+
+    /// Whether `own` has to give way to this site, which it has been hearing for `heard_for`.
+    pub(super) fn overrules(&self, own: &RunningSite, heard_for: Duration) -> bool {
+        if heard_for >= BOOTED_WITHIN {
+            return self.standing() > own.standing();
+        }
+        let may_be_stray = self.is_lone_box() && own.identity.residents > 1;
+        !may_be_stray && rank(&self.identity) > rank(&own.identity)
+    }
+
+    /// Orders sites whose computers have all had time to boot. Several running boxes beat a single one of any rank.
+    pub(super) fn standing(&self) -> impl Ord + use<> {
+        (!self.is_lone_box(), rank(&self.identity))
+    }
+
+    fn is_lone_box(&self) -> bool {
+        self.running <= 1
+    }
+}
 
 /// Whether a field is one of those that only the site's own nodes can change. Another site's queues have nothing to do with this one's.
 pub(super) fn is_private(key: &Key) -> bool {
@@ -53,23 +108,8 @@ pub(super) fn inherit(stored: &Document) -> Option<Identity> {
     })
 }
 
-/// `own`, with all that this node and the other `nodes` know about the same site.
-pub(super) fn updated<'a>(
-    mut own: Identity,
-    nodes: impl Iterator<Item = &'a Presence>,
-    document: &Document,
-    time_us: Option<u64>,
-) -> Identity {
-    let mut residents: u16 = 0;
-    for node in nodes {
-        if let Some(other) = node.identity.filter(|other| other.id == own.id) {
-            residents = residents.saturating_add(node.is_resident.into());
-            own.residents = own.residents.max(other.residents);
-            own.has_settings |= other.has_settings;
-            own.since_min = own.since_min.min(other.since_min);
-        }
-    }
-    own.residents = own.residents.max(residents);
+/// `own`, with what this node's document and clock add to it.
+pub(super) fn updated(mut own: Identity, document: &Document, time_us: Option<u64>) -> Identity {
     own.has_settings = own.has_settings
         || private_fields(document)
             .any(|(key, field)| is_site_wide(key) && field.stamp.counter > 0);
@@ -80,7 +120,7 @@ pub(super) fn updated<'a>(
 }
 
 /// The site with the greater rank keeps its settings.
-pub(super) fn rank(site: &Identity) -> impl Ord + use<> {
+fn rank(site: &Identity) -> impl Ord + use<> {
     (
         site.residents,
         site.has_settings,

@@ -178,14 +178,41 @@ fn box_that_has_met_the_site_changes_its_settings_from_afar_and_the_site_says_so
 }
 
 #[test]
-fn building_keeps_its_settings_even_if_only_one_of_its_boxes_meets_two_new_ones() {
+fn building_keeps_its_settings_if_its_boxes_boot_one_by_one_beside_two_new_ones() {
     let mut world = building();
     world.edit(0, Edit::MaxVolume(Some(80)));
     world.reboot(&[0]);
     let [new, _] = ["gym", "pool"].map(|name| box_on_a_desk(&mut world, name));
     world.edit(new, Edit::MaxVolume(Some(5)));
+    world.network.apart.clear();
+    world.run(90 * SECOND);
+    assert_eq!(world.site(0).view().max_volume, Some(80));
+    world.start(1);
     heal(&mut world);
     assert_eq!(world.site(new).view().max_volume, Some(80));
+}
+
+#[test]
+fn box_from_a_larger_site_joins_a_smaller_building_and_overrules_nothing() {
+    for boot_together in [false, true] {
+        let mut world = building();
+        world.edit(0, Edit::MaxVolume(Some(5)));
+        world.reboot(&[0]);
+        let [kitchen, terrace] = ["kitchen", "terrace"].map(|name| box_on_a_desk(&mut world, name));
+        world.edit(kitchen, Edit::MaxVolume(Some(80)));
+        world.run(HOUR);
+        world.network.apart.clear();
+        if boot_together {
+            world.reboot(&[0, kitchen]);
+            world.run(60 * SECOND);
+            world.start(terrace);
+        }
+        world.run(120 * SECOND);
+        heal(&mut world);
+        for host in [0, kitchen, terrace] {
+            assert_eq!(world.site(host).view().max_volume, Some(80));
+        }
+    }
 }
 
 #[test]
