@@ -220,11 +220,12 @@ pub(crate) fn ask_leader(
         if session.signals.stop_asked() {
             return Ok(None);
         }
-        // If this computer's own site answers, that station is a neighbour's.
-        if let Some(stranger) = session.strangers.on_air
-            && find_nodes(session).is_empty()
-        {
-            return Err(Unanswered::For(AppError::Refused(stranger.sentence())));
+        if let Some(stranger) = session.strangers.on_air {
+            if find_nodes(session).is_empty() {
+                return Err(Unanswered::For(AppError::Refused(stranger.sentence())));
+            }
+            // This computer's own site answers. The station is a neighbour's, or that of a box that has lost its key.
+            console.warn(&stranger.sentence());
         }
         if let Some(others) = session.other_stations() {
             console.warn(&others);

@@ -346,11 +346,14 @@ fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
         |_| {},
     );
     old.wait_event("track");
-    lan.run(0, "status").exits(1).says(&["too old", "--no-key"]);
+    // While the locked site runs, the open station may be a neighbour's, which must not block a command.
+    lan.run(0, "status").exits(3).says(&["too old", "--no-key"]);
     assert!(text(lan.run(0, "stations")).contains("song"));
     assert!(
         text(lan.run(0, "doctor --no-key -o null --duration 2s").exits(1))
             .contains("older version")
     );
     assert_eq!(room.events_named("tuned_in").len(), 1);
+    room.kill();
+    lan.run(0, "status").exits(1).says(&["too old", "--no-key"]);
 }
