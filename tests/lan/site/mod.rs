@@ -4,5 +4,6 @@ mod building;
 mod faults;
 mod figures;
 mod format_3;
+mod mishaps;
 mod moving;
 mod released;
