@@ -7,10 +7,14 @@ cd "$(dirname "$0")/.."
 
 work=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release-check
 
+make_workspace() { # make_workspace MANIFEST: or cargo would take an early release for a stray member of our workspace
+    grep -qx '\[workspace\]' "$1" || printf '\n[workspace]\n' >>"$1"
+}
+
 with_release() { # with_release COMMIT FILTER: mixed stations of that build and this one
     rm -rf "$work/source" && mkdir -p "$work/source" &&
         git archive "$1" | tar -xm -C "$work/source" &&
-        printf '\n[workspace]\n' >>"$work/source/Cargo.toml" && # or cargo would take it for a stray member of ours
+        make_workspace "$work/source/Cargo.toml" &&
         cargo build --locked --manifest-path "$work/source/Cargo.toml" --target-dir "$work/target" &&
         LANRADIO_RELEASED=$work/target/debug/lanradio lan_tests released -E "$2"
 }
