@@ -22,10 +22,10 @@ use lanradio_wire::TrackId;
 use link::Link;
 use outgoing::Outgoing;
 
-/// While the command looks for rooms, it asks for them this often.
-const ASK_EVERY: Duration = Duration::from_millis(200);
-/// A room that has not answered by then does not exist.
-const FIND_WITHIN: Duration = Duration::from_secs(3);
+/// The interval between site queries while the command looks for rooms.
+const QUERY_INTERVAL: Duration = Duration::from_millis(200);
+/// A room that has not answered within this time is taken not to exist.
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Plays an announcement in the rooms of `address`, and returns when it has played. `open` opens the voice of `speech`.
 ///
@@ -60,13 +60,14 @@ fn find_rooms(
     address: &Address,
     console: &mut dyn Console,
 ) -> Result<Option<Audience>, AppError> {
-    let (started, mut ask_at) = (link.now(), link.now());
+    let started = link.now();
+    let mut next_query = link.now();
     while !link.session.signals.stop_asked() {
-        if link.now() >= ask_at {
+        if link.now() >= next_query {
             link.session.query_site();
-            ask_at = link.now() + ASK_EVERY;
+            next_query = link.now() + QUERY_INTERVAL;
         }
-        link.turn(Some(ask_at), console);
+        link.turn(Some(next_query), console);
         if !link.site.is_settled(link.now()) {
             continue;
         }
@@ -74,7 +75,7 @@ fn find_rooms(
         let has_rooms = audience
             .as_ref()
             .is_ok_and(|audience| !audience.peers().is_empty());
-        if !has_rooms && link.now().since(started) < FIND_WITHIN {
+        if !has_rooms && link.now().since(started) < DISCOVERY_TIMEOUT {
             continue;
         }
         if let Some(stranger) = link
@@ -87,7 +88,8 @@ fn find_rooms(
         {
             link.session.warn(console, &stranger.sentence());
         }
-        return (audience.map(Some))
+        return audience
+            .map(Some)
             .map_err(|refusal| AppError::Refused(sanitize(&refusal.to_string())));
     }
     Ok(None)
@@ -98,10 +100,12 @@ fn announce(
     mut outgoing: Outgoing,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let (mut failure, mut is_stopping) = (None, false);
+    let mut failure = None;
+    let mut is_stopping = false;
     link.warn(outgoing.take_warnings(&[]), console);
     loop {
-        let (now, was_silent) = (link.now(), outgoing.frames() == 0);
+        let now = link.now();
+        let was_silent = outgoing.frames() == 0;
         match outgoing.feed(&mut link.clips, now) {
             Err(error) if outgoing.frames() == 0 => return Err(AppError::Refused(error)),
             result => failure = failure.or(result.err()),

@@ -16,7 +16,7 @@ use lanradio_wire::TrackId;
 use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::control::EndReason;
 
-/// Bytes of frames in one answer: 16 s at 128 kbit/s.
+/// The most bytes of frames in one answer: 16 s at 128 kbit/s.
 pub(crate) const PIECE_BYTES: usize = 256 << 10;
 pub(crate) const JSON: &str = "application/json";
 
@@ -113,7 +113,7 @@ fn dismiss(view: &mut NodeView<'_>, name: Option<&str>) -> Answer {
     }
 }
 
-/// Before somebody sends all of a song.
+/// Checks that the queue has room, before the client uploads a whole song.
 fn may_upload(view: &NodeView<'_>) -> Answer {
     let songs = view.engine.node.plan().queue().len();
     if songs >= MAX_ENTRIES {
@@ -138,7 +138,8 @@ fn announcements(node: &Node) -> Answer {
 }
 
 fn frames(view: &NodeView<'_>, track: TrackId, from: u64, is_exact: bool) -> Answer {
-    let (library, queue) = (view.library, view.engine.node.plan().queue());
+    let library = view.library;
+    let queue = view.engine.node.plan().queue();
     let entry = if is_exact {
         queue.by_encoding(track)
     } else {

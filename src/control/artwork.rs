@@ -16,7 +16,8 @@ pub(crate) struct Artwork(Arc<BTreeMap<TrackId, TrackId>>);
 impl Artwork {
     /// Indexes the pictures that have arrived, and drops those that no song needs. Call it once a second.
     pub(crate) fn refresh(&mut self, node: &Node, library: &mut Library) {
-        let (mut needed, mut songs) = (BTreeSet::new(), BTreeMap::new());
+        let mut needed = BTreeSet::new();
+        let mut songs = BTreeMap::new();
         for (entry, cover) in node.covers() {
             if library.has(entry.encoding) && needed.insert(cover.id) {
                 songs.extend(library.picture(cover).map(|_| (cover.id, entry.id.into())));

@@ -37,7 +37,7 @@ pub(crate) fn run(
 /// `lanradio add --find`. Without a `place`, the music plays now.
 ///
 /// # Errors
-/// As above.
+/// If no node is running, or the request is refused.
 pub(crate) fn find(
     session: &mut Session,
     words: &str,
@@ -57,7 +57,7 @@ pub(crate) fn find(
 /// `lanradio undo`.
 ///
 /// # Errors
-/// As above.
+/// If no node is running, or the request is refused.
 pub(crate) fn undo(session: &mut Session, console: &mut dyn Console) -> Result<(), AppError> {
     let added = post(session, "undo", json!({}))?;
     report("put back", &added, console);
@@ -67,7 +67,7 @@ pub(crate) fn undo(session: &mut Session, console: &mut dyn Console) -> Result<(
 /// Asks any node of the site, and parses its answer.
 ///
 /// # Errors
-/// As above.
+/// If no node is running, the request is refused, or the answer cannot be parsed.
 pub(super) fn ask<T: serde::de::DeserializeOwned>(
     session: &mut Session,
     path: &str,

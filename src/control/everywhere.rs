@@ -7,26 +7,27 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use lanradio_sys::system::sockets::reuse_port_at_once;
 
-/// Connections that wait to be accepted: as many as there are people in a room who scan the same code.
+/// The listen backlog, sized for a room full of people who scan the same QR code.
 const BACKLOG: i32 = 128;
 
 /// Listens on `port` of all addresses.
 pub(crate) fn listen(port: u16) -> io::Result<TcpListener> {
     match Socket::new(Domain::IPV6, Type::STREAM, Some(Protocol::TCP)) {
-        Ok(socket) => on_both(&socket, port).map(|()| socket.into()),
+        Ok(socket) => listen_dual_stack(&socket, port).map(|()| socket.into()),
         Err(_) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)),
     }
 }
 
-/// Listens on `addr`. `[::]` means IPv4, too, whatever the system's default is.
+/// Listens on `addr`. `[::]` includes IPv4, regardless of the system's default.
 pub(crate) fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
-    match addr.ip() == Ipv6Addr::UNSPECIFIED {
-        true => listen(addr.port()),
-        false => TcpListener::bind(addr),
+    if addr.ip() == Ipv6Addr::UNSPECIFIED {
+        listen(addr.port())
+    } else {
+        TcpListener::bind(addr)
     }
 }
 
-fn on_both(socket: &Socket, port: u16) -> io::Result<()> {
+fn listen_dual_stack(socket: &Socket, port: u16) -> io::Result<()> {
     socket.set_only_v6(false)?;
     reuse_port_at_once(socket)?;
     socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, port)).into())?;

@@ -9,14 +9,15 @@ use serde::Serialize;
 
 /// The longest document: a full queue in which every song has the longest tags.
 pub(crate) const MAX_LIST_BYTES: usize = 256 << 20;
-/// The items that one piece examines: about 50 kB of songs.
+/// The number of items examined for one piece: about 50 kB of songs.
 const PIECE_ITEMS: usize = 256;
 
 /// An iterator over the pieces of a JSON object. A piece may be empty.
 pub struct JsonList(Box<dyn Iterator<Item = Vec<u8>> + Send + Sync>);
 
 impl JsonList {
-    /// The fields of `head`, which must have some, followed by `items` under `name`. A `None` is an item that a filter has rejected.
+    /// Builds an object from the fields of `head`, which must have at least one, followed by `items` under `name`. A `None` is an item that
+    /// a filter has rejected.
     pub(crate) fn new<T: Serialize>(
         head: &impl Serialize,
         name: &str,
@@ -25,9 +26,11 @@ impl JsonList {
         let mut head = serde_json::to_vec(head).unwrap_or_default();
         head.pop();
         head.extend(format!(",\"{name}\":[").bytes());
-        let (mut items, mut separator) = (items.fuse(), "");
+        let mut items = items.fuse();
+        let mut separator = "";
         let pieces = std::iter::from_fn(move || {
-            let (mut piece, mut examined) = (Vec::new(), 0);
+            let mut piece = Vec::new();
+            let mut examined = 0;
             for item in items.by_ref().take(PIECE_ITEMS) {
                 examined += 1;
                 if let Some(item) = item {

@@ -20,12 +20,12 @@ use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 
-/// How long a station has to be heard, and its leader to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long an answer may take: a command waits for a second at most until another computer could go on with the changed queue.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
-/// The same for a response that lists the whole queue.
-const LISTS_WITHIN: Duration = Duration::from_secs(60);
+/// How long to wait for a station's heartbeat, and for its leader to serve a nonce.
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
+/// The timeout for a request. A command waits up to a second until a standby could take over with the changed queue.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// The timeout for a response that lists the whole queue.
+const LIST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The paths used by commands that the first release already served.
 const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
@@ -34,18 +34,18 @@ pub(super) const QUEUE: &str = "/api/v1/queue";
 /// The path that cancels announcements. Leaders of the first two releases respond to it with 404.
 pub(super) const CANCEL: &str = "/api/v1/announce/cancel";
 
-/// What `status` prints.
+/// The output format of `status`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// A table; below those that have trouble, what explains it.
+    /// A table, with details below each listener that has a problem.
     Table,
-    /// The table, and below each listener all that is known of it.
+    /// The table, with all details below every listener.
     AllFigures,
     /// The leader's own JSON.
     Json,
 }
 
-/// What `status` prints; nothing if it was stopped by Ctrl-C.
+/// Returns the output of `status`, which is empty if Ctrl-C interrupted it.
 ///
 /// # Errors
 /// If no station is heard, or its leader does not answer.
@@ -59,7 +59,7 @@ pub fn status(
     Ok(status.map(|status| status.text(form)).unwrap_or_default())
 }
 
-/// What a leader says of its station.
+/// A station's status, as its leader reports it.
 #[derive(Debug)]
 pub struct Status {
     json: String,
@@ -67,7 +67,7 @@ pub struct Status {
 }
 
 impl Status {
-    /// Asks for it; none if Ctrl-C came first.
+    /// Fetches the status from the leader. Returns `None` if Ctrl-C came first.
     ///
     /// # Errors
     /// If no station is heard, or its leader does not answer.
@@ -80,7 +80,7 @@ impl Status {
         Status::for_form(&mut session, Form::Json, console)
     }
 
-    /// Asks for only as many upcoming songs as `form` shows.
+    /// Fetches the status with only as many upcoming songs as `form` shows.
     pub(crate) fn for_form(
         session: &mut Session,
         form: Form,
@@ -99,7 +99,7 @@ impl Status {
         }))
     }
 
-    /// What is printed.
+    /// Formats the status for printing.
     pub fn text(&self, form: Form) -> String {
         match form {
             Form::Json => self.json.clone(),
@@ -107,10 +107,10 @@ impl Status {
         }
     }
 
-    /// Whether so many listen, and have sound.
+    /// Checks that at least `expected` listeners have sound.
     ///
     /// # Errors
-    /// If not: how many do, and who is missing.
+    /// If fewer do. The error gives their number and names the missing listeners.
     pub fn expect(&self, expected: usize) -> Result<(), AppError> {
         // A new leader knows volumes before it has reports.
         let has_sound = |node: &&NodeStatus| {
@@ -121,18 +121,18 @@ impl Status {
         if count >= expected {
             return Ok(());
         }
-        let mut said = vec![format!(
+        let mut parts = vec![format!(
             "listeners with sound: {count} of {expected} expected"
         )];
-        said.extend(self.station.missing.iter().map(Missing::in_words));
-        Err(AppError::TooFew(said.join("; ")))
+        parts.extend(self.station.missing.iter().map(Missing::in_words));
+        Err(AppError::TooFew(parts.join("; ")))
     }
 }
 
-/// Takes the listener called `name` off the list of those that are missing, or all of them.
+/// Removes the listener called `name` from the list of missing listeners. Without a name, clears the list.
 ///
 /// # Errors
-/// If no station is heard, its leader does not answer, or nobody of that name is missing.
+/// If no station is heard, its leader does not answer, or no listener with that name is missing.
 pub fn dismiss(
     config: &CommonConfig,
     target: &Target,
@@ -152,18 +152,18 @@ pub fn dismiss(
     Ok(())
 }
 
-/// Ends the programme.
+/// Stops the music in every room of the default station.
 ///
 /// # Errors
-/// If no station is heard, or its leader does not do it.
+/// If no station is heard, or its leader refuses or does not answer.
 pub fn stop(config: &CommonConfig, console: &mut dyn Console) -> Result<(), AppError> {
     stop_at(config, &Target::default(), console)
 }
 
-/// The same at a station that may have a name or a passphrase.
+/// Stops the music in every room of `target`, a station that may have a name or a passphrase.
 ///
 /// # Errors
-/// As above.
+/// If no station is heard, or its leader refuses or does not answer.
 pub fn stop_at(
     config: &CommonConfig,
     target: &Target,
@@ -190,13 +190,13 @@ pub(super) fn verbatim(body: &[u8]) -> String {
     format!("{}\n", String::from_utf8_lossy(body))
 }
 
-/// Why a leader has not done what it was asked for.
+/// Why a request to the leader failed.
 pub(crate) enum Unanswered {
-    /// It does not answer: a firewall, or it has just died.
+    /// The leader does not answer: a firewall blocks it, or it has just died.
     Silent(String),
-    /// It does not understand the request (HTTP 400), as when it is too old to know one of the fields.
+    /// The leader does not understand the request (HTTP 400), as when it is too old to know one of the fields.
     NotUnderstood(String),
-    /// For another reason: to ask again would not help.
+    /// Any other failure. A retry would not help.
     For(AppError),
 }
 
@@ -209,14 +209,14 @@ impl From<Unanswered> for AppError {
     }
 }
 
-/// The leader's answer; none if Ctrl-C came before a station was heard.
+/// Sends a request to the leader and returns the response body. Returns `None` if Ctrl-C came before a station was heard.
 pub(crate) fn ask_leader(
     session: &mut Session,
     path: &str,
     body: Option<Vec<u8>>,
     console: &mut dyn Console,
 ) -> Result<Option<Vec<u8>>, Unanswered> {
-    let Some((beat, from)) = describe::ask(session, ANSWER_TIMEOUT, console) else {
+    let Some((beat, from)) = describe::ask(session, DISCOVERY_TIMEOUT, console) else {
         if session.signals.stop_asked() {
             return Ok(None);
         }
@@ -231,7 +231,7 @@ pub(crate) fn ask_leader(
             console.warn(&others);
         }
         return Err(Unanswered::For(AppError::NoStation {
-            timeout: ANSWER_TIMEOUT,
+            timeout: DISCOVERY_TIMEOUT,
             group: session.group,
             interface: session.interface().to_string(),
         }));
@@ -253,9 +253,9 @@ pub(crate) fn ask_leader(
         body,
         limit_bytes: MAX_LIST_BYTES,
         patience: if ["/status", QUEUE].contains(&path) {
-            LISTS_WITHIN
+            LIST_TIMEOUT
         } else {
-            ANSWERS_WITHIN
+            REQUEST_TIMEOUT
         },
     };
     let path = path.split_once('?').map_or(path, |(path, _)| path);
@@ -266,7 +266,7 @@ pub(crate) fn ask_leader(
                 "{} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {port}?)",
                 beat.name
             ))),
-            FetchError::Refused { status: 404, addr, .. } if path == CANCEL || is_unknown_to(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
+            FetchError::Refused { status: 404, addr, .. } if path == CANCEL || lacks_path(addr, path, session.home()) => Unanswered::For(AppError::Refused(format!(
                 "{} runs an older lanradio that does not support this command; update it",
                 sanitize(&beat.name)
             ))),
@@ -281,10 +281,10 @@ pub(crate) fn ask_leader(
 /// Whether a 404 from `node` means that it lacks `path`, as opposed to a missing song, room or station.
 ///
 /// Only the first release lacks paths, and it is also the only one that does not serve nonces.
-fn is_unknown_to(node: SocketAddr, path: &str, home: Home) -> bool {
+fn lacks_path(node: SocketAddr, path: &str, home: Home) -> bool {
     !FIRST_RELEASE_PATHS.contains(&path)
         && matches!(
-            http_client::nonce(home, node, ANSWER_TIMEOUT),
+            http_client::nonce(home, node, DISCOVERY_TIMEOUT),
             Err(FetchError::Refused { status: 404, .. })
         )
 }
@@ -317,7 +317,7 @@ mod tests {
     fn first_release_is_recognised_whatever_its_errors_say() {
         let is_unknown = |addr, path| {
             let media_port = u16::MAX;
-            is_unknown_to(addr, path, Home { addr, media_port })
+            lacks_path(addr, path, Home { addr, media_port })
         };
         let first = node(404, r#"{"error":"any wording"}"#);
         assert!(!is_unknown(first, "/status"));

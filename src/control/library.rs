@@ -81,13 +81,14 @@ pub(crate) fn search(
 /// If no node answers.
 pub(crate) fn show(session: &mut Session, as_json: bool) -> Result<String, AppError> {
     let path = "/api/v1/library";
-    Ok(match as_json {
-        true => format!("{}\n", ask::<Value>(session, path, None)?),
-        false => ask::<Summary>(session, path, None)?.text(),
+    Ok(if as_json {
+        format!("{}\n", ask::<Value>(session, path, None)?)
+    } else {
+        ask::<Summary>(session, path, None)?.text()
     })
 }
 
-/// Has all nodes check their folders, and with `forget` drop those that are away.
+/// Makes all nodes rescan their folders. With `forget`, they also drop the folders that are unavailable.
 ///
 /// # Errors
 /// If no node answers, or this computer is a guest.

@@ -121,8 +121,10 @@ pub(super) fn available(node: &Node) -> impl Iterator<Item = &SharedEntry> {
 
 /// The entries in their order. Live sound and fallback music are listed only while they play.
 fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
-    let (plan, position) = (node.plan(), node.play_position());
-    let (queue, on_air) = (plan.queue(), node.current_song().map(|(what, _)| what));
+    let plan = node.plan();
+    let position = node.play_position();
+    let queue = plan.queue();
+    let on_air = node.current_song().map(|(what, _)| what);
     let current = on_air.and_then(OnAir::song);
     // After a skip, the timeline still has the end of the previous song.
     let scheduled = plan
@@ -133,10 +135,8 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
         .and_then(|id| queue.get(id))
         .filter(|entry| entry.turn == Turn::Fallback);
     let first_waiting = queue.waiting().next().map(|entry| entry.id);
-    let (mut entries, mut states) = (
-        Vec::with_capacity(queue.len()),
-        Vec::with_capacity(queue.len()),
-    );
+    let mut entries = Vec::with_capacity(queue.len());
+    let mut states = Vec::with_capacity(queue.len());
     let mut is_ahead = false;
     for entry in queue.entries().chain(fallback) {
         is_ahead |= Some(entry.id) == first_waiting;
@@ -151,10 +151,8 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
         .songs_from(position)
         .find(|song| song.what == OnAir::Live && on_air == Some(OnAir::Live))
     {
-        let (id, label) = (
-            EntryId(OnAir::Live.id().0),
-            queue::Label::new(live.title, live.artist),
-        );
+        let id = EntryId(OnAir::Live.id().0);
+        let label = queue::Label::new(live.title, live.artist);
         let at = states
             .iter()
             .take_while(|state| **state == SongState::Played)
@@ -187,7 +185,8 @@ fn songs(node: &Node, artwork: Artwork, catalog: Arc<Catalog>) -> Songs {
             state,
             unavailable: *unavailable,
             wish: entry.id.wisher().is_some(),
-            library_id: (entry.source)
+            library_id: entry
+                .source
                 .and_then(|source| Some(catalog.by_location(source.location())?.id())),
             source: entry.source,
         }

@@ -1,7 +1,7 @@
-//! Waiting area for connections that have not authenticated yet.
+//! Tracking of connections that have not authenticated yet.
 //!
-//! It keeps a server reachable for members while strangers hold connections open. When the lobby is full, a new connection is still
-//! accepted, and the address with the most connections in the lobby loses its oldest one.
+//! It keeps a server reachable for members while strangers hold connections open. At capacity, a new connection is still accepted, and the
+//! address with the most pending connections loses its oldest one.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -10,39 +10,42 @@ use std::rc::Rc;
 
 use tokio::task::{JoinHandle, spawn_local};
 
-/// The connections that have not shown the key, the oldest first.
-pub(crate) struct Lobby {
-    /// None: as many as come.
-    pub(crate) seats: Option<usize>,
-    waiting: Vec<(IpAddr, Seat, JoinHandle<()>)>,
+/// The connections that have not authenticated yet, oldest first.
+pub(crate) struct PendingConnections {
+    /// The most pending connections; `None` for no limit.
+    pub(crate) capacity: Option<usize>,
+    waiting: Vec<(IpAddr, PendingHandle, JoinHandle<()>)>,
 }
 
-/// A connection's place in the lobby.
+/// A connection's handle to its entry in `PendingConnections`.
 #[derive(Clone, Default)]
-pub(crate) struct Seat(Rc<Cell<bool>>);
+pub(crate) struct PendingHandle(Rc<Cell<bool>>);
 
-impl Seat {
-    /// It has been let in, and will not be hung up on.
-    pub(crate) fn leave(&self) {
+impl PendingHandle {
+    /// Marks the connection as admitted, so that it is never evicted.
+    pub(crate) fn mark_admitted(&self) {
         self.0.set(true);
     }
 }
 
-impl Lobby {
-    /// For a server with so many `connections`. Where nobody has to show a key, nobody is hung up on.
-    pub(crate) fn new(connections: usize, has_key: bool) -> Lobby {
-        let seats = has_key.then_some(connections / 4);
-        Lobby {
-            seats,
+impl PendingConnections {
+    /// Allows a quarter of a server's `connections` to be pending. A server without a key evicts nobody.
+    pub(crate) fn new(connections: usize, has_key: bool) -> PendingConnections {
+        let capacity = has_key.then_some(connections / 4);
+        PendingConnections {
+            capacity,
             waiting: Vec::new(),
         }
     }
 
-    /// Frees a seat if there is none, and with it whatever that connection held.
-    pub(crate) async fn make_room(&mut self) {
+    /// Evicts one connection if the list is full, and waits until its resources are released.
+    pub(crate) async fn evict_if_full(&mut self) {
         self.waiting
-            .retain(|(_, seat, task)| !seat.0.get() && !task.is_finished());
-        if self.seats.is_none_or(|seats| self.waiting.len() < seats) {
+            .retain(|(_, handle, task)| !handle.0.get() && !task.is_finished());
+        if self
+            .capacity
+            .is_none_or(|capacity| self.waiting.len() < capacity)
+        {
             return;
         }
         let mut counts: HashMap<IpAddr, usize> = HashMap::new();
@@ -57,18 +60,19 @@ impl Lobby {
         {
             let (.., task) = self.waiting.remove(at);
             task.abort();
-            let _cancelled = task.await;
+            // The task was aborted, so its result is of no interest.
+            let _ = task.await;
         }
     }
 
-    /// Serves a connection, on this thread.
+    /// Spawns the task of a new connection on this thread, and lists it as pending.
     pub(crate) fn serve<F: Future<Output = ()> + 'static>(
         &mut self,
         from: IpAddr,
-        connection: impl FnOnce(Seat) -> F,
+        connection: impl FnOnce(PendingHandle) -> F,
     ) {
-        let seat = Seat::default();
+        let handle = PendingHandle::default();
         self.waiting
-            .push((from, seat.clone(), spawn_local(connection(seat))));
+            .push((from, handle.clone(), spawn_local(connection(handle))));
     }
 }

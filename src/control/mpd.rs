@@ -27,24 +27,24 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::everywhere;
-use super::lobby::Lobby;
+use super::lobby::PendingConnections;
 use super::request::NodeHandle;
 use super::web::Limits;
-use super::web::places::Places;
+use super::web::places::ConnectionLimiter;
 use crate::event_loop::{EventLoop, Running};
 use client::Client;
 use link::Link;
 use session::Session;
 use station::Station;
 
-/// The port that apps try first.
+/// MPD's default port.
 const PORT: u16 = 6600;
-/// Connections at a time, half of them from one address, apart from those of nodes and pages. An app has one or two.
-const CONNECTIONS: usize = 32;
-/// If no connection can be taken, it is tried again so soon.
-const ACCEPTS_AGAIN: Duration = Duration::from_millis(50);
+/// The most open connections, of which one address may have half. The HTTP server has its own limit. An app uses one or two.
+const MAX_CONNECTIONS: usize = 32;
+/// The delay before retrying a failed `accept`.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Apps cannot be served.
+/// The MPD server could not be started.
 #[derive(Debug, thiserror::Error)]
 #[error("listening for MPD clients on {addr}: {source} (see --mpd)")]
 pub struct MpdError {
@@ -52,7 +52,7 @@ pub struct MpdError {
     source: std::io::Error,
 }
 
-/// A running server; it takes no more connections when this is dropped.
+/// A running server. Dropping it stops accepting connections.
 #[derive(Debug)]
 pub struct MpdServer {
     addr: SocketAddr,
@@ -60,10 +60,10 @@ pub struct MpdServer {
 }
 
 impl MpdServer {
-    /// Listens on `addr`, and asks `node`.
+    /// Listens on `addr`, and forwards requests to `node`.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub fn start(
         event_loop: &EventLoop,
         addr: SocketAddr,
@@ -72,10 +72,10 @@ impl MpdServer {
         MpdServer::serve(event_loop, everywhere::listen_at(addr), addr, node)
     }
 
-    /// The same on the port where apps look: on all networks, or only for this computer.
+    /// Listens on MPD's default port: on all networks, or with `only_here` on the loopback interface.
     ///
     /// # Errors
-    /// As above.
+    /// If the port cannot be bound.
     pub fn start_for_people(
         event_loop: &EventLoop,
         only_here: bool,
@@ -107,39 +107,39 @@ impl MpdServer {
         })
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     pub fn local_addr(&self) -> SocketAddr {
         self.addr
     }
 }
 
-/// Serves all who come to `listener`.
+/// Accepts connections, and spawns a task for each.
 async fn serve(listener: TcpListener, node: NodeHandle) {
     let Ok(listener) = tokio::net::TcpListener::from_std(listener) else {
         return;
     };
-    let mut lobby = Lobby::new(CONNECTIONS, node.is_locked());
+    let mut pending_connections = PendingConnections::new(MAX_CONNECTIONS, node.is_locked());
     let station = Rc::new(Station::new(node));
-    let mut places = Places::new(Limits {
-        connections: CONNECTIONS,
+    let mut limiter = ConnectionLimiter::new(Limits {
+        connections: MAX_CONNECTIONS,
         ..Limits::default()
     });
     loop {
         let Ok((stream, mut from)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPTS_AGAIN).await;
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
-        // As the node knows its members, also if this one came to `[::]`.
+        // The node knows its members by their IPv4 addresses, but a socket on `[::]` reports those as IPv4-mapped.
         from.set_ip(from.ip().to_canonical());
-        lobby.make_room().await;
-        // One too many finds its connection closed.
-        let Some(visitor) = places.enter(from.ip()) else {
+        pending_connections.evict_if_full().await;
+        // A connection over the limit is closed at once.
+        let Some(admission) = limiter.admit(from.ip()) else {
             continue;
         };
         let station = Rc::clone(&station);
-        lobby.serve(from.ip(), |seat| async move {
-            let _place = visitor;
-            let session = Session::new(Link::new(station, from), seat);
+        pending_connections.serve(from.ip(), |pending| async move {
+            let _admission = admission;
+            let session = Session::new(Link::new(station, from), pending);
             if let Err(error) = Client::new(stream, session).serve().await {
                 tracing::trace!(%error, %from, "an MPD connection ended early");
             }

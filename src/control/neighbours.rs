@@ -11,7 +11,7 @@ pub fn is_neighbour(address: IpAddr) -> bool {
     address.is_loopback() || networks().any(|network| is_in(network, address))
 }
 
-/// Whether an address belongs to the network in which another one has this mask.
+/// Whether `address` is in the network of an interface with the address `own` and the netmask `mask`.
 fn is_in((own, mask): (IpAddr, IpAddr), address: IpAddr) -> bool {
     match (own, mask, address) {
         (IpAddr::V4(own), IpAddr::V4(mask), IpAddr::V4(address)) => own & mask == address & mask,

@@ -30,7 +30,7 @@ pub struct Queue {
     pub position_ms: Option<u64>,
     /// Whether the music is paused.
     pub paused: bool,
-    /// What is played again.
+    /// The repeat mode.
     #[serde(with = "RepeatName")]
     pub repeat: Repeat,
     /// The number of announcements that are playing or waiting.
@@ -69,33 +69,33 @@ enum RepeatName {
 /// The computers of the station.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rooms {
-    /// This one first.
+    /// The computers, starting with this one.
     pub rooms: Vec<Room>,
 }
 
 /// One computer of the station.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Room {
-    /// By which the command `volume` names it.
+    /// Identifies the computer in the `volume` command.
     #[serde(serialize_with = "as_text", deserialize_with = "node_from_text")]
     pub id: NodeId,
-    /// What people call it.
+    /// The room's name.
     pub name: String,
-    /// The address of the page there, for when this computer drops out; none if others cannot reach it.
+    /// The address of its web page, to which a client can switch if its own node fails; none if other devices cannot reach it.
     pub page: Option<String>,
-    /// It is this one.
+    /// Whether this is the node that made the list.
     pub is_here: bool,
-    /// What it does for the station.
+    /// Its role in the station.
     pub role: Role,
-    /// Something is heard or recorded there.
+    /// Whether it plays or records the station.
     pub listens: bool,
-    /// How loud it is, if so.
+    /// Its volume, if it listens.
     pub volume_percent: Option<u16>,
-    /// It is silent, whatever its volume.
+    /// Whether it is muted. Muting leaves the volume unchanged.
     pub muted: Option<bool>,
-    /// Somebody there hears gaps, or nothing.
+    /// Whether its playback is degraded: it has gaps, or no sound at all.
     pub suffers: bool,
-    /// How it gets its sound; none for the leader and for older releases.
+    /// How it receives the stream; none for the leader and for older releases.
     pub delivery: Option<Delivery>,
 }
 
@@ -105,11 +105,12 @@ fn node_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<NodeId, D::Error
 }
 
 impl Queue {
-    /// How much of the playing song is over.
+    /// The position in the current song, extrapolated to `now`.
     pub fn position_ms_at(&self, now: Instant) -> Option<u64> {
-        let since = match self.paused {
-            true => 0,
-            false => now.since(self.at).as_millis() as u64,
+        let since = if self.paused {
+            0
+        } else {
+            now.since(self.at).as_millis() as u64
         };
         self.position_ms.map(|position| position + since)
     }
@@ -152,7 +153,7 @@ pub struct NewsBoard {
 }
 
 impl NewsBoard {
-    /// `waker` fires when a client subscribes.
+    /// Creates a board. `waker` fires when a client subscribes.
     pub fn new(waker: Waker) -> NewsBoard {
         let latest = watch::Sender::new(None);
         NewsBoard { latest, waker }

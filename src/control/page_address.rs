@@ -21,18 +21,18 @@ const NODE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The longest answer: a thousand rooms.
 const MAX_BYTES: usize = 512 << 10;
 
-/// The page of this computer if it runs a node, or else the leader's. With nothing on air, the page of any node of the site. None if
-/// Ctrl-C came first.
+/// Finds the web page of this computer if it runs a node, or else the leader's. With nothing on air, any node of the site will do. Returns
+/// `None` if Ctrl-C came first.
 ///
 /// # Errors
-/// If there is no such page, or nobody answers.
+/// If there is no such page, or no node answers.
 pub fn find(
     config: &CommonConfig,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<Option<String>, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    // Browsers keep to themselves what stands behind the #.
+    // The key goes into the URL's fragment, which browsers do not send to the server.
     let password = target
         .passphrase
         .as_ref()
@@ -65,7 +65,7 @@ pub fn find(
     }
 }
 
-/// Asks on the ports that nodes of this station take, at this computer's own address: there is nobody on most of them.
+/// Probes this computer's own address on the ports that the station's nodes may use. Most of them are closed.
 fn of_this_computer(session: &Session) -> Option<SocketAddr> {
     let own = session.sockets.local_addr();
     ports::of_nodes(session.group.port()).find_map(|port| page_at(at_port(own, port), session))

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-/// The address of the page at a node; none if it has no port for others, or one that only means something on this machine.
+/// The URL of the web page at `at`; none if the port is 0, or the address has a scope id, which is valid only on this machine.
 pub(crate) fn page(at: SocketAddr) -> Option<String> {
     let is_local = matches!(at, SocketAddr::V6(at) if at.scope_id() != 0);
     (at.port() != 0 && !is_local).then(|| format!("http://{at}/"))

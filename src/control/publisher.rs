@@ -45,7 +45,7 @@ struct Edition {
     can_undo: bool,
     artwork: Artwork,
     announcements: usize,
-    /// What plays, and where it began.
+    /// The current song, and the frame at which it began.
     playing: Option<(OnAir, FrameIndex)>,
 }
 
@@ -69,7 +69,8 @@ impl Edition {
 impl Publisher {
     /// Publishes the effect of a command. Call it before answering the command, so that the client sees its own change.
     pub(crate) fn publish_now(&mut self, view: &mut NodeView<'_>, board: &NewsBoard) {
-        (self.queue_due, self.rooms_due) = (view.now, view.now);
+        self.queue_due = view.now;
+        self.rooms_due = view.now;
         self.publish(view, board);
     }
 
@@ -80,13 +81,15 @@ impl Publisher {
         if !board.is_watched() {
             return;
         }
-        let (now, edition) = (view.now, Some(Edition::of(view)));
+        let now = view.now;
+        let edition = Some(Edition::of(view));
         let queue = match &known {
             Some(known) if now < self.queue_due || self.edition == edition => {
                 Arc::clone(&known.queue)
             }
             _ => {
-                (self.edition, self.queue_due) = (edition, now + INTERVAL);
+                self.edition = edition;
+                self.queue_due = now + INTERVAL;
                 Arc::new(listing::queue(view))
             }
         };
@@ -111,7 +114,7 @@ impl Publisher {
     }
 }
 
-/// This node, with its page at `page_here`, and all that it knows.
+/// Lists this node, whose web page is at `page_here`, and all peers that it knows.
 pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
     let leader = node.followed_term().map(|term| term.leader);
     let room = |id: NodeId, name: &str, standby, at, volume: Option<Volume>, suffers| Room {
@@ -127,7 +130,8 @@ pub(crate) fn rooms(node: &Node, page_here: SocketAddr) -> Rooms {
         delivery: Delivery::of(node, id),
     };
     let me = node.config();
-    let (volume, suffers) = (node.volume(), node.report().suffers());
+    let volume = node.volume();
+    let suffers = node.report().suffers();
     let here = room(me.node, &me.name, me.standby, page_here, volume, suffers);
     let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
     let others = others.map(|(id, peer)| {

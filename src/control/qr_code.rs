@@ -3,17 +3,18 @@
 use qrcode::render::{svg, unicode::Dense1x2};
 use qrcode::{EcLevel, QrCode};
 
-/// The smallest code for a text; none if it is too long for one.
+/// The smallest QR code for `text`; none if the text is too long.
 fn code(text: &str) -> Option<QrCode> {
     QrCode::with_error_correction_level(text, EcLevel::L).ok()
 }
 
-/// As a picture for a page.
+/// Renders `text` as a QR code in SVG; none if the text is too long.
 pub fn svg(text: &str) -> Option<String> {
     Some(code(text)?.render::<svg::Color>().build())
 }
 
-/// As lines of blocks, which are black: two rows of the picture in each.
+/// Renders `text` as a QR code for a terminal; none if the text is too long. Blocks stand for black, and each line holds two rows of the
+/// code.
 pub fn blocks(text: &str) -> Option<String> {
     Some(code(text)?.render::<Dense1x2>().build())
 }

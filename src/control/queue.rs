@@ -23,38 +23,38 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Repeat;
 
-/// For how long a leader is looked for that does what is asked.
-const PERSISTS: Duration = Duration::from_secs(6);
-/// The songs that one request fetches to turn numbers into ids.
+/// How long a command is retried while the leader does not answer.
+const RETRY_PERIOD: Duration = Duration::from_secs(6);
+/// The number of songs that one request fetches to translate numbers into ids.
 const WINDOW: usize = 200;
 
-/// What somebody wants. Songs are numbered from 1, as `lanradio queue` shows them.
+/// A change to the queue that the user has asked for. Songs are numbered from 1, as `lanradio queue` shows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wish {
     /// `next`, `previous`, `pause`, `resume`, `toggle`, `clear` or `shuffle`.
     Plain(&'static str),
     /// Play this song.
     Play(usize),
-    /// Another place of the song that plays.
+    /// Seek in the current song.
     Seek(SeekTo),
-    /// Take these songs out.
+    /// Remove these songs.
     Remove(Vec<usize>),
-    /// Put a song where another one is.
+    /// Move the song with the first number to the position of the second.
     Move(usize, usize),
-    /// `off`, `all` or `one`.
+    /// Set the repeat mode: `off`, `all` or `one`.
     Repeat(&'static str),
 }
 
-/// A place in a song.
+/// The target of a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SeekTo {
-    /// So long after its beginning, in milliseconds.
+    /// A position from the song's beginning, in milliseconds.
     At(u64),
-    /// So much later than what is heard, or earlier.
+    /// An offset from the current position, in milliseconds. A negative one seeks backwards.
     By(i64),
 }
 
-/// What `queue` prints: a list, or the leader's own JSON.
+/// Returns the output of `queue`: a list, or the leader's own JSON.
 ///
 /// # Errors
 /// If no station is heard, or its leader does not answer.
@@ -68,16 +68,17 @@ pub fn show(
     let Some(body) = ask(&mut session, QUEUE, None, console)? else {
         return Ok(String::new());
     };
-    match as_json {
-        true => Ok(verbatim(&body)),
-        false => Ok(listing(&parse(&body)?)),
+    if as_json {
+        Ok(verbatim(&body))
+    } else {
+        Ok(listing(&parse(&body)?))
     }
 }
 
-/// Changes the queue for everybody.
+/// Changes the station's queue.
 ///
 /// # Errors
-/// If no station is heard, its leader does not answer or does not do it, or no song has that number.
+/// If no station is heard, its leader refuses or does not answer, or no song has that number.
 pub fn change(
     config: &CommonConfig,
     target: &Target,
@@ -95,9 +96,9 @@ pub fn change(
             songs.learn(&queue);
         }
     }
-    for (name, about) in commands(wish, &songs)? {
+    for (name, arguments) in commands(wish, &songs)? {
         let path = format!("/api/v1/{name}");
-        if ask(&mut session, &path, Some(about), console)?.is_none() {
+        if ask(&mut session, &path, Some(arguments), console)?.is_none() {
             return Ok(());
         }
     }
@@ -127,10 +128,10 @@ pub(super) fn ask(
         arguments["id"] = json!(format!("{id:016x}"));
     }
     let body = arguments.map(|arguments| arguments.to_string().into_bytes());
-    let until = session.clock.now() + PERSISTS;
+    let until = session.clock.now() + RETRY_PERIOD;
     loop {
         match ask_leader(session, path, body.clone(), console) {
-            // It may have died just now.
+            // The leader may have just died, so look for its successor.
             Err(Unanswered::Silent(_)) if session.clock.now() < until => {}
             answer => return answer,
         }
@@ -172,7 +173,7 @@ impl Numbers {
     }
 }
 
-/// The names and arguments of the API commands that carry out a wish.
+/// The names and arguments of the API commands that carry out `wish`.
 fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, AppError> {
     let song = |number: usize| {
         songs
@@ -193,7 +194,7 @@ fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, 
         Wish::Seek(SeekTo::At(ms)) => vec![("seek", json!({ "to_ms": ms }))],
         Wish::Seek(SeekTo::By(ms)) => vec![("seek", json!({ "by_ms": ms }))],
         Wish::Remove(_) => {
-            // The last one first: no song begins that is taken out a moment later.
+            // Remove the last song first, so that no song starts to play only to be removed a moment later.
             let songs = wish.numbers().into_iter().rev().map(song);
             let songs = songs.collect::<Result<Vec<_>, _>>()?.into_iter();
             songs
@@ -202,7 +203,7 @@ fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, 
         }
         Wish::Move(from, to) => {
             song(*to)?;
-            // Once it is gone from its place, those after it move up.
+            // Taking the song out of its position moves the later ones up by one.
             let before = if to > from { to + 1 } else { *to };
             let before = song(before).ok();
             vec![("move", json!({ "song": song(*from)?, "before": before }))]
@@ -211,7 +212,7 @@ fn commands(wish: &Wish, songs: &Numbers) -> Result<Vec<(&'static str, Value)>, 
     })
 }
 
-/// The queue for people: a number before each song, an arrow before the one that plays.
+/// Formats the queue as a numbered list, with an arrow before the current song.
 fn listing(queue: &Queue) -> String {
     let songs = &queue.songs;
     let time = |ms: Option<u64>| ms.map(Duration::from_millis).map(of_length);
@@ -233,17 +234,17 @@ fn listing(queue: &Queue) -> String {
     if songs.is_empty() {
         out += "the queue is empty\n";
     }
-    let mut said = Vec::new();
+    let mut notes = Vec::new();
     if queue.paused {
-        said.push("paused (resume with lanradio play)");
+        notes.push("paused (resume with lanradio play)");
     }
     match queue.repeat {
         Repeat::Off => {}
-        Repeat::All => said.push("repeat: all"),
-        Repeat::One => said.push("repeat: one"),
+        Repeat::All => notes.push("repeat: all"),
+        Repeat::One => notes.push("repeat: one"),
     }
-    if !said.is_empty() {
-        out += &format!("{}\n", said.join(" · "));
+    if !notes.is_empty() {
+        out += &format!("{}\n", notes.join(" · "));
     }
     out
 }
@@ -298,7 +299,7 @@ mod tests {
 
     #[test]
     fn songs_are_named_by_their_ids() {
-        let about = |wish: &Wish| commands(wish, &songs(4)).map(|commands| json!(commands));
+        let arguments = |wish: &Wish| commands(wish, &songs(4)).map(|commands| json!(commands));
         let table = [
             (Wish::Play(2), json!([["play", { "song": id(2) }]])),
             (
@@ -319,7 +320,7 @@ mod tests {
             ),
         ];
         for (wish, expected) in table {
-            assert_eq!(about(&wish).unwrap(), expected, "{wish:?}");
+            assert_eq!(arguments(&wish).unwrap(), expected, "{wish:?}");
         }
         for wish in [
             Wish::Play(0),
@@ -327,7 +328,7 @@ mod tests {
             Wish::Remove(vec![1, 9]),
             Wish::Move(1, 5),
         ] {
-            let error = about(&wish).unwrap_err().to_string();
+            let error = arguments(&wish).unwrap_err().to_string();
             assert!(error.contains("the queue has 4"), "{error}");
         }
     }

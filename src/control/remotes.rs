@@ -2,41 +2,42 @@
 
 use std::net::SocketAddr;
 
-/// See the module. A program that sets nothing opens nothing for people.
+/// The settings for remote control. The default opens no server for the web page or MPD.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Remotes {
-    /// Where browsers find the page. Wherever the node API is, it is too.
+    /// Where the web page is served, in addition to the address of the node API.
     pub page: ServerAt,
-    /// By which names they may ask for it, besides its address and its host name.
+    /// Further names under which browsers may request the page, besides this computer's address and host name.
     pub names: Vec<String>,
-    /// Where apps for MPD find the station.
+    /// Where MPD clients are served.
     pub mpd: ServerAt,
-    /// Who may do what.
+    /// The permissions of clients that are not members.
     pub control: Control,
-    /// What they send is brought to the same loudness.
+    /// Whether uploaded songs are normalised to the same loudness.
     pub levels: bool,
 }
 
-/// What people may do who are no members: who have no key, or at an open station are not at one of its computers.
+/// The permissions of non-members: clients without the key or, at a station without a passphrase, clients that are not on one of its
+/// computers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Control {
-    /// Nothing, if there is a passphrase; else everything.
+    /// No access if there is a passphrase; otherwise full access.
     #[default]
     Key,
-    /// Look, and add songs.
+    /// They may view the station and add songs.
     Guests,
-    /// Everything that the page can.
+    /// They may do everything that the web page offers.
     Everyone,
 }
 
-/// Where people reach this computer for something.
+/// Where a server for the web page or MPD listens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ServerAt {
-    /// Nowhere.
+    /// The server is not started.
     #[default]
     Off,
-    /// On the port that it always has. The page has none if the node API has an address that somebody has chosen.
+    /// On its default port. The web page gets no port of its own if the node API has an explicit address.
     OwnPort,
-    /// There.
+    /// On this address.
     Address(SocketAddr),
 }

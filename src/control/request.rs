@@ -32,12 +32,12 @@ use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::{NodeId, PlanDigest, Slot, StationId, TrackId};
 
-/// Limit on pending requests: more than the servers admit clients.
+/// The most pending requests. This exceeds the number of clients that the servers admit.
 const MAX_REQUESTS: usize = 256;
 /// How long a node may take to fetch the plan.
-const PLAN_WITHIN: Duration = Duration::from_secs(2);
-/// Rooms that are changed at a time: well below the node's limit on pending commands.
-const ROOMS_AT_A_TIME: usize = 16;
+const PLAN_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most volume commands in flight at once: well below the node's limit on pending commands.
+const MAX_CONCURRENT_ROOMS: usize = 16;
 
 /// A handle for sending requests to the node's thread.
 #[derive(Clone, Debug)]
@@ -48,12 +48,12 @@ pub struct NodeHandle {
     pub news: NewsBoard,
     /// The site's music.
     pub library: SiteLibrary,
-    /// What this computer is called, in lower case, by those who do not use its address.
+    /// The host names under which clients may address this computer, in lower case.
     pub names: Arc<[String]>,
     passphrase: Option<Passphrase>,
-    /// People get in without the passphrase, too.
+    /// Whether clients are admitted without the passphrase.
     admits_guests: Arc<AtomicBool>,
-    /// The client of this handle has authenticated.
+    /// Whether the client of this handle has authenticated.
     has_key: bool,
 }
 
@@ -75,7 +75,7 @@ impl NodeHandle {
         (handle, receiver)
     }
 
-    /// The same one, which browsers may also ask for by these names.
+    /// Adds host names under which browsers may address this computer.
     #[must_use]
     pub fn called(mut self, names: &[String]) -> NodeHandle {
         let names = names.iter().map(|name| name.to_lowercase());
@@ -83,7 +83,7 @@ impl NodeHandle {
         self
     }
 
-    /// The same one behind a passphrase, if there is one; nodes need it even where it `admits_guests`.
+    /// Requires `passphrase` from clients, if there is one. With `admits_guests`, only other nodes need it.
     #[must_use]
     pub fn behind(self, passphrase: Option<Passphrase>, admits_guests: bool) -> NodeHandle {
         NodeHandle {
@@ -93,12 +93,12 @@ impl NodeHandle {
         }
     }
 
-    /// Says whether people get in without the passphrase, for this handle and all its clones.
+    /// Sets whether clients are admitted without the passphrase, for this handle and all its clones.
     pub(crate) fn set_admits_guests(&self, admits_guests: bool) {
         self.admits_guests.store(admits_guests, Ordering::Relaxed);
     }
 
-    /// The same one for a client that has shown the key, or has not.
+    /// A clone for one client, which has authenticated if `has_key` is set.
     pub(crate) fn for_client(&self, has_key: bool) -> NodeHandle {
         NodeHandle {
             has_key,
@@ -111,12 +111,12 @@ impl NodeHandle {
         self.passphrase.as_ref().map(Passphrase::keys)
     }
 
-    /// Whether this client has to show the key before it may ask anything.
+    /// Whether this client has to authenticate before it may send any request.
     pub(crate) fn is_locked(&self) -> bool {
         self.passphrase.is_some() && !self.admits_guests.load(Ordering::Relaxed) && !self.has_key
     }
 
-    /// Asks, and waits for the answer, but no longer than `timeout`.
+    /// Sends a request to the node, and waits up to `timeout` for the answer.
     pub async fn ask(&self, kind: RequestKind, from: SocketAddr, timeout: Duration) -> Answer {
         let (request, answered) = Request::new(kind, from, self.has_key);
         if self.requests.try_send(request).is_err() {
@@ -144,7 +144,7 @@ impl NodeHandle {
             Answer::Volumes(commands) => commands,
             refused => return refused,
         };
-        let asks = commands.into_iter().map(|(room, number, change)| {
+        let pending = commands.into_iter().map(|(room, number, change)| {
             let room = Some(room.to_string());
             self.ask(
                 RequestKind::Volume {
@@ -156,8 +156,8 @@ impl NodeHandle {
                 timeout,
             )
         });
-        let answers: Vec<Answer> = stream::iter(asks)
-            .buffer_unordered(ROOMS_AT_A_TIME)
+        let answers: Vec<Answer> = stream::iter(pending)
+            .buffer_unordered(MAX_CONCURRENT_ROOMS)
             .collect()
             .await;
         let failure_first = answers
@@ -186,20 +186,20 @@ impl NodeHandle {
             _ => Err(RequestError::Internal("expected announcements")),
         };
         ask(RequestKind::MayAnnounce).await?;
-        // A node that is no standby fetches the timeline only while somebody watches.
+        // A node that is not a standby fetches the timeline only while it has a subscriber.
         let mut watcher = self.news.watch();
         let announcements = loop {
             match list().await {
                 Err(RequestError::NoQueueCopy)
                     if matches!(
-                        tokio::time::timeout(PLAN_WITHIN, watcher.next()).await,
+                        tokio::time::timeout(PLAN_TIMEOUT, watcher.next()).await,
                         Ok(Some(_))
                     ) => {}
                 listed => break listed?,
             }
         };
         let mut cancelled = 0;
-        // The last one goes first, so that none starts to play in between.
+        // Cancel the last one first, so that none starts to play in between.
         for id in announcements.into_iter().rev() {
             if only.is_some_and(|only| only != id) {
                 continue;
@@ -229,7 +229,7 @@ impl NodeHandle {
     }
 }
 
-/// What a client wants.
+/// The requests that a client can send to the node.
 #[derive(Debug)]
 pub enum RequestKind {
     /// `GET /status`: the station, as JSON.
@@ -239,13 +239,13 @@ pub enum RequestKind {
     },
     /// `GET /programme`: the scheduled and waiting songs.
     Programme,
-    /// `GET /plan/{digest}`: the plan of this name, as nodes exchange it.
+    /// `GET /plan/{digest}`: the plan with this digest, in the format that nodes exchange.
     Plan(PlanRequest),
     /// `GET /tracks/{id}?from=N`: blocks of frames.
     Frames {
-        /// Which track.
+        /// The track to read.
         track: TrackId,
-        /// From which frame on.
+        /// The index of the first frame.
         from: u64,
         /// `track` names an encoding. Otherwise it may also name a song, which stands for its current encoding.
         is_exact: bool,
@@ -266,32 +266,33 @@ pub enum RequestKind {
     Change {
         /// Identifies the command across retries.
         number: u64,
-        /// What is to be done.
+        /// The change to make.
         change: Change,
     },
-    /// `POST /api/v1/volume`: changes that of a room.
+    /// `POST /api/v1/volume`: changes the volume of a room.
     Volume {
-        /// As above.
+        /// Identifies the command across retries.
         number: u64,
         /// The name or the id of a node; this one, if none is given.
         room: Option<String>,
-        /// What is to be done.
+        /// The change to make.
         change: VolumeChange,
     },
-    /// The commands that would change all rooms together. It changes no volume, so access is checked on those commands.
+    /// Computes the commands that would change all rooms together. This changes no volume, so access is checked on those commands instead.
     PlanVolumes {
-        /// As above.
+        /// Identifies the command across retries.
         number: u64,
         /// The change to the loudest room.
         change: VolumeChange,
     },
-    /// `POST /api/v1/songs`, before all of it has come: whether it will be taken.
+    /// `POST /api/v1/songs`, before the body is read: checks whether the song would be accepted.
     MayUpload,
-    /// The same, when it is here. What becomes of it is told by the upload itself.
+    /// `POST /api/v1/songs`, once the file has arrived. The upload itself reports the result.
     Upload(Box<Upload>),
-    /// `POST /api/v1/announce`, before all of it has come. Then it is an upload.
+    /// `POST /api/v1/announce`, before the body is read: checks whether the client may announce. The recording follows as `Upload` or
+    /// `Clip`.
     MayAnnounce,
-    /// `POST /api/v1/announce` with `room` or `everywhere`, once the recording is here. The upload itself reports the result.
+    /// `POST /api/v1/announce` with `room` or `everywhere`, once the recording has arrived. The upload itself reports the result.
     Clip(Box<Upload>, lanradio_core::clips::Address),
     /// Cancels one announcement to chosen rooms, or all. The answer is [`Answer::Announcements`], with those that were cancelled.
     CancelClips(Option<TrackId>),
@@ -306,21 +307,21 @@ pub enum RequestKind {
     Saved,
     /// `GET /api/v1/me`: what the client may do.
     Role,
-    /// Something that concerns the whole site.
+    /// A request about the whole site.
     Site(SiteRequest),
-    /// Something that concerns the timetable.
+    /// A request about the timetable.
     Timetable(TimetableRequest),
     /// `GET /stream.opus`, `/api/v1/sound` and `/api/v1/time`.
     OnAir(Wanted),
     /// `GET /metrics`: figures for Prometheus.
     Metrics,
-    /// `POST /dismiss?name=NAME`: this listener is not missed any more; without a name, none is.
+    /// `POST /dismiss?name=NAME`: removes a listener from the list of missing ones; without a name, clears the list.
     Dismiss(Option<String>),
     /// `POST /stop`: ends the music in every room.
     Stop,
 }
 
-/// What a client wants of the site.
+/// A request about the whole site.
 #[derive(Debug)]
 pub enum SiteRequest {
     /// `GET /api/v1/site`: the rooms and stations.
@@ -331,14 +332,14 @@ pub enum SiteRequest {
     Edit {
         /// Identifies the command across retries.
         number: u64,
-        /// What is to be done.
+        /// The edit to make.
         edit: Edit,
     },
     /// `/api/v1/stations/{station}/…`: a request for a node of that station.
     Forward {
-        /// Its name; empty for the unnamed one.
+        /// The station's name; empty for the unnamed one.
         station: String,
-        /// The path and query there.
+        /// The path and query to request from that node.
         path: String,
         /// The body of a command; `None` for a GET request.
         body: Option<Vec<u8>>,
@@ -400,13 +401,13 @@ pub enum Answer {
     OnAir(Option<OnAir>),
     /// The room, command number and change for each room.
     Volumes(Vec<(NodeId, u64, VolumeChange)>),
-    /// Songs are in the queue.
+    /// The songs that were added to the queue.
     Enqueued(Enqueued),
     /// The saved playlists and radios.
     Saved(Arc<Saved>),
     /// The timetable, and the site's time if that can be trusted.
     Timetable(Arc<Timetable>, Option<jiff::Timestamp>),
-    /// The timetable, with all that decides whether it works.
+    /// The timetable, with the state that determines whether it works.
     Situation(Box<Situation>),
     /// An edit of the timetable has been made.
     Confirmed(Box<Confirmed>),
@@ -414,22 +415,22 @@ pub enum Answer {
     Role(Role, u16),
     /// A picture.
     Picture(Picture),
-    /// The frames of a file are all there; they are asked for piece by piece.
+    /// A complete track. The server fetches its frames piece by piece.
     File {
-        /// Its title.
+        /// The track's title.
         title: String,
-        /// Who plays; may be empty.
+        /// The track's artist; may be empty.
         artist: String,
         /// The addresses of its packets, in order.
         parts: Vec<(TrackId, Range<u64>)>,
     },
-    /// Some frames.
+    /// A run of a track's frames.
     Frames {
-        /// Blocks.
+        /// The frames, encoded as blocks.
         bytes: Vec<u8>,
-        /// The frame after the last one in them.
+        /// The index of the frame after the last one in `bytes`.
         next: u64,
-        /// No more will come.
+        /// Whether the track ends here.
         complete: bool,
     },
     /// The request failed.
@@ -453,25 +454,26 @@ impl Answer {
 /// The frames that a stream or the web page asks for.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wanted {
-    /// From this slot on, if it is of the station and near; else from the one that is heard.
+    /// The first slot. If it is none, belongs to another station or is too far from the present, the answer starts at the slot that is
+    /// playing.
     pub from: Option<(StationId, Slot)>,
-    /// How many beyond that one, as far as they are known.
+    /// How many slots beyond the playing one to include, as far as their frames are known.
     pub ahead: u64,
 }
 
 /// A run of consecutive frames on air.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OnAir {
-    /// The station that they belong to.
+    /// The station that the frames belong to.
     pub station: StationId,
-    /// What is heard now: the station clock less the buffer, in microseconds.
+    /// The playout position: the station clock minus the buffer, in microseconds.
     pub heard_us: i64,
-    /// Frames that lie ahead hold for as long as this is the same.
+    /// The plan's digest. Frames that were fetched ahead of time stay valid while it is unchanged.
     pub plan: PlanDigest,
     /// The slot of the first packet.
     pub first: Slot,
-    /// One for each slot.
+    /// One packet for each slot.
     pub packets: Vec<Vec<u8>>,
-    /// Title and artist of all of them, unless some lie ahead.
+    /// The title and artist of these frames; none if the request was for frames ahead of time.
     pub title: Option<(String, String)>,
 }

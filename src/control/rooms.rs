@@ -20,12 +20,13 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
 
-/// Who has just begun to listen has said by then how loud it is there.
-const TOLD_WITHIN: Duration = Duration::from_millis(1_200);
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// Time for a new room to report its volume.
+const VOLUME_REPORT_TIMEOUT: Duration = Duration::from_millis(1_200);
+/// The interval between status requests during that time.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const VOLUME: &str = "/api/v1/volume";
 
-/// Lists the rooms, or one of them; before that, changes their volume. Without a name, all rooms of the station are meant, and they keep
+/// Changes the volume of a room, or lists it if there is no `change`. Without a name, this applies to all rooms of the station, which keep
 /// their proportions. Rooms that are not in a station on air are reached through the site.
 ///
 /// # Errors
@@ -71,7 +72,9 @@ fn list_or_change(
             Ok(rooms) => break rooms,
             Err(error) => match room.and_then(|_| in_site(session, room, change, console)) {
                 Some(outcome) => return outcome,
-                None if now.since(began) < TOLD_WITHIN => session.wait(now + ASK_AGAIN, false),
+                None if now.since(began) < VOLUME_REPORT_TIMEOUT => {
+                    session.wait(now + POLL_INTERVAL, false)
+                }
                 None => return Err(error),
             },
         }
@@ -80,25 +83,25 @@ fn list_or_change(
         return Ok(listing(&rooms));
     };
     if room.is_none() {
-        let mut about = to_json(change);
-        about["all"] = json!(true);
-        match ask(session, VOLUME, Some(about), console) {
+        let mut body = to_json(change);
+        body["all"] = json!(true);
+        match ask(session, VOLUME, Some(body), console) {
             // A released leader changes only one room per request.
             Err(Unanswered::NotUnderstood(_)) => {}
-            asked => return Ok(asked.map(|_| String::new())?),
+            result => return Ok(result.map(|_| String::new())?),
         }
     }
     let mut outcome = Ok(String::new());
-    for (id, mut about) in changes(&rooms, change) {
-        about["room"] = json!(id);
-        // One that does not answer keeps no other from being turned.
-        let asked = ask(session, VOLUME, Some(about), console);
-        outcome = outcome.and(asked.map(|_| String::new()));
+    for (id, mut body) in changes(&rooms, change) {
+        body["room"] = json!(id);
+        // Continue after a failure, so that one unresponsive room does not block the others.
+        let result = ask(session, VOLUME, Some(body), console);
+        outcome = outcome.and(result.map(|_| String::new()));
     }
     Ok(outcome?)
 }
 
-/// Does the same through the site; `None` if that has no such room.
+/// Lists or changes the volume through the site instead of a leader; `None` if the site has no such room.
 fn in_site(
     session: &mut Session,
     room: Option<&str>,
@@ -112,7 +115,7 @@ fn in_site(
         .iter()
         .map(|room| line(&room.name, room.volume_percent, room.muted))
         .collect();
-    // The site names the rooms that exist.
+    // A change to an unknown room is still sent while nothing is on air, because the site's refusal names the rooms that exist.
     if lines.is_empty()
         && (room.is_none() || report.rooms.is_empty() || change.is_none() || !is_for_all)
     {
@@ -130,7 +133,7 @@ fn in_site(
     Some(site::commands::edit(session, "volume", arguments, console).map(|()| String::new()))
 }
 
-/// In a silent building, a command without a station means every room.
+/// Whether a command applies to every room: it names no station, and nothing is on air.
 fn is_for_all(report: &Report, station: Option<&str>) -> bool {
     station.is_none() && report.stations.iter().all(|station| !station.on_air)
 }
@@ -151,7 +154,8 @@ fn addressed<'a>(report: &'a Report, room: Option<&str>, station: Option<&str>) 
 /// A warning if no speaker of `rooms` may play at `percent`. One limited room among others is not worth a warning with every change.
 fn limit_warning(rooms: &[&Room], percent: u16) -> Option<String> {
     let speakers = rooms.iter().flat_map(|room| &room.speakers);
-    let limit = (speakers.filter(|speaker| speaker.online))
+    let limit = speakers
+        .filter(|speaker| speaker.online)
         .map(|speaker| speaker.max_volume_percent)
         .max()?;
     (limit < percent).then(|| {
@@ -165,36 +169,35 @@ fn name(room: &NodeStatus) -> String {
     sanitize(&room.name)
 }
 
-/// The nodes that are heard somewhere; of these, the one that is called so.
-fn rooms(status: &StationStatus, called: Option<&str>) -> Result<Vec<NodeStatus>, AppError> {
+/// The nodes that have a volume. With `wanted`, only those with that name or id.
+fn rooms(status: &StationStatus, wanted: Option<&str>) -> Result<Vec<NodeStatus>, AppError> {
     let nodes = status.nodes.iter();
-    let all: Vec<NodeStatus> = (nodes.filter(|node| node.volume_percent.is_some()))
+    let all: Vec<NodeStatus> = nodes
+        .filter(|node| node.volume_percent.is_some())
         .cloned()
         .collect();
     if all.is_empty() {
         return Err(AppError::Refused(RequestError::NoRooms.to_string()));
     }
-    let Some(called) = called else {
+    let Some(wanted) = wanted else {
         return Ok(all);
     };
-    let is_it = |room: &&NodeStatus| {
-        name(room).to_lowercase() == called.to_lowercase() || room.id == called
+    let is_wanted = |room: &&NodeStatus| {
+        name(room).to_lowercase() == wanted.to_lowercase() || room.id == wanted
     };
-    let found: Vec<NodeStatus> = all.iter().filter(is_it).cloned().collect();
-    match found.is_empty() {
-        true => {
-            let names: Vec<String> = all.iter().map(name).collect();
-            let text = format!(
-                "there is no room named {called}; the rooms are: {}",
-                names.join(", ")
-            );
-            Err(AppError::Refused(text))
-        }
-        false => Ok(found),
+    let found: Vec<NodeStatus> = all.iter().filter(is_wanted).cloned().collect();
+    if found.is_empty() {
+        let names: Vec<String> = all.iter().map(name).collect();
+        let text = format!(
+            "there is no room named {wanted}; the rooms are: {}",
+            names.join(", ")
+        );
+        return Err(AppError::Refused(text));
     }
+    Ok(found)
 }
 
-/// What each room is asked for.
+/// The id of each room, with the arguments of its volume command.
 fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, Value)> {
     let volume = |room: &NodeStatus| {
         let percent = room.volume_percent.unwrap_or_default();
@@ -253,7 +256,7 @@ mod tests {
         assert_eq!(listing(&all), "Kitchen: 80 %\nbar: 40 %, muted\n");
         let percent = |change| {
             let changes = changes(&all, change).into_iter();
-            changes.map(|(_, about)| about).collect::<Vec<_>>()
+            changes.map(|(_, body)| body).collect::<Vec<_>>()
         };
         let to_half = [
             json!({ "percent": 40 }),

@@ -1,6 +1,6 @@
-//! The site for people and scripts: its JSON, and the commands that show and change it.
+//! Remote control of the site: its JSON, and the commands that show and change it.
 //!
-//! A command is no member of the site. It finds any running node, and uses that node's HTTP API.
+//! These commands do not join the site. They find any running node, and use that node's HTTP API.
 
 pub(crate) mod backup;
 pub(crate) mod client;

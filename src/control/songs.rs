@@ -18,17 +18,17 @@ pub struct Song {
     /// Identifies the song in commands.
     #[serde(serialize_with = "as_text", deserialize_with = "id_from_text")]
     pub id: TrackId,
-    /// From the file's tags, or its name.
+    /// The title from the file's tags, or else the file's name.
     pub title: String,
-    /// May be empty.
+    /// The artist; may be empty.
     pub artist: String,
-    /// From the file's tags.
+    /// The album from the file's tags.
     pub album: Option<String>,
     /// The path of its artwork in the HTTP API.
     pub cover: Option<String>,
     /// Its length, if known.
     pub duration_ms: Option<u64>,
-    /// Whether it has had its turn.
+    /// Whether it has played, is playing or is waiting.
     pub state: SongState,
     /// Why it cannot play; none if it can.
     pub unavailable: Option<Reason>,
@@ -42,15 +42,15 @@ pub struct Song {
     pub source: Option<SourceId>,
 }
 
-/// Whether a song has had its turn.
+/// A song's place in the order of play.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum SongState {
-    /// It is over.
+    /// The song has finished.
     Played,
-    /// It is on air, or paused.
+    /// The song is on air, or paused.
     Playing,
-    /// It is still to come.
+    /// The song has yet to play.
     Waiting,
 }
 
@@ -73,7 +73,8 @@ impl Songs {
         states: Vec<SongState>,
         build: impl Fn(usize, SongState) -> Song + Send + Sync + 'static,
     ) -> Songs {
-        let (build, all) = (Box::new(build), OnceLock::new());
+        let build = Box::new(build);
+        let all = OnceLock::new();
         Songs(Arc::new(Snapshot { states, build, all }))
     }
 
@@ -101,12 +102,14 @@ impl Songs {
             .map(str::to_lowercase)
             .collect();
         // Without a search, songs before the offset need not be built.
-        let (unseen, mut to_skip) = match words.is_empty() {
-            true => (selection.offset, 0),
-            false => (0, selection.offset),
+        let (skipped_unbuilt, mut to_skip) = if words.is_empty() {
+            (selection.offset, 0)
+        } else {
+            (0, selection.offset)
         };
-        let (songs, mut left) = (self.clone(), selection.limit.unwrap_or(usize::MAX));
-        candidates.skip(unseen).map_while(move |at| {
+        let songs = self.clone();
+        let mut left = selection.limit.unwrap_or(usize::MAX);
+        candidates.skip(skipped_unbuilt).map_while(move |at| {
             let song = (left > 0).then(|| songs.build(at))?;
             if !song.has_words(&words) {
                 return Some(None);

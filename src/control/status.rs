@@ -126,10 +126,8 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
                 health,
             }
         };
-    let (me, own_health) = (
-        node.config(),
-        health(Some((&node.report(), 0.0)), node.cuts()),
-    );
+    let me = node.config();
+    let own_health = health(Some((&node.report(), 0.0)), node.cuts());
     let own = describe(
         me.node,
         &me.name,

@@ -45,46 +45,46 @@ use tokio::task::yield_now;
 use super::error::RequestError;
 use super::everywhere;
 use super::json_list::JsonList;
-use super::lobby::Lobby;
+use super::lobby::PendingConnections;
 use super::request::{Answer, NodeHandle, RequestKind};
 use super::songs::track_id;
 use crate::event_loop::{EventLoop, Running};
-use door::Door;
+use door::Authenticator;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::listen_early;
 use lanradio_wire::at_port;
 use lanradio_wire::room::VolumeChange;
-use pace::Pace;
-use places::Places;
+use pace::RateLimiter;
+use places::ConnectionLimiter;
 
-/// What a server puts up with. Everything else is refused by name.
+/// Server limits. A client that exceeds one gets an error that names it.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Connections at a time; of these and the next ones, half from one address.
+    /// The most open connections. One address may use half of this limit, and half of each of the next four.
     pub connections: usize,
-    /// Of these, for other computers of the station: every heir copies on one.
+    /// The most connections from other nodes of the station. Each standby uses one to copy music.
     pub nodes: usize,
-    /// For pages, which keep theirs to hear what changes.
+    /// The most event streams, which web pages keep open to be notified of changes.
     pub pages: usize,
-    /// For those who listen to `/stream.opus`.
+    /// The most listeners to `/stream.opus`.
     pub streams: usize,
-    /// For all else that people want.
+    /// The most connections for all other requests.
     pub people: usize,
-    /// Bytes of a request's head.
+    /// The largest request head.
     pub head_bytes: usize,
-    /// Bytes of a request's body.
+    /// The largest request body.
     pub body_bytes: usize,
-    /// Bytes of a song that somebody sends.
+    /// The largest uploaded song.
     pub file_bytes: u64,
-    /// Songs that are on their way at a time, until they are encoded.
+    /// The most uploads in progress. An upload counts until it is encoded.
     pub uploads: usize,
-    /// For how long a head may take to arrive.
+    /// The timeout for receiving a request head.
     pub head: Duration,
-    /// For how long a client may read nothing, or a growing track may not grow.
+    /// The timeout for a client that reads nothing, and for a growing track that does not grow.
     pub idle: Duration,
-    /// For how long the node may take to answer.
+    /// The timeout for the node's answer.
     pub answer: Duration,
-    /// The same of a command, which its leader answers, or the one after it.
+    /// The timeout for a command, which the leader or its successor has to answer.
     pub command: Duration,
 }
 
@@ -110,33 +110,33 @@ impl Default for Limits {
 
 /// JSON documents up to this size are sent in one piece.
 const UNSTREAMED_BYTES: usize = 1 << 20;
-/// How soon a growing track is asked for again.
-const GROW: Duration = Duration::from_millis(50);
+/// The interval at which a growing track is polled. It is also the delay after a failed `accept`.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The server could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
-    /// The address cannot be had.
+    /// The address cannot be bound.
     #[error("listening for HTTP on {addr}: {source} (see --http and --page)")]
     Bind {
-        /// Which.
+        /// The address.
         addr: SocketAddr,
-        /// Why.
+        /// The operating system's error.
         source: std::io::Error,
     },
 }
 
-/// A running server; it ends when this is dropped.
+/// A running server. Dropping it stops the server.
 #[derive(Debug)]
 pub struct HttpServer {
     addr: SocketAddr,
-    /// When it was started, this machine did not have the address.
+    /// Whether the server was started before this machine had its address.
     pub is_early: bool,
     refusals: Arc<Refusals>,
     _running: Running,
 }
 
-/// What was refused before the node was asked.
+/// Counters of the requests that were refused before they reached the node.
 #[derive(Debug, Default)]
 struct Refusals {
     bodies: AtomicU64,
@@ -145,7 +145,7 @@ struct Refusals {
 }
 
 impl Refusals {
-    /// Refuses a connection for which there is no place.
+    /// Refuses a connection that exceeds a limit, and counts it.
     fn connection(&self, why: &str) -> Response {
         self.connections.fetch_add(1, Ordering::Relaxed);
         refused(503, why)
@@ -157,14 +157,14 @@ struct Shared {
     node: NodeHandle,
     limits: Limits,
     uploads: Arc<Semaphore>,
-    pace: Pace,
+    pace: RateLimiter,
 }
 
 impl HttpServer {
-    /// Listens on `addr` (port 0: any), and asks `node`.
+    /// Listens on `addr` (port 0: any free port), and forwards requests to `node`.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub fn start(
         event_loop: &EventLoop,
         addr: SocketAddr,
@@ -182,10 +182,10 @@ impl HttpServer {
         }
     }
 
-    /// The same at a node's address, on the first free one of the nodes' ports, from the node's own on.
+    /// Listens for the node API at the node's address `own`, on the first free node port, starting with the port of `own`.
     ///
     /// # Errors
-    /// As above.
+    /// If none of the ports can be bound.
     pub fn start_as_node(
         event_loop: &EventLoop,
         own: SocketAddr,
@@ -198,19 +198,22 @@ impl HttpServer {
         HttpServer::serve(event_loop, listener, own, node, limits)
     }
 
-    /// The same for people, on the first free one of the ports that are theirs: on all networks, or only for this computer.
+    /// Listens on the first free port of the web page's range: on all networks, or with `only_here` on the loopback interface.
     ///
     /// # Errors
-    /// As above.
+    /// If none of the ports can be bound.
     pub fn start_for_people(
         event_loop: &EventLoop,
         only_here: bool,
         node: NodeHandle,
         limits: Limits,
     ) -> Result<HttpServer, HttpError> {
-        let listener = ports::first_of(ports::OF_PEOPLE, |port| match only_here {
-            true => std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)),
-            false => everywhere::listen(port),
+        let listener = ports::first_of(ports::OF_PEOPLE, |port| {
+            if only_here {
+                std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port))
+            } else {
+                everywhere::listen(port)
+            }
         });
         let first = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), *ports::OF_PEOPLE.start());
         HttpServer::serve(event_loop, listener, first, node, limits)
@@ -227,24 +230,25 @@ impl HttpServer {
         let listener = listener.map_err(bind)?;
         listener.set_nonblocking(true).map_err(bind)?;
         let local = listener.local_addr().map_err(bind)?;
-        let door = Door::new(node.clone()).map_err(|error| bind(std::io::Error::other(error)))?;
+        let authenticator =
+            Authenticator::new(node.clone()).map_err(|error| bind(std::io::Error::other(error)))?;
         let refusals = Arc::new(Refusals::default());
         let shared = Arc::new(Shared {
             refusals: Arc::clone(&refusals),
             node,
             limits,
             uploads: Arc::new(Semaphore::new(limits.uploads)),
-            pace: Pace::default(),
+            pace: RateLimiter::default(),
         });
         Ok(HttpServer {
             addr: local,
             is_early: false,
             refusals,
-            _running: event_loop.run(|| serve(listener, shared, Rc::new(door))),
+            _running: event_loop.run(|| serve(listener, shared, Rc::new(authenticator))),
         })
     }
 
-    /// What was refused before the node was asked, by reason.
+    /// The number of requests that were refused before they reached the node, by reason.
     pub fn refusals(&self) -> [(&'static str, u64); 3] {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
         [
@@ -254,53 +258,57 @@ impl HttpServer {
         ]
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     pub fn local_addr(&self) -> SocketAddr {
         self.addr
     }
 }
 
-async fn serve(listener: std::net::TcpListener, shared: Arc<Shared>, door: Rc<Door>) {
+async fn serve(
+    listener: std::net::TcpListener,
+    shared: Arc<Shared>,
+    authenticator: Rc<Authenticator>,
+) {
     let Ok(listener) = TcpListener::from_std(listener) else {
         return;
     };
     let limits = shared.limits;
-    let mut lobby = Lobby::new(limits.connections, shared.node.keys().is_some());
-    // Guests and the lobby together must not fill the house.
-    let connections = limits.connections + lobby.seats.unwrap_or_default();
-    let mut places = Places::new(Limits {
+    let mut pending_connections =
+        PendingConnections::new(limits.connections, shared.node.keys().is_some());
+    // Pending connections get capacity of their own, so that they and the guests together cannot exhaust the limit.
+    let connections = limits.connections + pending_connections.capacity.unwrap_or_default();
+    let mut limiter = ConnectionLimiter::new(Limits {
         connections,
         ..limits
     });
     loop {
         let Ok((stream, mut from)) = listener.accept().await else {
-            // No descriptors left, most likely; some connection will end.
-            tokio::time::sleep(GROW).await;
+            // The process is probably out of file descriptors. Wait for a connection to close.
+            tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         };
-        // Who comes to `[::]` by IPv4 has an address like `::ffff:192.0.2.7`, which is that of no member, nor of this machine.
+        // A socket on `[::]` reports IPv4 clients as `::ffff:192.0.2.7`, which would match neither a member nor this machine.
         from.set_ip(from.ip().to_canonical());
-        lobby.make_room().await;
-        // One too many is turned away at once: waiting in a queue would look like a node that is gone.
-        let Some(visitor) = places.enter(from.ip()) else {
+        pending_connections.evict_if_full().await;
+        // Reject a connection over the limit at once. If it had to wait, the node would seem to be gone.
+        let Some(admission) = limiter.admit(from.ip()) else {
             shared.refusals.connections.fetch_add(1, Ordering::Relaxed);
-            connection::turn_away(&stream);
+            connection::reject(&stream);
             continue;
         };
-        let (client, door) = (
-            Client {
-                shared: Arc::clone(&shared),
-                from,
-                has_key: false,
-            },
-            Rc::clone(&door),
-        );
-        lobby.serve(from.ip(), |seat| {
-            connection::handle(stream, client, door, (seat, visitor))
+        let client = Client {
+            shared: Arc::clone(&shared),
+            from,
+            has_key: false,
+        };
+        let authenticator = Rc::clone(&authenticator);
+        pending_connections.serve(from.ip(), |pending| {
+            connection::handle(stream, client, authenticator, pending, admission)
         });
     }
 }
 
+/// The state of one connection that its routes need.
 #[derive(Clone)]
 struct Client {
     shared: Arc<Shared>,
@@ -339,7 +347,7 @@ const BLOCKS: &str = "application/octet-stream";
 const JSON: &str = "application/json";
 
 impl Client {
-    /// Asks the node.
+    /// Sends a request to the node, with the timeout for its kind.
     async fn ask(&self, kind: RequestKind) -> Answer {
         let timeout = match kind {
             RequestKind::Change { .. }
@@ -392,7 +400,7 @@ async fn respond(answer: Answer) -> Response {
     }
 }
 
-/// Sends a short document with its length, and streams a long one. Other clients have their turn between the pieces.
+/// Sends a short document with its length, and streams a long one. Yields to other clients between the pieces.
 async fn long_json(mut list: JsonList) -> Response {
     let mut start = Vec::new();
     while start.len() < UNSTREAMED_BYTES {

@@ -31,7 +31,7 @@ pub(crate) fn cancel(
     let count = match ask(&mut session, CANCEL, Some(json!({})), console) {
         Ok(None) => return Ok(()),
         Ok(Some(body)) => parse::<Done>(&body)?.cancelled,
-        // A leader cancels the clips too, but they also play where there is none, or only one of an earlier release.
+        // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.
         Err(error) => match cancel_clips(&mut session, console)? {
             0 => return Err(error.into()),
             count => count,

@@ -11,10 +11,10 @@ use lanradio_sys::random;
 use lanradio_wire::site::Body;
 use lanradio_wire::time::Instant;
 
-/// The session's housekeeping is due this often.
+/// The interval of the session's housekeeping.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Runs the site and the clip protocol on a session's sockets. It says goodbye when it is dropped.
+/// Runs the site and the clip protocol on a session's sockets. Dropping it leaves the site.
 pub(super) struct Link<'a> {
     pub(super) session: &'a mut Session,
     pub(super) site: Site,
@@ -55,7 +55,8 @@ impl<'a> Link<'a> {
         }
     }
 
-    /// Does what is due, and returns the outputs that are not datagrams. If there are none, it waits for input, but not beyond `until`.
+    /// Handles timeouts, sends pending datagrams and returns the other outputs. If there are none, it waits for input until `until` at the
+    /// latest.
     pub(super) fn turn(
         &mut self,
         until: Option<Instant>,
@@ -98,15 +99,17 @@ impl<'a> Link<'a> {
         self.session.sockets.wait(&self.session.waiter, Some(until));
         self.session.drain(|_| {});
         while let Some(message) = self.session.site.poll() {
-            let (addr, process, now) = (message.from, message.process, self.now());
+            let addr = message.from;
+            let process = message.process;
+            let now = self.now();
             match message.body {
                 Body::Clip(clip) => {
                     self.clips
                         .handle_message(Peer { process, addr }, clip, message.arrived, now)
                 }
                 body => {
-                    let _nobody_reads_the_counters =
-                        self.site.handle_message(addr, process, body, now);
+                    // A short command keeps no counters of rejected messages.
+                    let _ = self.site.handle_message(addr, process, body, now);
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! An announcement of this node to chosen rooms: it passes the voice's packets to the clip protocol, and words the results.
+//! An announcement from this node to chosen rooms. Passes the voice's packets to the clip protocol, and describes the results.
 
 use crossbeam_channel::TryRecvError;
 
@@ -15,7 +15,7 @@ pub(crate) struct Outgoing {
     pub(crate) id: TrackId,
     pub(crate) audience: Audience,
     voice: Voice,
-    /// The packets that the protocol has got so far.
+    /// The number of packets passed to the protocol so far.
     frames: u64,
     is_complete: bool,
     /// The warnings that have been returned already.
@@ -34,10 +34,10 @@ impl Outgoing {
         }
     }
 
-    /// Passes on what has been encoded. The rooms hear of the clip only once it has a packet.
+    /// Passes the encoded packets to `clips`. The clip is announced to the rooms only once it has a packet.
     ///
     /// # Errors
-    /// If the voice cannot be read. What has been passed on before still plays.
+    /// If the voice cannot be read. The packets passed on so far still play.
     pub(crate) fn feed(&mut self, clips: &mut Clips, now: Instant) -> Result<(), String> {
         while !self.is_complete {
             let (packets, is_last) = match self.voice.packets.try_recv() {
@@ -53,13 +53,14 @@ impl Outgoing {
             if self.frames == 0 && (is_last || !packets.is_empty()) {
                 clips.announce(self.id, &self.audience.peers(), now);
             }
-            (self.frames, self.is_complete) = (self.frames + packets.len() as u64, is_last);
+            self.frames += packets.len() as u64;
+            self.is_complete = is_last;
             clips.extend(self.id, packets, is_last);
         }
         Ok(())
     }
 
-    /// When to look for more packets. The encoder's thread wakes nobody.
+    /// When to poll for more packets. Polling is needed because the encoder's thread does not wake this one.
     pub(crate) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
         (!self.is_complete).then(|| now + FRAME)
     }
@@ -83,7 +84,7 @@ impl Outgoing {
         self.voice.microphone = None;
     }
 
-    /// The warnings that have not been returned before, about speakers that do not play the clip.
+    /// Returns the new warnings about speakers that do not play the clip.
     pub(crate) fn take_warnings(&mut self, receipts: &[Receipt]) -> Vec<String> {
         let all = self.audience.warnings(receipts);
         let all = all.iter().map(|text| sanitize(text));

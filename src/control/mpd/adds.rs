@@ -1,4 +1,4 @@
-//! What the MPD commands that add songs add, and where.
+//! Resolution of the MPD commands that add songs: which songs they name, and where those go.
 //!
 //! Clients add an album as a command list with one `add` for each song. A [`Batch`] makes one request of these, so that the songs stay
 //! together and the client waits for the leader only once.
@@ -19,7 +19,7 @@ use lanradio_wire::TrackId;
 /// A batch takes no further commands once it has this many songs, which bounds the work that is done without a pause.
 const BATCH_SONGS: usize = 5_000;
 
-/// What an [`Add`] adds.
+/// The songs or streams that an [`Add`] resolves to.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Addition {
     Songs(Vec<SongId>),
@@ -94,7 +94,8 @@ fn resolve_path(database: &Database, uri: &str, add: &Add) -> Result<Addition, A
 
 /// The library's songs among `tracks`. A queue takes only those that are available.
 fn usable<'a>(tracks: impl Iterator<Item = Track<'a>>, add: &Add) -> Result<Addition, Ack> {
-    let (mut songs, mut has_unavailable) = (Vec::new(), false);
+    let mut songs = Vec::new();
+    let mut has_unavailable = false;
     for track in tracks {
         match track {
             Track::Library(song) if song.is_available() || add.playlist.is_some() => {
@@ -104,18 +105,20 @@ fn usable<'a>(tracks: impl Iterator<Item = Track<'a>>, add: &Add) -> Result<Addi
             Track::Queued(..) => {}
         }
     }
-    match songs.is_empty() && has_unavailable {
-        true => Err(Ack::not_there(RequestError::Unavailable.to_string())),
-        false => Ok(Addition::Songs(songs)),
+    if songs.is_empty() && has_unavailable {
+        Err(Ack::not_there(RequestError::Unavailable.to_string()))
+    } else {
+        Ok(Addition::Songs(songs))
     }
 }
 
-/// Where a client's position is in the station's queue.
+/// Translates a client's position into a place in the station's queue.
 pub(super) fn when(view: &View, place: Option<Place>) -> Result<When, Ack> {
     let Some(place) = place else {
         return Ok(When::End);
     };
-    let (length, current) = (view.entries.len(), view.current());
+    let length = view.entries.len();
+    let current = view.current();
     let at = position(place, current, length)?;
     Ok(match place {
         Place::After(0) => When::Next,
@@ -135,7 +138,7 @@ pub(super) struct Batch {
 }
 
 impl Batch {
-    /// The batch of `first`, which adds `songs`, and as many of the `following` lines as fit.
+    /// Starts a batch with `first`, which adds `songs`, and extends it with as many of the `following` lines as fit.
     pub(super) fn gather(
         database: &Database,
         first: &Add,
@@ -160,7 +163,9 @@ impl Batch {
                     .iter_mut()
                     .flatten()
                     .filter(|index| **index >= at);
-                later.for_each(|index| *index += songs.len());
+                for index in later {
+                    *index += songs.len();
+                }
             }
             batch.songs.splice(at..at, songs);
             batch.commands.push(index(&add, at));
@@ -168,7 +173,8 @@ impl Batch {
         batch
     }
 
-    /// The index in the batch at which `add` inserts, and its songs. None if it has to run on its own, as it does if it fails.
+    /// The index in the batch at which `add` inserts, and its songs. `None` if the command has to run on its own, for example because it
+    /// fails.
     fn fit(&self, database: &Database, first: &Add, add: &Add) -> Option<(usize, Vec<SongId>)> {
         let length = self.songs.len();
         let at = match (first.place, add.place) {

@@ -2,7 +2,7 @@
 
 use super::database::Database;
 use super::lines::{Lines, Response, Seconds, listing, whole, whole_seconds};
-use super::orders::places;
+use super::orders::positions_of;
 use super::protocol::{Ack, Command, OneLine, Query, Tag};
 use super::track::Track;
 use super::view::{Entry, View};
@@ -37,13 +37,16 @@ pub(super) fn answer<'a>(
         Command::Say(text) => lines.0 += text,
         Command::Status => {
             status(&mut lines, view, now);
-            updating
-                .into_iter()
-                .for_each(|job| lines.put("updating_db", job));
+            if let Some(job) = updating {
+                lines.put("updating_db", job);
+            }
         }
         Command::CurrentSong => return Ok(listing(entries(view, view.current()), put_entry)),
         Command::Queue(songs) => {
-            return Ok(listing(entries(view, places(view, songs)?), put_entry));
+            return Ok(listing(
+                entries(view, positions_of(view, songs)?),
+                put_entry,
+            ));
         }
         Command::Find(query) => {
             return Ok(listing(
@@ -65,15 +68,16 @@ pub(super) fn answer<'a>(
             within,
             brief,
         } => {
-            // Of a version that this program has not had yet, nothing is known.
+            // A version from the future was issued by another process, so every entry counts as changed.
             let is_new = |at: &usize| *since > view.version || view.entries[*at].since > *since;
-            let changed = entries(view, places(view, within)?.filter(is_new));
-            return Ok(match brief {
-                true => listing(changed, |lines, (at, entry)| {
+            let changed = entries(view, positions_of(view, within)?.filter(is_new));
+            return Ok(if *brief {
+                listing(changed, |lines, (at, entry)| {
                     lines.put("cpos", at);
                     lines.put("Id", entry.id);
-                }),
-                false => listing(changed, put_entry),
+                })
+            } else {
+                listing(changed, put_entry)
             });
         }
         Command::Volume => put_volume(&mut lines, view),
@@ -138,7 +142,8 @@ fn put_volume(lines: &mut Lines, view: &View) {
 }
 
 fn status(lines: &mut Lines, view: &View, now: Instant) {
-    let (queue, current) = (view.queue(), view.current());
+    let queue = view.queue();
+    let current = view.current();
     put_volume(lines, view);
     lines.put("repeat", u8::from(queue.repeat != Repeat::Off));
     lines.put("random", 0);
@@ -159,8 +164,9 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     let length = view.song(current).duration_ms;
     let elapsed = queue.position_ms_at(now).unwrap_or_default();
     let elapsed = elapsed.min(length.unwrap_or(u64::MAX));
-    let whole = (whole_seconds(elapsed), length.map_or(0, whole_seconds));
-    lines.put("time", format_args!("{}:{}", whole.0, whole.1));
+    let elapsed_s = whole_seconds(elapsed);
+    let length_s = length.map_or(0, whole_seconds);
+    lines.put("time", format_args!("{elapsed_s}:{length_s}"));
     lines.put("elapsed", Seconds(elapsed));
     if let Some(length) = length {
         lines.put("duration", Seconds(length));
@@ -172,9 +178,10 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     }
 }
 
-/// The song after the one that plays.
+/// The position of the song that follows the current one.
 fn next(view: &View, current: usize) -> Option<usize> {
-    let (songs, repeat) = (&view.entries, view.queue().repeat);
+    let songs = &view.entries;
+    let repeat = view.queue().repeat;
     let mut after = current + 1..songs.len();
     match repeat {
         Repeat::One => Some(current),

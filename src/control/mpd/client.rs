@@ -12,26 +12,28 @@ use super::lines::{Lines, Response};
 use super::protocol::{Changes, Command, Conversation, GREETING, OK, Subsystem, Turn};
 use super::session::Session;
 
-/// What a client may say before its password.
+/// The most bytes that a client may send before it has authenticated.
 const MAX_KEYLESS_BYTES: usize = 16 << 10;
-/// For how long a client may read nothing.
-const READS_WITHIN: Duration = Duration::from_secs(10);
-/// Bytes of answers that are held back, so that they go out together.
-const HELD_BACK: usize = 64 << 10;
-/// A phone that leaves the network says no goodbye. After so long it is asked whether it is there, and so many times again.
-const ASKED_AFTER: Duration = Duration::from_secs(60);
-const ASKED_AGAIN: Duration = Duration::from_secs(15);
-const ASKED_TIMES: u32 = 4;
+/// A client that reads nothing for this long is disconnected.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Responses are buffered up to this many bytes, so that they go out together.
+const MAX_BUFFERED_BYTES: usize = 64 << 10;
+/// TCP keepalive detects a phone that leaves the network without closing its connection. This is the idle time before the first probe.
+const KEEPALIVE_TIME: Duration = Duration::from_secs(60);
+/// The interval between unanswered probes.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
+/// The number of unanswered probes after which the connection is dropped.
+const KEEPALIVE_RETRIES: u32 = 4;
 
 /// One connection.
 pub(super) struct Client {
     stream: TcpStream,
     session: Session,
     conversation: Conversation,
-    /// What it is waiting for.
+    /// The subsystems that the client is waiting for with `idle`.
     awaited: Vec<Subsystem>,
-    /// What it knows of.
-    told: Changes,
+    /// The change counters as last reported to the client.
+    reported: Changes,
     unsent: Vec<u8>,
 }
 
@@ -42,35 +44,38 @@ impl Client {
             session,
             conversation: Conversation::default(),
             awaited: Vec::new(),
-            told: Changes::default(),
+            reported: Changes::default(),
             unsent: GREETING.into(),
         }
     }
 
-    /// Serves it until it goes, or is hung up on.
+    /// Serves the client until it disconnects or is dropped.
     pub(super) async fn serve(mut self) -> io::Result<()> {
-        let asks = TcpKeepalive::new().with_time(ASKED_AFTER);
-        let asks = asks.with_interval(ASKED_AGAIN).with_retries(ASKED_TIMES);
-        // Not every system lets one count the questions; it then asks as often as it likes.
-        let _as_far_as_known = SockRef::from(&self.stream).set_tcp_keepalive(&asks);
+        let keepalive = TcpKeepalive::new().with_time(KEEPALIVE_TIME);
+        let keepalive = keepalive
+            .with_interval(KEEPALIVE_INTERVAL)
+            .with_retries(KEEPALIVE_RETRIES);
+        // Not every system supports setting the number of probes. Its default then applies.
+        let _ = SockRef::from(&self.stream).set_tcp_keepalive(&keepalive);
         self.stream.set_nodelay(true)?;
-        self.send().await?;
+        self.flush().await?;
         self.session.link.connect().await;
-        self.told = self.session.link.station.changes();
+        self.reported = self.session.link.station.changes();
         let mut edits = self.session.link.station.watch_edits();
-        let (mut buffer, mut keyless_bytes) = ([0; 4_096], 0);
+        let mut buffer = [0; 4_096];
+        let mut keyless_bytes = 0;
         loop {
-            // Who talks without a pause must not keep this thread to himself.
+            // Yield, so that a client that sends without a pause cannot starve the others.
             yield_now().await;
             while let Some(turn) = self.conversation.poll().map_err(io::Error::other)? {
-                let stays = self.take(turn).await?;
-                self.send().await?;
-                if !stays {
+                let stays_open = self.handle_turn(turn).await?;
+                self.flush().await?;
+                if !stays_open {
                     return Ok(());
                 }
             }
-            self.tell_changes();
-            self.send().await?;
+            self.report_changes();
+            self.flush().await?;
             tokio::select! {
                 readable = self.stream.readable() => {
                     readable?;
@@ -93,16 +98,17 @@ impl Client {
         }
     }
 
-    fn say(&mut self, text: &str) {
+    /// Appends text to the output buffer.
+    fn write(&mut self, text: &str) {
         self.unsent.extend_from_slice(text.as_bytes());
     }
 
-    /// Sends what there is to say.
-    async fn send(&mut self) -> io::Result<()> {
+    /// Writes the output buffer to the socket.
+    async fn flush(&mut self) -> io::Result<()> {
         let unsent = std::mem::take(&mut self.unsent);
         let mut rest = &unsent[..];
         while !rest.is_empty() {
-            timeout(READS_WITHIN, self.stream.writable()).await??;
+            timeout(WRITE_TIMEOUT, self.stream.writable()).await??;
             match self.stream.try_write(rest) {
                 Ok(count) => rest = &rest[count..],
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {}
@@ -112,10 +118,12 @@ impl Client {
         Ok(())
     }
 
-    /// Does what it says. `false` if it says goodbye.
-    async fn take(&mut self, turn: Turn) -> io::Result<bool> {
+    /// Handles one turn of the conversation. Returns `false` if the client has sent `close`.
+    async fn handle_turn(&mut self, turn: Turn) -> io::Result<bool> {
         match turn {
-            Turn::Commands { lines, tells_each } => return self.obey(&lines, tells_each).await,
+            Turn::Commands { lines, tells_each } => {
+                return self.run_commands(&lines, tells_each).await;
+            }
             Turn::Wait(line) => match self
                 .session
                 .link
@@ -125,41 +133,41 @@ impl Client {
                 Ok(awaited) => {
                     self.awaited = awaited;
                     // Earlier changes are reported even if `noidle` has already arrived.
-                    self.tell_changes();
+                    self.report_changes();
                 }
                 Err(ack) => {
-                    self.say(&ack.line(0, "idle"));
+                    self.write(&ack.line(0, "idle"));
                     self.conversation.end_wait();
                 }
             },
             Turn::WaitNoMore => {
                 self.awaited.clear();
-                self.say(OK);
+                self.write(OK);
             }
         }
         Ok(true)
     }
 
-    /// Says what has changed of what it is waiting for. If something has, it waits no more.
-    fn tell_changes(&mut self) {
+    /// Reports the awaited subsystems that have changed. If there are any, this ends the client's `idle`.
+    fn report_changes(&mut self) {
         let changes = self.session.link.station.changes();
         let mut lines = Lines::default();
         for subsystem in &self.awaited {
             let at = *subsystem as usize;
-            if std::mem::replace(&mut self.told[at], changes[at]) != changes[at] {
+            if std::mem::replace(&mut self.reported[at], changes[at]) != changes[at] {
                 lines.put("changed", subsystem.name());
             }
         }
         if !lines.0.is_empty() {
-            self.say(&lines.0);
-            self.say(OK);
+            self.write(&lines.0);
+            self.write(OK);
             self.awaited.clear();
             self.conversation.end_wait();
         }
     }
 
-    /// Does some commands, up to the first that fails. `false` if it wants to go.
-    async fn obey(&mut self, lines: &[String], tells_each: bool) -> io::Result<bool> {
+    /// Runs commands in order, up to the first that fails. Returns `false` if the client has sent `close`.
+    async fn run_commands(&mut self, lines: &[String], tells_each: bool) -> io::Result<bool> {
         let mut done = 0;
         while let Some(line) = lines.get(done) {
             self.session.link.catch_up();
@@ -177,29 +185,29 @@ impl Client {
             let responses = match responses {
                 Ok(responses) => responses,
                 Err(ack) => {
-                    self.say(&ack.line(done, name));
+                    self.write(&ack.line(done, name));
                     return Ok(true);
                 }
             };
             for response in responses {
                 self.respond(response).await?;
                 if tells_each {
-                    self.say("list_OK\n");
+                    self.write("list_OK\n");
                 }
                 done += 1;
             }
-            // A list may be long, and others are served by this thread, too.
+            // A command list may be long, and this thread serves other clients too.
             yield_now().await;
         }
-        self.say(OK);
+        self.write(OK);
         Ok(true)
     }
 
     async fn respond(&mut self, response: Response<'_>) -> io::Result<()> {
         for piece in response {
             self.unsent.extend(piece);
-            if self.unsent.len() > HELD_BACK {
-                self.send().await?;
+            if self.unsent.len() > MAX_BUFFERED_BYTES {
+                self.flush().await?;
                 yield_now().await;
             }
         }

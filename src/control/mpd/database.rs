@@ -12,7 +12,7 @@ use super::track::{Track, entry_of};
 use crate::control::songs::{self, Songs};
 use lanradio_catalog::{Catalog, Folder, Song};
 
-/// The songs that a filter examines before the thread serves its other clients: about a millisecond of work.
+/// The number of songs that a filter examines before it yields to other clients: about a millisecond of work.
 const SONGS_PER_TURN: usize = 2_048;
 
 /// The library and the queue at one moment.
@@ -30,7 +30,7 @@ pub(super) enum Item<'a> {
 }
 
 impl Database {
-    /// The song or the folder with this URI. Every song of the queue also answers to `ID.opus`.
+    /// The song or the folder with this URI. Every song of the queue also has the URI `ID.opus`.
     pub(super) fn item(&self, uri: &str) -> Result<Item<'_>, Ack> {
         let in_queue = || {
             let id = entry_of(uri)?;

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use super::protocol::{Field, OneLine, Tag, Tagged};
 use super::track::Track;
 
-/// The items that one piece of a response lists.
+/// The number of items in one piece of a response.
 const PIECE_ITEMS: usize = 256;
 
 /// A response, in pieces. They are formatted as the client reads them, because there may be 100,000 songs.
@@ -23,10 +23,9 @@ pub(super) fn listing<'a, T>(
     Box::new(iter::from_fn(move || {
         items.peek()?;
         let mut lines = Lines::default();
-        items
-            .by_ref()
-            .take(PIECE_ITEMS)
-            .for_each(|item| put(&mut lines, item));
+        for item in items.by_ref().take(PIECE_ITEMS) {
+            put(&mut lines, item);
+        }
         Some(lines.0.into_bytes())
     }))
 }
@@ -36,17 +35,18 @@ pub(super) fn whole<'a>(bytes: impl Into<Vec<u8>>) -> Response<'a> {
     Box::new(iter::once(bytes.into()))
 }
 
-/// The lines of an answer.
+/// The lines of a response.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Lines(pub(super) String);
 
 impl Lines {
     /// Adds a line. Users' text must be wrapped in [`OneLine`], unless it is from the catalog, which has no control characters.
     pub(super) fn put(&mut self, key: &str, value: impl Display) {
-        let _never_fails = writeln!(self.0, "{key}: {value}");
+        // Writing to a `String` cannot fail.
+        let _ = writeln!(self.0, "{key}: {value}");
     }
 
-    /// A tag's value, even if it is empty.
+    /// Adds a tag's value, even if it is empty.
     pub(super) fn put_value(&mut self, tag: Tag, value: &str) {
         self.put(tag.name, OneLine(value));
     }
@@ -62,7 +62,7 @@ impl Lines {
         self.put("file", track.field(Field::File));
     }
 
-    /// A song with those of `tags` that it has.
+    /// Adds a song, with those of `tags` that it has.
     pub(super) fn put_track(&mut self, track: &Track<'_>, tags: &[Tag]) {
         self.put_file(track);
         if let Some(seconds) = track.modified_s() {
@@ -81,7 +81,7 @@ impl Lines {
     }
 }
 
-/// Milliseconds as seconds with a fraction.
+/// Displays milliseconds as seconds with a fraction.
 pub(super) struct Seconds(pub(super) u64);
 
 impl Display for Seconds {

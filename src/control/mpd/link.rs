@@ -1,4 +1,4 @@
-//! One MPD client's way to the node: its password, its requests, and the news that it receives.
+//! One MPD client's link to the node: its password, its requests, and its subscription to changes.
 
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -21,20 +21,20 @@ use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::keys::Password;
 
-/// How long the node may take to publish its state: it only has to be woken.
-const NEWS_WITHIN: Duration = Duration::from_secs(2);
-/// How long it may take to carry out a command: its leader does that, or the next one.
-const DONE_WITHIN: Duration = Duration::from_secs(6);
-/// How long it may take to add songs, which can mean starting a station.
-const ADDED_WITHIN: Duration = Duration::from_secs(15);
-/// Songs that are removed at a time: the node has room for more.
-const AT_A_TIME: usize = 16;
+/// The timeout for the node's first update. The node only has to wake up to publish it.
+const FIRST_UPDATE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The timeout for a command. It allows for a change of leader.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(6);
+/// The timeout for adding songs, which may have to start a station.
+const ENQUEUE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The most removals in flight at once. This is below the node's limit on pending commands.
+const MAX_CONCURRENT_REMOVALS: usize = 16;
 
 /// Sends one client's requests.
 pub(super) struct Link {
     pub(super) station: Rc<Station>,
     from: SocketAddr,
-    /// The right password, once the client has sent one.
+    /// The client's password, once it has sent a valid one.
     password: String,
     news: Watcher,
 }
@@ -50,9 +50,9 @@ impl Link {
         }
     }
 
-    /// Waits for the node's first news.
+    /// Waits for the node's first update.
     pub(super) async fn connect(&mut self) {
-        let news = timeout(NEWS_WITHIN, self.news.next()).await;
+        let news = timeout(FIRST_UPDATE_TIMEOUT, self.news.next()).await;
         self.station.refresh(news.ok().flatten());
     }
 
@@ -71,13 +71,13 @@ impl Link {
         true
     }
 
-    /// Takes what has been published, so that the next response shows it.
+    /// Applies the latest update without waiting, so that the next response reflects it.
     pub(super) fn catch_up(&mut self) {
         self.station
             .refresh(self.news.next().now_or_never().flatten());
     }
 
-    /// An open station takes any password.
+    /// Checks and stores the client's password. A station without a passphrase accepts any.
     pub(super) fn log_in(&mut self, password: &str) -> Result<(), Ack> {
         let keys = self.station.node.keys();
         if keys.is_some_and(|keys| !keys.has_password(Password::Mpd, password)) {
@@ -95,17 +95,18 @@ impl Link {
         let keys = self.station.node.keys();
         let has_key = keys.is_some_and(|keys| keys.has_password(Password::Mpd, &self.password));
         let node = self.station.node.for_client(has_key);
-        match node.is_locked() {
-            true => Err(Ack::new(
+        if node.is_locked() {
+            Err(Ack::new(
                 AckCode::Permission,
                 "this station needs a password: lanradio key mpd prints it",
-            )),
-            false => Ok(node),
+            ))
+        } else {
+            Ok(node)
         }
     }
 
     pub(super) async fn ask(&self, kind: RequestKind) -> Result<Answer, Ack> {
-        accepted(self.node()?.ask(kind, self.from, DONE_WITHIN).await)
+        accepted(self.node()?.ask(kind, self.from, COMMAND_TIMEOUT).await)
     }
 
     pub(super) async fn role(&self) -> Result<Role, Ack> {
@@ -124,15 +125,15 @@ impl Link {
 
     /// Carries out actions in their order, up to the first that fails.
     pub(super) async fn act(&mut self, actions: Vec<Action>) -> Result<(), Ack> {
-        let are_independent = actions.iter().all(Action::stands_alone);
-        let asks = actions.into_iter().map(|action| self.carry_out(action));
+        let are_independent = actions.iter().all(Action::is_independent);
+        let requests = actions.into_iter().map(|action| self.carry_out(action));
         if are_independent {
-            let asked = stream::iter(asks).buffer_unordered(AT_A_TIME);
-            let answers: Vec<Result<(), Ack>> = asked.collect().await;
+            let results = stream::iter(requests).buffer_unordered(MAX_CONCURRENT_REMOVALS);
+            let answers: Vec<Result<(), Ack>> = results.collect().await;
             answers.into_iter().collect::<Result<(), Ack>>()?;
         } else {
-            for ask in asks {
-                ask.await?;
+            for request in requests {
+                request.await?;
             }
         }
         self.catch_up();
@@ -154,7 +155,7 @@ impl Link {
         };
         let kind = RequestKind::Enqueue(Box::new(enqueue));
         let Answer::Enqueued(added) =
-            accepted(self.node()?.ask(kind, self.from, ADDED_WITHIN).await)?
+            accepted(self.node()?.ask(kind, self.from, ENQUEUE_TIMEOUT).await)?
         else {
             return Err(ack(&RequestError::Internal("expected the new entries")));
         };
@@ -170,14 +171,16 @@ impl Link {
                     .any(|song| song.id == *last)
             };
             let listed = async { while !is_listed(self) && self.next_news().await {} };
-            let _added_all_the_same = timeout(DONE_WITHIN, listed).await;
+            // The songs have been added even if the view does not list them in time.
+            let _ = timeout(COMMAND_TIMEOUT, listed).await;
         }
         Ok(ids)
     }
 
     async fn carry_out(&self, action: Action) -> Result<(), Ack> {
-        let (number, node) = (number()?, self.node()?);
-        let ask = |kind| node.ask(kind, self.from, DONE_WITHIN);
+        let number = number()?;
+        let node = self.node()?;
+        let ask = |kind| node.ask(kind, self.from, COMMAND_TIMEOUT);
         let answer = match action {
             Action::Queue(change) => {
                 match (change, ask(RequestKind::Change { number, change }).await) {
@@ -196,7 +199,8 @@ impl Link {
             }
             Action::Discard(song) => {
                 let change = Change::Remove(song);
-                let _may_be_gone_already = ask(RequestKind::Change { number, change }).await;
+                // The song may already be gone.
+                let _ = ask(RequestKind::Change { number, change }).await;
                 return Ok(());
             }
             Action::Room(room, change) => {
@@ -209,7 +213,7 @@ impl Link {
                 .await
             }
             Action::AllRooms(change) => {
-                node.turn_all_rooms(number, change, self.from, DONE_WITHIN)
+                node.turn_all_rooms(number, change, self.from, COMMAND_TIMEOUT)
                     .await
             }
             Action::Saved(edit) => {
@@ -221,7 +225,7 @@ impl Link {
     }
 }
 
-/// A number that identifies a request.
+/// A random number that identifies a request.
 fn number() -> Result<u64, Ack> {
     random::node_id().map_err(|error| Ack::new(AckCode::System, error.to_string()))
 }

@@ -47,12 +47,14 @@ fn values<'a>(songs: &[Track<'_>], tags: Vec<Tag>) -> Response<'a> {
             .take_while(|(new, old)| new == old)
             .count();
         let new = tags.iter().zip(&row).skip(same);
-        new.for_each(|(tag, value)| lines.put_value(*tag, value));
+        for (tag, value) in new {
+            lines.put_value(*tag, value);
+        }
         before = row;
     })
 }
 
-/// The number and the length of the songs: in all, or for each value of a tag.
+/// The number and the total length of the songs, either overall or for each value of the tag `by`.
 fn count<'a>(songs: &[Track<'_>], by: Option<Tag>) -> Response<'a> {
     let mut groups: BTreeMap<String, (usize, u64)> = BTreeMap::new();
     if by.is_none() {

@@ -15,7 +15,7 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, TrackId};
 
 /// `play` does not restart a song that is younger than this. With nothing on air, the `add` before it has started the song.
-const JUST_BEGUN_MS: u64 = 1_000;
+const JUST_STARTED_MS: u64 = 1_000;
 
 /// A change that the node is asked to make.
 #[derive(Clone, Debug, PartialEq)]
@@ -29,13 +29,13 @@ pub(super) enum Action {
 }
 
 impl Action {
-    /// Whether it may be granted before or after others.
-    pub(super) fn stands_alone(&self) -> bool {
+    /// Whether its order relative to other actions does not matter.
+    pub(super) fn is_independent(&self) -> bool {
         matches!(self, Action::Queue(Change::Remove(_)))
     }
 }
 
-/// What is to be asked for a command, one after the other; nothing, if it only wants to know something.
+/// The actions that carry out a command, in order. A command that only reads has none.
 pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Vec<Action>, Ack> {
     Ok(match command {
         Command::Order(order) => {
@@ -74,7 +74,7 @@ pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Ve
     })
 }
 
-/// The changes of the queue that make up an order.
+/// The queue changes that carry out an order.
 fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack> {
     let id = |at: usize| view.song(at).id;
     let repeat = view.queue().repeat;
@@ -85,25 +85,26 @@ fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack>
         }
         Order::Start => Vec::from_iter((!view.entries.is_empty()).then(|| Change::Play(id(0)))),
         Order::Play(song) => {
-            let at = one(view, song)?;
+            let at = first_position(view, song)?;
             let position_ms = view.queue().position_ms_at(now);
-            match view.current() == Some(at) && position_ms.is_some_and(|ms| ms < JUST_BEGUN_MS) {
-                true => vec![Change::Resume],
-                false => vec![Change::Play(id(at))],
+            if view.current() == Some(at) && position_ms.is_some_and(|ms| ms < JUST_STARTED_MS) {
+                vec![Change::Resume]
+            } else {
+                vec![Change::Play(id(at))]
             }
         }
         Order::Seek(song, frame) => {
-            let at = one(view, song)?;
+            let at = first_position(view, song)?;
             let play = (view.current() != Some(at)).then_some(Change::Play(id(at)));
             let seek = (play.is_none() || *frame > 0).then_some(Change::Seek(*frame));
             play.into_iter().chain(seek).collect()
         }
-        Order::Remove(removed) => some(view, removed)?
+        Order::Remove(removed) => nonempty_positions(view, removed)?
             .map(|at| Change::Remove(id(at)))
             .collect(),
-        Order::Move(moved, to) => moves(view, some(view, moved)?, *to)?,
+        Order::Move(moved, to) => moves(view, nonempty_positions(view, moved)?, *to)?,
         Order::Swap(first, second) => {
-            let (first, second) = (one(view, first)?, one(view, second)?);
+            let (first, second) = (first_position(view, first)?, first_position(view, second)?);
             let (first, second) = (first.min(second), first.max(second));
             if first == second {
                 return Ok(Vec::new());
@@ -112,7 +113,7 @@ fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack>
                 song: id(song),
                 before: (before < view.entries.len()).then(|| id(before)),
             };
-            // The second one first, since the first one marks its place.
+            // Move the second song first, because the first song's position is its destination.
             vec![put(second, first), put(first, second + 1)]
         }
         Order::Repeat(true) if repeat != Repeat::Off => Vec::new(),
@@ -130,8 +131,8 @@ fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack>
     })
 }
 
-/// Where these songs are; they may be none.
-pub(super) fn places(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
+/// The positions of these songs. The range may be empty.
+pub(super) fn positions_of(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
     let length = view.entries.len();
     match songs {
         Songs::At(range) if range.start <= length => Ok(range.start..range.end.min(length)),
@@ -153,20 +154,22 @@ fn no_song_at(position: usize, length: usize) -> Ack {
     Ack::new(AckCode::Argument, text)
 }
 
-/// The same, if there are some.
-fn some(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
-    let range = places(view, songs)?;
-    match range.is_empty() {
-        true => Err(no_song_at(range.start, view.entries.len())),
-        false => Ok(range),
+/// The positions of these songs; an error if there are none.
+fn nonempty_positions(view: &View, songs: &Songs) -> Result<Range<usize>, Ack> {
+    let range = positions_of(view, songs)?;
+    if range.is_empty() {
+        Err(no_song_at(range.start, view.entries.len()))
+    } else {
+        Ok(range)
     }
 }
 
-fn one(view: &View, song: &Songs) -> Result<usize, Ack> {
-    some(view, song).map(|range| range.start)
+/// The position of the first of these songs.
+fn first_position(view: &View, song: &Songs) -> Result<usize, Ack> {
+    nonempty_positions(view, song).map(|range| range.start)
 }
 
-/// The change that plays a song again which only the queue has.
+/// The change that replays a song that is in the queue but not in the library.
 pub(super) fn replay(view: &View, song: TrackId, place: Option<Place>) -> Result<Change, Ack> {
     let mut songs = view.queue().songs.iter();
     let is_played = songs.any(|known| known.id == song && known.state == SongState::Played);
@@ -191,13 +194,14 @@ pub(super) fn position(place: Place, current: Option<usize>, length: usize) -> R
         Place::After(songs) => (current? + 1).saturating_add(songs),
         Place::Before(songs) => current?.saturating_sub(songs),
     };
-    match at <= length {
-        true => Ok(at),
-        false => Err(no_song_at(at, length)),
+    if at <= length {
+        Ok(at)
+    } else {
+        Err(no_song_at(at, length))
     }
 }
 
-/// Puts songs that stand together somewhere else.
+/// The changes that move a range of songs to another place.
 fn moves(view: &View, moved: Range<usize>, to: Place) -> Result<Vec<Change>, Ack> {
     let songs = Vec::from_iter((0..view.entries.len()).map(|at| view.song(at).id));
     let others = [&songs[..moved.start], &songs[moved.end..]].concat();

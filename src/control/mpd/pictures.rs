@@ -10,12 +10,12 @@ use lanradio_media::picture::Picture;
 use lanradio_wire::TrackId;
 use lanradio_wire::cover::MAX_COVER_BYTES;
 
-/// Bytes of a picture that come at a time, until a client asks for more.
+/// The size of one part of a picture, unless the client sets another with `binarylimit`.
 const PART_BYTES: usize = 8_192;
 
 /// One client's transfer of artwork.
 pub(super) struct Pictures {
-    /// The picture of which the client has only a part, with its URI. The rest must come from the same picture.
+    /// The picture that the client is in the middle of fetching, with its URI. The remaining parts must come from the same picture.
     held: Option<(String, Picture)>,
     part_bytes: usize,
 }
@@ -32,14 +32,14 @@ impl Pictures {
         self.part_bytes = bytes.clamp(64, MAX_COVER_BYTES);
     }
 
-    /// The response to `readpicture`, or with `is_old` to `albumart`.
+    /// The response to `readpicture`, or with `is_albumart` to `albumart`.
     pub(super) async fn part(
         &mut self,
         link: &Link,
         database: &Database,
         uri: String,
         from: usize,
-        is_old: bool,
+        is_albumart: bool,
     ) -> Result<Vec<u8>, Ack> {
         let held = self
             .held
@@ -47,9 +47,9 @@ impl Pictures {
             .filter(|(held, _)| *held == uri && from > 0);
         let picture = match held {
             Some((_, picture)) => picture,
-            None => match fetch(link, database, &uri, is_old).await? {
+            None => match fetch(link, database, &uri, is_albumart).await? {
                 Some(picture) => picture,
-                None if is_old => return Err(Ack::not_there("this song has no artwork")),
+                None if is_albumart => return Err(Ack::not_there("this song has no artwork")),
                 None => return Ok(Vec::new()),
             },
         };
@@ -64,7 +64,7 @@ impl Pictures {
         let part = &rest[..rest.len().min(self.part_bytes)];
         let mut lines = Lines::default();
         lines.put("size", bytes.len());
-        if !is_old {
+        if !is_albumart {
             lines.put("type", picture.media_type());
         }
         lines.put("binary", part.len());
@@ -80,13 +80,13 @@ async fn fetch(
     link: &Link,
     database: &Database,
     uri: &str,
-    is_old: bool,
+    is_albumart: bool,
 ) -> Result<Option<Picture>, Ack> {
-    // `albumart` looks in the URI's folder, so clients also name a file that is no song, such as `cover.jpg`.
+    // `albumart` looks in the URI's folder, so clients may also name a file that is not a song, such as `cover.jpg`.
     let folder = uri
         .rsplit_once('/')
         .map(|(folder, _)| folder)
-        .filter(|_| is_old);
+        .filter(|_| is_albumart);
     let item = database
         .item(uri)
         .or_else(|ack| database.item(folder.ok_or(ack)?))?;

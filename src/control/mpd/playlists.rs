@@ -71,12 +71,15 @@ pub(super) fn songs<'a>(saved: &'a Saved, name: &str) -> Result<&'a [u64], Ack> 
 
 /// The edits of the site that carry out a command; none if it only reads.
 pub(super) fn edits(view: &View, saved: &Saved, command: &Stored) -> Result<Vec<SavedEdit>, Ack> {
-    let unused = |name: &String| match saved.playlist(name).is_some() || name == RADIOS {
-        true => Err(Ack::new(
-            AckCode::Exists,
-            format!("the playlist {name} exists already; remove it first"),
-        )),
-        false => Ok(name.clone()),
+    let unused = |name: &String| {
+        if saved.playlist(name).is_some() || name == RADIOS {
+            Err(Ack::new(
+                AckCode::Exists,
+                format!("the playlist {name} exists already; remove it first"),
+            ))
+        } else {
+            Ok(name.clone())
+        }
     };
     let used = |name: &String| songs(saved, name).map(|_| name.clone());
     let radios = || {
@@ -148,7 +151,7 @@ pub(super) fn addition(
     }
 }
 
-/// The address and the name in a radio's URI. Without a name, it is called after its host.
+/// Splits a radio's URI into its address and its name. The name defaults to the host.
 pub(super) fn radio_of(uri: &str) -> (&str, &str) {
     let (address, name) = uri.split_once('#').unwrap_or((uri, ""));
     match name.strip_prefix("StreamName=").unwrap_or(name) {
@@ -161,9 +164,10 @@ pub(super) fn radio_of(uri: &str) -> (&str, &str) {
 }
 
 fn check_position(position: usize, length: usize) -> Result<(), Ack> {
-    match position < length {
-        true => Ok(()),
-        false => Err(no_position(position, length)),
+    if position < length {
+        Ok(())
+    } else {
+        Err(no_position(position, length))
     }
 }
 

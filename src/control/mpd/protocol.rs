@@ -20,78 +20,79 @@ use std::fmt;
 
 pub use arguments::{Place, Songs};
 pub use command::{Add, Command, Listing, Lookup, Order, Source, Stored, TagTypes};
-pub use conversation::{Conversation, Rudeness, Turn};
+pub use conversation::{Conversation, ProtocolError, Turn};
 pub use filter::Filter;
 pub use query::{Query, Sort};
 pub use subsystem::{Changes, Subsystem};
 pub use tag::{Field, Tag, Tagged};
 
-/// What a server says first. Clients take the version for a promise: 0.24 would be asked for commands that are not here, and below 0.23.5
-/// some warn.
+/// The server's greeting. Clients choose their commands by the version: with 0.24 they would send unsupported ones, and below 0.23.5 some
+/// show a warning.
 pub const GREETING: &str = "OK MPD 0.23.5\n";
 
-/// The end of an answer to a command that was done.
+/// The last line of a successful response.
 pub const OK: &str = "OK\n";
 
-/// Why a command was not done.
+/// An error response to a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ack {
-    /// What programs go by.
+    /// The machine-readable error code.
     pub code: AckCode,
-    /// For people, with the remedy.
+    /// The message for the user, including the remedy.
     pub text: String,
 }
 
-/// The kinds of refusals, by MPD's numbers.
+/// MPD's error codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AckCode {
-    /// The arguments make no sense.
+    /// The arguments are invalid.
     Argument = 2,
     /// The password is wrong.
     Password = 3,
-    /// Not these people.
+    /// The client lacks permission.
     Permission = 4,
     /// There is no such command.
     Unknown = 5,
-    /// What is named is not there.
+    /// The command names something that does not exist.
     NotThere = 50,
-    /// It did not work.
+    /// The server failed to carry out the command.
     System = 52,
-    /// Nothing plays that it could be about.
+    /// The command needs a current song, or conflicts with the player's state.
     NothingPlays = 55,
-    /// It is there already.
+    /// The item already exists.
     Exists = 56,
 }
 
 impl Ack {
-    /// A refusal.
+    /// Creates an error response.
     pub fn new(code: AckCode, text: impl Into<String>) -> Ack {
         let text = text.into();
         Ack { code, text }
     }
 
-    /// A refusal of arguments that make no sense.
+    /// Creates the error for invalid arguments.
     pub fn argument(text: impl Into<String>) -> Ack {
         Ack::new(AckCode::Argument, text)
     }
 
-    /// A refusal because something that the command names does not exist.
+    /// Creates the error for a command that names something that does not exist.
     pub fn not_there(text: impl Into<String>) -> Ack {
         Ack::new(AckCode::NotThere, text)
     }
 
-    /// As it is sent: of the command called so, which was number `index` of its list, counted from 0.
+    /// Formats the `ACK` line for `command`, which has the zero-based `index` in its command list.
     pub fn line(&self, index: usize, command: &str) -> String {
-        let (code, text) = (self.code as u8, OneLine(&self.text));
+        let code = self.code as u8;
+        let text = OneLine(&self.text);
         format!("ACK [{code}@{index}] {{{command}}} {text}\n")
     }
 }
 
-/// Text that may come from anywhere, so that it stays in its line, and one that all clients can read.
+/// Displays untrusted text as part of one line: without control characters, and short enough for all clients.
 #[derive(Clone, Copy, Debug)]
 pub struct OneLine<'a>(pub &'a str);
 
-/// libmpdclient takes 4,096 bytes for a line.
+/// The longest text in a line. libmpdclient limits a whole line to 4,096 bytes.
 const MAX_TEXT_BYTES: usize = 2_000;
 
 impl fmt::Display for OneLine<'_> {
@@ -103,12 +104,13 @@ impl fmt::Display for OneLine<'_> {
     }
 }
 
-/// The most words in a line, as at MPD.
+/// The most words in a line. MPD has the same limit.
 const MAX_WORDS: usize = 70;
 
-/// The words of a line: what is between blanks, or between quotation marks.
+/// Splits a line into words, which are separated by white space or enclosed in quotation marks.
 fn words(line: &str) -> Result<Vec<String>, Ack> {
-    let (mut words, mut rest) = (Vec::new(), line.trim_ascii());
+    let mut words = Vec::new();
+    let mut rest = line.trim_ascii();
     while !rest.is_empty() {
         if words.len() == MAX_WORDS {
             return Err(Ack::argument(format!(
@@ -138,9 +140,10 @@ fn words(line: &str) -> Result<Vec<String>, Ack> {
     Ok(words)
 }
 
-/// Text up to the quotation mark that ends it, and what follows that. A backslash stands before a character that is meant as it is.
+/// Returns the unescaped text up to the closing `mark`, and the rest after it. A backslash escapes the next character.
 fn take_quoted(text: &str, mark: char) -> Result<(String, &str), Ack> {
-    let (mut word, mut characters) = (String::new(), text.chars());
+    let mut word = String::new();
+    let mut characters = text.chars();
     while let Some(character) = characters.next() {
         match character {
             '\\' => word.extend(characters.next()),

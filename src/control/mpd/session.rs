@@ -17,30 +17,30 @@ use super::protocol::{
     Ack, AckCode, Add, Command, Listing, Lookup, Order, Source, Stored, Tag, TagTypes,
 };
 use super::{answers, lookups};
-use crate::control::lobby::Seat;
+use crate::control::lobby::PendingHandle;
 use crate::library::request::{Choice, Role, When};
 use lanradio_core::site::{Saved, SavedEdit};
 use lanradio_wire::TrackId;
 use lanradio_wire::command::Change;
 
 /// How long `update` counts as running even without a scan. The other computers need this time to begin theirs.
-const SCANS_BEGIN_WITHIN: Duration = Duration::from_secs(2);
+const SCAN_START_GRACE: Duration = Duration::from_secs(2);
 
 /// One client's settings, and its link to the node.
 pub(super) struct Session {
     pub(super) link: Link,
-    /// Its place in the lobby, until it sends the password.
-    seat: Seat,
-    /// The tags that it wants, in the order of [`Tag::supported`].
+    /// Marks the connection as pending until the client sends the password.
+    pending: PendingHandle,
+    /// The tags that the client has enabled, in the order of [`Tag::supported`].
     tags: Vec<Tag>,
     pictures: Pictures,
 }
 
 impl Session {
-    pub(super) fn new(link: Link, seat: Seat) -> Session {
+    pub(super) fn new(link: Link, pending: PendingHandle) -> Session {
         Session {
             link,
-            seat,
+            pending,
             tags: Tag::supported().collect(),
             pictures: Pictures::new(),
         }
@@ -71,10 +71,10 @@ impl Session {
             Command::Add(add) => return self.add(database, &add, following).await,
             Command::Password(password) => {
                 self.link.log_in(&password)?;
-                self.seat.leave();
+                self.pending.mark_admitted();
                 whole("")
             }
-            // A client that has yet to send its password learns what it can do afterwards.
+            // A client that has not sent its password yet gets the commands that it could use afterwards.
             Command::Commands { are_allowed } => {
                 answers::commands(self.link.role().await.unwrap_or(Role::Staff), are_allowed)
             }
@@ -100,7 +100,8 @@ impl Session {
                 whole("")
             }
             _ => {
-                let (updating, tags) = (station.stamps().updating(), self.tags.clone());
+                let updating = station.stamps().updating();
+                let tags = self.tags.clone();
                 answers::answer(
                     &station.view(),
                     database,
@@ -116,10 +117,11 @@ impl Session {
     fn tag_types<'a>(&mut self, command: &TagTypes) -> Response<'a> {
         let mut lines = Lines::default();
         match command {
-            TagTypes::List => self
-                .tags
-                .iter()
-                .for_each(|tag| lines.put("tagtype", tag.name)),
+            TagTypes::List => {
+                for tag in &self.tags {
+                    lines.put("tagtype", tag.name);
+                }
+            }
             TagTypes::Disable(tags) => self.tags.retain(|tag| !tags.contains(tag)),
             TagTypes::Enable(tags) => {
                 self.tags = Tag::supported()
@@ -136,7 +138,7 @@ impl Session {
         lookup: &Lookup,
     ) -> Result<Response<'a>, Ack> {
         let station = &self.link.station;
-        // A client that sees a new time must not have the old songs, so the time is read first.
+        // Read the time first, so that a client never gets a new time together with the old songs.
         let changed_s = station.stamps().database_s;
         let response = lookups::answer(database, lookup, self.tags.clone()).await?;
         let rest = match lookup {
@@ -159,7 +161,8 @@ impl Session {
     }
 
     async fn playlist_names<'a>(&self) -> Result<Response<'a>, Ack> {
-        let (saved, role) = (self.link.saved().await?, self.link.role().await?);
+        let saved = self.link.saved().await?;
+        let role = self.link.role().await?;
         Ok(playlists::names(
             &saved,
             &self.link.station.stamps(),
@@ -175,7 +178,8 @@ impl Session {
         match command {
             Stored::Names => self.playlist_names().await,
             Stored::Files(name) | Stored::Songs(name) => {
-                let (saved, role) = (self.link.saved().await?, self.link.role().await?);
+                let saved = self.link.saved().await?;
+                let role = self.link.role().await?;
                 let tags = matches!(command, Stored::Songs(_)).then(|| self.tags.clone());
                 playlists::contents(database, &saved, name, tags, role == Role::Staff)
             }
@@ -201,7 +205,7 @@ impl Session {
         station.node.library.rescan();
         let job = station.edit(|_, stamps| stamps.request_update());
         spawn_local(async move {
-            tokio::time::sleep(SCANS_BEGIN_WITHIN).await;
+            tokio::time::sleep(SCAN_START_GRACE).await;
             station.refresh(None);
             station.edit(|_, stamps| stamps.end_request(job));
         });
@@ -214,18 +218,18 @@ impl Session {
         add: &Add,
         following: &[String],
     ) -> Result<Vec<Response<'a>>, Ack> {
-        let saved = match adds::needs_saved(add) {
-            true => self.link.saved().await?,
-            false => Arc::default(),
+        let saved = if adds::needs_saved(add) {
+            self.link.saved().await?
+        } else {
+            Arc::default()
         };
         let addition = adds::resolve(database, &saved, add).await?;
         let entries = match &add.playlist {
             Some(name) => {
-                vec![
-                    None;
-                    self.add_to_playlist(database, &saved, (name, add), addition, following)
-                        .await?
-                ]
+                let commands = self
+                    .add_to_playlist(database, &saved, name, add, addition, following)
+                    .await?;
+                vec![None; commands]
             }
             None => {
                 self.add_to_queue(database, add, addition, following)
@@ -244,12 +248,13 @@ impl Session {
         })
     }
 
-    /// Returns the number of commands that it has run.
+    /// Adds to the playlist `name`. Returns the number of commands that it has run.
     async fn add_to_playlist(
         &mut self,
         database: &Database,
         saved: &Saved,
-        (name, add): (&str, &Add),
+        name: &str,
+        add: &Add,
         addition: Addition,
         following: &[String],
     ) -> Result<usize, Ack> {
@@ -275,7 +280,7 @@ impl Session {
         Ok(commands)
     }
 
-    /// Returns an item for each command that it has run: the entry whose id is the response, if it has one.
+    /// Adds to the queue. Returns one item for each command that it has run: the entry whose id is the response, if there is one.
     async fn add_to_queue(
         &mut self,
         database: &Database,
@@ -285,9 +290,10 @@ impl Session {
     ) -> Result<Vec<Option<TrackId>>, Ack> {
         let station = Rc::clone(&self.link.station);
         let is_guest = self.link.role().await? == Role::Guest;
-        let (when, following) = match is_guest {
-            true => (When::Wish, &[][..]),
-            false => (adds::when(&station.view(), add.place)?, following),
+        let (when, following) = if is_guest {
+            (When::Wish, &[][..])
+        } else {
+            (adds::when(&station.view(), add.place)?, following)
         };
         let entry = match addition {
             Addition::Songs(songs) if songs.is_empty() => None,

@@ -7,15 +7,16 @@ use super::protocol::{Changes, Subsystem};
 use crate::control::news::News;
 use lanradio_wire::TrackId;
 
-/// When this server saw the library and the playlists change. The site keeps no such times, but clients renew their caches by them.
+/// When this server saw the library and the playlists change. The site keeps no such times, but clients need them to refresh their caches.
 #[derive(Debug, Default)]
 pub(super) struct Stamps {
     /// The library's revision, and the loose songs in the order of their ids.
     database: Option<(u64, Vec<TrackId>)>,
-    /// When that changed, in seconds since 1970.
+    /// When `database` last changed, in seconds since 1970.
     pub(super) database_s: u64,
     /// The revision of each playlist, and when it changed.
     playlists: BTreeMap<String, (u64, u64)>,
+    /// The names of the radios, and when they changed.
     radios: (Vec<String>, u64),
     /// The number of the latest scan.
     job: u32,
@@ -26,19 +27,20 @@ pub(super) struct Stamps {
 }
 
 impl Stamps {
-    /// Takes the library's revision and the queue's loose songs.
+    /// Records a change of the library's revision or of the queue's loose songs.
     pub(super) fn handle_database(&mut self, revision: u64, news: &News, now_s: u64) {
         let loose = news.queue.songs.iter().filter(|song| is_loose(song));
         let mut loose = Vec::from_iter(loose.map(|song| song.id));
         loose.sort_unstable();
         let database = Some((revision, loose));
         if database != self.database {
-            (self.database, self.database_s) = (database, later(self.database_s, now_s));
+            self.database = database;
+            self.database_s = later(self.database_s, now_s);
             self.count(Subsystem::Database);
         }
     }
 
-    /// Takes the site's playlists and radios.
+    /// Records changes of the site's playlists and radios.
     pub(super) fn handle_site(&mut self, news: &News, now_s: u64) {
         let stamp = |name: &String, revision: u64| match self.playlists.get(name) {
             Some(known) if known.0 == revision => *known,
@@ -67,7 +69,7 @@ impl Stamps {
         }
     }
 
-    /// A client asks for a scan. Returns its number.
+    /// Records that a client has requested a scan. Returns the scan's number.
     pub(super) fn request_update(&mut self) -> u32 {
         self.job = self.job % i32::MAX as u32 + 1;
         self.is_requested = true;
@@ -75,7 +77,7 @@ impl Stamps {
         self.job
     }
 
-    /// The scan with this number has had time to begin. One that finds nothing may never be reported.
+    /// Ends the request for this scan once it has had time to begin. A scan that finds nothing may never be reported as running.
     pub(super) fn end_request(&mut self, job: u32) {
         if job == self.job {
             self.is_requested = false;

@@ -55,15 +55,18 @@ impl Station {
     }
 
     pub(super) fn changes(&self) -> Changes {
-        let (view, stamps) = (self.view().changes(), self.stamps().changes);
+        let view = self.view().changes();
+        let stamps = self.stamps().changes;
         std::array::from_fn(|at| view[at] + stamps[at])
     }
 
-    /// Catches up with the library, and with `news` if there are any.
+    /// Updates the view from the library, and from `news` if given.
     pub(super) fn refresh(&self, news: Option<News>) {
-        let (mut view, mut stamps) = (self.view.borrow_mut(), self.stamps.borrow_mut());
+        let mut view = self.view.borrow_mut();
+        let mut stamps = self.stamps.borrow_mut();
         let news = news.unwrap_or_else(|| view.news().clone());
-        let (library, now_s) = (&self.node.library, self.clock.wall_seconds());
+        let library = &self.node.library;
+        let now_s = self.clock.wall_seconds();
         let revision = library.revision();
         if !Arc::ptr_eq(&news.site, &view.news().site) {
             stamps.handle_site(&news, now_s);

@@ -318,7 +318,7 @@ fn who_is_rude_or_one_too_many_is_hung_up_on() {
     let mut rest = Vec::new();
     let _reset = rude.0.read_to_end(&mut rest);
     assert!(rest.is_empty() && scene.asked.try_recv().is_err());
-    let clients: Vec<Client> = (0..CONNECTIONS / 2).map(|_| scene.client()).collect();
+    let clients: Vec<Client> = (0..MAX_CONNECTIONS / 2).map(|_| scene.client()).collect();
     let mut refused = Client(BufReader::new(
         TcpStream::connect(scene.server.local_addr()).unwrap(),
     ));

@@ -12,7 +12,7 @@ use lanradio_wire::TrackId;
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Track<'a> {
     Library(Song<'a>),
-    /// With its address, if clients may see one.
+    /// A song that only the queue has, with its address if clients may see one.
     Queued(&'a songs::Song, Option<&'a str>),
 }
 

@@ -19,7 +19,7 @@ use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_wire::command::Repeat;
 use lanradio_wire::{NodeId, TrackId};
 
-/// The news, with the numbers that clients need.
+/// The node's latest update, with the ids and versions that clients need.
 #[derive(Debug)]
 pub(super) struct View {
     news: News,
@@ -29,7 +29,7 @@ pub(super) struct View {
     is_stale: bool,
     /// One for each song of the queue that is not hidden.
     pub(super) entries: Vec<Entry>,
-    /// Rises with every change of the queue.
+    /// The queue's version, which increases with every change.
     pub(super) version: u32,
     songs: Numbers<TrackId>,
     /// The hidden songs, each with its latest state.
@@ -43,11 +43,11 @@ pub(super) struct View {
     changes: Changes,
 }
 
-/// How clients know a song of the queue.
+/// A song of the queue, as clients see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) id: u32,
-    /// The version in which it came to its position, or was changed there.
+    /// The version in which the entry last moved or changed.
     pub(super) since: u32,
     /// Its index in the station's queue.
     pub(super) index: usize,
@@ -59,15 +59,18 @@ pub(super) struct Entry {
 
 impl View {
     pub(super) fn new() -> View {
-        let (queue, rooms, site) = Default::default();
         View {
-            news: News { queue, rooms, site },
+            news: News {
+                queue: Arc::default(),
+                rooms: Arc::default(),
+                site: Arc::default(),
+            },
             revision: 0,
             is_stale: false,
             entries: Vec::new(),
             version: 0,
-            // As MPD counts.
-            songs: Numbers::from(1),
+            // MPD's song ids start at 1.
+            songs: Numbers::starting_at(1),
             hidden: BTreeMap::new(),
             cleared_at: None,
             addresses: BTreeMap::new(),
@@ -107,15 +110,18 @@ impl View {
         self.hidden.keys().copied()
     }
 
-    /// A song's id for clients, also before the queue lists it.
+    /// A song's id for clients. Assigns one if the queue does not list the song yet.
     pub(super) fn id_of(&mut self, song: TrackId) -> u32 {
-        self.songs.of_one(song)
+        self.songs.number_of(song)
     }
 
     /// Hides all songs with the next update. On a follower, these may include songs that the leader has already removed.
     pub(super) fn hide_all(&mut self) {
         let queue = self.queue();
-        let playing = (queue.songs.iter()).find(|song| song.state == SongState::Playing);
+        let playing = queue
+            .songs
+            .iter()
+            .find(|song| song.state == SongState::Playing);
         self.cleared_at = playing.map(|song| song.id).zip(queue.position_ms);
         self.hidden = self
             .queue()
@@ -126,7 +132,8 @@ impl View {
         self.is_stale = true;
     }
 
-    /// Lists a song under its address from the next update on. Guests read the queue too, so a login or a query rules that out.
+    /// Lists a song under its address from the next update on. Guests can read the queue, so an address with a login or a query is never
+    /// shown.
     pub(super) fn remember_address(&mut self, song: TrackId, address: &str) {
         if !address.contains(|c: char| c == '@' || c == '?' || c.is_control()) {
             self.addresses.insert(song, address.into());
@@ -136,22 +143,22 @@ impl View {
 
     /// The audible rooms and their output ids. An id is the row number, as in MPD: ncmpcpp sends the row instead of the listed id.
     pub(super) fn outputs(&self) -> impl Iterator<Item = (u32, &Room)> + Clone {
-        let room = |id: &NodeId| heard(&self.news).find(|room| room.id == *id);
+        let room = |id: &NodeId| listening_rooms(&self.news).find(|room| room.id == *id);
         (0..).zip(self.outputs.iter().filter_map(room))
     }
 
-    /// How loud it is in per cent; none where nothing is heard. All rooms are turned by the loudest one.
+    /// The volume of the loudest room, in per cent, which is the reference for changing all rooms. `None` if no room is listening.
     pub(super) fn volume(&self) -> Option<u16> {
         let percents = self.outputs().filter_map(|(_, room)| room.volume_percent);
         percents.max().map(|percent| percent.min(100))
     }
 
-    /// For a client to compare with what it knows.
+    /// The change counters, which a connection compares with those that it has reported.
     pub(super) fn changes(&self) -> Changes {
         self.changes
     }
 
-    /// Takes the node's state, and the library with its revision.
+    /// Applies an update from the node, and the library with its revision.
     pub(super) fn update(&mut self, news: News, catalog: &Catalog, revision: u64) {
         let is_same_queue = Arc::ptr_eq(&news.queue, &self.news.queue)
             && revision == self.revision
@@ -160,46 +167,49 @@ impl View {
             self.news = news;
             return;
         }
-        (self.revision, self.is_stale) = (revision, false);
-        let (volume, outputs) = (self.volume(), self.switches());
+        self.revision = revision;
+        self.is_stale = false;
+        let volume = self.volume();
+        let outputs = self.output_states();
         let playing = self.current().map(|at| self.song(at).clone());
-        let has_other_songs = !is_same_queue && self.enter(&news.queue, catalog);
+        let has_other_songs = !is_same_queue && self.rebuild_entries(&news.queue, catalog);
         self.outputs
-            .retain(|id| heard(&news).any(|room| room.id == *id));
-        for room in heard(&news) {
+            .retain(|id| listening_rooms(&news).any(|room| room.id == *id));
+        for room in listening_rooms(&news) {
             if !self.outputs.contains(&room.id) {
                 self.outputs.push(room.id);
             }
         }
         let before = std::mem::replace(&mut self.news, news);
-        let (before, queue) = (&*before.queue, self.queue());
-        let plays_on = match (&playing, self.current()) {
+        let before = &*before.queue;
+        let queue = self.queue();
+        let is_uninterrupted = match (&playing, self.current()) {
             (Some(song), Some(at)) => {
                 is_same_music(song, self.song(at)) && is_undisturbed(before, queue)
             }
             (song, at) => song.is_none() && at.is_none(),
         };
         let changed = [
-            (Subsystem::Player, !plays_on),
+            (Subsystem::Player, !is_uninterrupted),
             (Subsystem::Playlist, has_other_songs),
             (Subsystem::Mixer, volume != self.volume()),
             (Subsystem::Options, before.repeat != queue.repeat),
-            (Subsystem::Output, outputs != self.switches()),
+            (Subsystem::Output, outputs != self.output_states()),
         ];
         for (subsystem, has_changed) in changed {
             self.changes[subsystem as usize] += u32::from(has_changed);
         }
     }
 
-    /// Lists the songs of a new queue. Returns whether clients see a difference.
-    fn enter(&mut self, queue: &Queue, catalog: &Catalog) -> bool {
+    /// Rebuilds the entries from a new queue. Returns whether clients see a difference.
+    fn rebuild_entries(&mut self, queue: &Queue, catalog: &Catalog) -> bool {
         self.forget_and_reveal(queue);
         let since = self.version + 1;
         let shown = queue.songs.iter().enumerate();
         let shown = Vec::from_iter(shown.filter(|(_, song)| !self.hidden.contains_key(&song.id)));
         let ids = self.songs.of(shown.iter().map(|(_, song)| song.id));
         let mut before = self.entries.iter();
-        let enter = |((index, song), id): ((usize, &Song), u32)| {
+        let to_entry = |((index, song), id): ((usize, &Song), u32)| {
             let entry = Entry {
                 id,
                 since,
@@ -209,7 +219,7 @@ impl View {
             };
             let is_same = |known: &&Entry| {
                 (known.song, &known.address) == (entry.song, &entry.address)
-                    && reads_like(&self.queue().songs[known.index], song)
+                    && looks_the_same(&self.queue().songs[known.index], song)
             };
             let since = before
                 .next()
@@ -217,7 +227,7 @@ impl View {
                 .map_or(since, |known| known.since);
             Entry { since, ..entry }
         };
-        let entries: Vec<Entry> = shown.into_iter().zip(ids).map(enter).collect();
+        let entries: Vec<Entry> = shown.into_iter().zip(ids).map(to_entry).collect();
         let has_changed =
             entries.len() != self.entries.len() || entries.iter().any(|entry| entry.since == since);
         self.version += u32::from(has_changed);
@@ -232,9 +242,10 @@ impl View {
             return;
         }
         let positions = self.queue().position_ms_at(queue.at).zip(queue.position_ms);
-        let has_restarted =
-            positions.is_some_and(|(expected, position)| position + RESTARTED_MS < expected);
-        let (mut hidden, mut addresses) = (BTreeMap::new(), BTreeMap::new());
+        let has_restarted = positions
+            .is_some_and(|(expected, position)| position + RESTART_THRESHOLD_MS < expected);
+        let mut hidden = BTreeMap::new();
+        let mut addresses = BTreeMap::new();
         for song in queue.songs.iter() {
             // For a moment after a skip, the queue may show the song again, because its last frames are still being sent.
             let is_ending = self.hidden.get(&song.id) == Some(&SongState::Played)
@@ -257,74 +268,76 @@ impl View {
             hidden.extend(stays_hidden.then_some((song.id, song.state)));
             addresses.extend(self.addresses.remove_entry(&song.id));
         }
-        (self.hidden, self.addresses) = (hidden, addresses);
+        self.hidden = hidden;
+        self.addresses = addresses;
     }
 
-    fn switches(&self) -> Vec<(u32, String, Option<bool>)> {
+    /// The id, name and mute state of each output.
+    fn output_states(&self) -> Vec<(u32, String, Option<bool>)> {
         let outputs = self.outputs();
-        let about = |(number, room): (u32, &Room)| (number, room.name.clone(), room.muted);
-        outputs.map(about).collect()
+        let describe = |(number, room): (u32, &Room)| (number, room.name.clone(), room.muted);
+        outputs.map(describe).collect()
     }
 }
 
-/// The rooms in which something is heard.
-fn heard(news: &News) -> impl Iterator<Item = &Room> + Clone {
+/// The rooms that are listening.
+fn listening_rooms(news: &News) -> impl Iterator<Item = &Room> + Clone {
     let rooms = news.rooms.rooms.iter();
     rooms.filter(|room| room.volume_percent.is_some())
 }
 
-/// Whether clients are told the same of both songs.
-fn reads_like(song: &Song, other: &Song) -> bool {
+/// Whether both songs look the same to clients.
+fn looks_the_same(song: &Song, other: &Song) -> bool {
     is_same_music(song, other) && (&song.album, &song.cover) == (&other.album, &other.cover)
 }
 
-/// A radio keeps its id when its title changes.
+/// Whether both are the same song. The id is not enough, because a radio keeps its id when its title changes.
 fn is_same_music(song: &Song, other: &Song) -> bool {
     (song.id, &song.title, &song.artist, song.duration_ms)
         == (other.id, &other.title, &other.artist, other.duration_ms)
 }
 
-/// A song that is this far behind its expected position has begun again. A pause takes it back by less.
-const RESTARTED_MS: u64 = 2_000;
-/// A position that is so far from where it was to be was sought by somebody.
-const SOUGHT_MS: u64 = 250;
+/// A song that is this far behind its expected position has restarted. A pause moves it back by less.
+const RESTART_THRESHOLD_MS: u64 = 2_000;
+/// A position that differs this much from the expected one counts as a seek.
+const SEEK_THRESHOLD_MS: u64 = 250;
 
-/// Whether nothing has happened but that time has passed.
+/// Whether playback has continued without a seek, a pause or a resume.
 fn is_undisturbed(before: &Queue, now: &Queue) -> bool {
-    let is_there = match (before.position_ms_at(now.at), now.position_ms) {
-        (Some(expected), Some(position)) => expected.abs_diff(position) < SOUGHT_MS,
+    let is_on_time = match (before.position_ms_at(now.at), now.position_ms) {
+        (Some(expected), Some(position)) => expected.abs_diff(position) < SEEK_THRESHOLD_MS,
         (expected, position) => expected == position,
     };
-    is_there && before.paused == now.paused
+    is_on_time && before.paused == now.paused
 }
 
-/// Numbers that were given.
+/// Assigns stable 31-bit numbers to keys.
 #[derive(Debug)]
 struct Numbers<K> {
     known: BTreeMap<K, u32>,
     next: u32,
 }
 
-/// So many are remembered at least: all songs of the longest queue, and as many that are not in it any more.
-const REMEMBERED: usize = 2 * MAX_ENTRIES;
+/// Unused numbers are forgotten beyond this count: the songs of the longest queue, and as many that have left it.
+const MAX_REMEMBERED: usize = 2 * MAX_ENTRIES;
 
 impl<K: Ord + Copy> Numbers<K> {
-    fn from(first: u32) -> Numbers<K> {
+    fn starting_at(first: u32) -> Numbers<K> {
         let known = BTreeMap::new();
         Numbers { known, next: first }
     }
 
-    /// The numbers of these, which are all that there are now.
+    /// Returns the number of each key. `keys` must be all current keys, because the others may be forgotten.
     fn of(&mut self, keys: impl Iterator<Item = K>) -> Vec<u32> {
         let keys: Vec<K> = keys.collect();
-        if self.known.len() > REMEMBERED {
+        if self.known.len() > MAX_REMEMBERED {
             let present: BTreeSet<K> = keys.iter().copied().collect();
             self.known.retain(|key, _| present.contains(key));
         }
-        keys.into_iter().map(|key| self.of_one(key)).collect()
+        keys.into_iter().map(|key| self.number_of(key)).collect()
     }
 
-    fn of_one(&mut self, key: K) -> u32 {
+    fn number_of(&mut self, key: K) -> u32 {
         *self.known.entry(key).or_insert_with(|| {
             let next = (self.next + 1) & i32::MAX as u32;
             std::mem::replace(&mut self.next, next)

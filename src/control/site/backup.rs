@@ -19,7 +19,7 @@ struct Backup {
     tables: BTreeMap<String, Table>,
 }
 
-/// A backup's version alone, whatever else it holds.
+/// Only the version of a backup, so that it can be read whatever else the file holds.
 #[derive(Deserialize)]
 struct Version {
     lanradio_site: u32,

@@ -15,37 +15,40 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 use lanradio_wire::site::Body;
 
-/// The query is sent this often, because datagrams get lost.
-const QUERIES: u32 = 6;
-const ASK_AGAIN: Duration = Duration::from_millis(100);
-/// After the first answer, the others have this long.
-const OTHERS_WITHIN: Duration = Duration::from_millis(20);
+/// The most times that the query is sent. It is repeated because datagrams get lost.
+const MAX_QUERIES: u32 = 6;
+/// The interval between queries.
+const QUERY_INTERVAL: Duration = Duration::from_millis(100);
+/// How long to wait for other nodes after the first answer.
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 /// A node that has been running this long knows all the others, and its document is up to date.
 const SETTLED_MS: u64 = 2_000;
-/// Nodes that are tried.
+/// The most nodes that a request is tried on.
 const MAX_TRIED: usize = 4;
-/// An edit may wait 1.5 s for other nodes.
-const ANSWER_WITHIN: Duration = Duration::from_secs(4);
+/// The timeout for a request. An edit may wait 1.5 s for other nodes.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The HTTP addresses of some running nodes of the site, the best first.
 pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
     let own = session.sockets.local_addr().ip();
-    let (mut found, mut has_enough) = (BTreeMap::new(), false);
-    for _ in 0..QUERIES {
+    let mut found = BTreeMap::new();
+    let mut has_enough = false;
+    for _ in 0..MAX_QUERIES {
         // A node on this computer can answer before the call that sends the query has returned.
         let asked_at = session.clock.now();
         session.query_site();
-        let mut until = session.clock.now() + ASK_AGAIN;
+        let mut until = session.clock.now() + QUERY_INTERVAL;
         while session.clock.now() < until && !session.signals.stop_asked() {
             session.sockets.wait(&session.waiter, Some(until));
             session.drain(|_| {});
             while let Some(message) = session.site.poll() {
-                // Beacons that came before the query may be of nodes that have exited since.
+                // Beacons that arrived before the query may come from nodes that have exited since.
                 if let Body::Beacon(beacon) = message.body
                     && beacon.presence.http_port != 0
                     && message.arrived >= asked_at
                 {
-                    let (presence, at) = (beacon.presence, message.from);
+                    let presence = beacon.presence;
+                    let at = message.from;
                     // A node on this computer trusts its clients, and a speaker is less likely to exit than `add`.
                     let rank = (
                         !presence.is_host,
@@ -57,7 +60,8 @@ pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
                     found.insert(at_port(at, presence.http_port), rank);
                     // A host cannot answer everything, and the node that started it is about to reply too.
                     if !presence.is_host {
-                        (has_enough, until) = (true, until.min(message.arrived + OTHERS_WITHIN));
+                        has_enough = true;
+                        until = until.min(message.arrived + STRAGGLER_TIMEOUT);
                     }
                 }
             }
@@ -86,13 +90,14 @@ pub(crate) fn ask(
 ) -> Result<Option<Vec<u8>>, AppError> {
     let body = body.map(|body| body.to_string().into_bytes());
     let mut nodes = find_nodes(session);
-    ask_among(session, &mut nodes, path, body, ANSWER_WITHIN)
+    ask_among(session, &mut nodes, path, body, REQUEST_TIMEOUT)
 }
 
-/// The same with any body, and with the time that each of `nodes` has for its answer. The one that answers moves to the front.
+/// Sends a request to each of `nodes` in turn, allowing `timeout` for each. The node that answers moves to the front. Returns `None` if
+/// `nodes` is empty.
 ///
 /// # Errors
-/// As above.
+/// If the request is refused, or none of the nodes answers it.
 pub(crate) fn ask_among(
     session: &Session,
     nodes: &mut [SocketAddr],

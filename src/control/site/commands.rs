@@ -25,8 +25,8 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
 const SITE: &str = "/api/v1/site";
-/// How long a node may hold up a command that can do without its answer.
-const OPTIONAL_WITHIN: Duration = Duration::from_millis(500);
+/// The timeout for a request whose answer the command can do without.
+const OPTIONAL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The largest backup that is read. Nodes accept it if it has at most 1 MiB without its white space.
 const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
@@ -37,7 +37,7 @@ struct Done {
     stored: bool,
 }
 
-/// What `rooms` prints, and whether at least `expected` rooms are online.
+/// Returns the output of `rooms`, and the result of checking that at least `expected` rooms are online.
 ///
 /// # Errors
 /// If a node was found but does not answer.
@@ -50,39 +50,43 @@ pub(crate) fn rooms(
     let known = fetch(session)?;
     let has_answer = known.is_some();
     let mut report = known.unwrap_or_default();
-    if !has_answer || report.is_left_to_releases(session.target.station.name()) {
+    if !has_answer || report.has_only_released_nodes(session.target.station.name()) {
         report.rooms.extend(released_rooms(session, console)?);
     }
     if !has_answer && report.rooms.is_empty() && !session.site.strangers.is_empty() {
         return Err(no_node(session));
     }
     warn_of_strangers(session, console);
-    let text = match as_json {
-        true => format!("{}\n", json!(report)),
-        false => table(&report),
+    let text = if as_json {
+        format!("{}\n", json!(report))
+    } else {
+        table(&report)
     };
     let online = report.rooms.iter().filter(|room| room.online).count();
-    let mut said = vec![format!("rooms online: {online} of {expected} expected")];
+    let mut parts = vec![format!("rooms online: {online} of {expected} expected")];
     let offline = report.rooms.iter().filter(|room| !room.online);
-    said.extend(offline.map(|room| format!("{} is offline", sanitize(&room.name))));
+    parts.extend(offline.map(|room| format!("{} is offline", sanitize(&room.name))));
     Ok((
         text,
         (online >= expected)
             .then_some(())
-            .ok_or(AppError::TooFew(said.join("; "))),
+            .ok_or(AppError::TooFew(parts.join("; "))),
     ))
 }
 
-/// What `status` prints while nothing is on air: the rooms, and the state of the timetable. It may be empty.
+/// Returns the output of `status` while nothing is on air: the rooms, and the state of the timetable. It may be empty.
 pub(crate) fn idle_status(session: &mut Session, as_json: bool) -> String {
     let report = fetch(session).ok().flatten().unwrap_or_default();
-    match as_json {
-        true if report.timetable.is_in_use() => {
+    if as_json {
+        if report.timetable.is_in_use() {
             format!("{}\n", json!({ "timetable": report.timetable }))
+        } else {
+            String::new()
         }
-        true => String::new(),
-        false if report.rooms.is_empty() => tables::status(&report.timetable),
-        false => tables::status(&report.timetable) + &table(&report),
+    } else if report.rooms.is_empty() {
+        tables::status(&report.timetable)
+    } else {
+        tables::status(&report.timetable) + &table(&report)
     }
 }
 
@@ -185,7 +189,7 @@ pub(crate) fn fetch(session: &mut Session) -> Result<Option<Report>, AppError> {
 /// The site, if a node reports it promptly.
 pub(crate) fn try_fetch(session: &mut Session) -> Option<Report> {
     let mut nodes = find_nodes(session);
-    let body = ask_among(session, &mut nodes, SITE, None, OPTIONAL_WITHIN).ok()??;
+    let body = ask_among(session, &mut nodes, SITE, None, OPTIONAL_TIMEOUT).ok()??;
     parse(&body).ok()
 }
 
@@ -253,7 +257,7 @@ pub(crate) fn import(
     Ok(())
 }
 
-/// Warns of an edit that no disk has.
+/// Warns if no computer has stored an edit on its disk.
 pub(super) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
     if !is_stored {
         console.warn("no resident computer has stored the site, so it lasts only while lanradio is running somewhere (see --resident)");
@@ -288,7 +292,8 @@ fn released_rooms(session: &mut Session, console: &mut dyn Console) -> Result<Ve
         .into_iter()
         .filter(|node| node.volume_percent.is_some() || node.health.listens == Some(true));
     let rooms = listeners.map(|node| {
-        let (volume_percent, muted) = (node.volume_percent, node.muted == Some(true));
+        let volume_percent = node.volume_percent;
+        let muted = node.muted == Some(true);
         let speaker = Speaker {
             id: node.id.clone(),
             online: true,

@@ -1,4 +1,4 @@
-//! What `lanradio site` does with the files of this computer's resident nodes, without the network.
+//! The `lanradio site` operations that use the files of this computer's resident nodes instead of the network.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -18,10 +18,10 @@ pub(super) fn read(console: &mut dyn Console) -> Option<Document> {
         .iter()
         .flat_map(|state| slots::existing(state))
     {
-        let (contents, trouble) = site_file::read(&Folder::at(path, None));
-        trouble
-            .iter()
-            .for_each(|error| console.warn(&error.to_string()));
+        let (contents, error) = site_file::read(&Folder::at(path, None));
+        if let Some(error) = error {
+            console.warn(&error.to_string());
+        }
         for (key, field) in contents.document.fields() {
             merged.merge(key, field);
         }
@@ -30,7 +30,8 @@ pub(super) fn read(console: &mut dyn Console) -> Option<Document> {
     has_fields.then_some(merged)
 }
 
-/// Deletes all that the resident nodes of this computer have stored. Volumes and device clocks belong to the hardware, and stay.
+/// Deletes everything that this computer's resident nodes have stored. Volumes and device clocks are kept, because they belong to the
+/// hardware.
 ///
 /// # Errors
 /// If a resident node is running here, or a folder cannot be deleted.
@@ -59,9 +60,10 @@ pub(crate) fn reset(console: &mut dyn Console) -> Result<(), AppError> {
         fs::remove_dir_all(path).map_err(|error| failure(path, &error))?;
         console.detail(&format!("deleted {}", path.display()));
     }
-    console.note(match folders.is_empty() {
-        true => "this computer has stored nothing about a site",
-        false => "this computer has forgotten its site, its queue and its cached songs",
+    console.note(if folders.is_empty() {
+        "this computer has stored nothing about a site"
+    } else {
+        "this computer has forgotten its site, its queue and its cached songs"
     });
     Ok(())
 }

@@ -21,21 +21,21 @@ pub struct Report {
     pub name: Option<String>,
     /// The limit for rooms that have none of their own.
     pub max_volume_percent: Option<u16>,
-    /// It has a passphrase.
+    /// Whether the site has a passphrase.
     pub key: bool,
     /// How many resident nodes are running.
     pub residents: usize,
-    /// By name.
+    /// The rooms, sorted by name.
     pub rooms: Vec<Room>,
-    /// By name; the unnamed one is first.
+    /// The stations, sorted by name. The unnamed one is first.
     pub stations: Vec<Station>,
     /// The site's music.
     pub library: Library,
-    /// By name.
+    /// The saved playlists, sorted by name.
     pub playlists: Vec<Playlist>,
-    /// By name.
+    /// The saved radios, sorted by name.
     pub radios: Vec<Radio>,
-    /// Clients that are not staff can only search and wish.
+    /// Whether clients that are not staff are limited to searching and wishing.
     pub guests: bool,
     /// How many wishes of one guest can wait in a queue.
     pub wish_limit: u16,
@@ -47,11 +47,11 @@ pub struct Report {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Library {
-    /// How many songs it has.
+    /// The number of songs.
     pub songs: usize,
-    /// A computer is reading its folders.
+    /// Whether any computer is scanning its folders.
     pub scanning: bool,
-    /// It changes whenever the songs do.
+    /// Changes whenever the songs do.
     pub revision: u64,
 }
 
@@ -59,11 +59,11 @@ pub struct Library {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Playlist {
-    /// Its name.
+    /// The playlist's name.
     pub name: String,
-    /// How many songs it has.
+    /// The number of songs.
     pub songs: usize,
-    /// It changes whenever the songs do.
+    /// Changes whenever the songs do.
     pub revision: u64,
 }
 
@@ -71,7 +71,7 @@ pub struct Playlist {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Radio {
-    /// Its name.
+    /// The radio's name.
     pub name: String,
 }
 
@@ -81,21 +81,21 @@ pub struct Radio {
 pub struct Room {
     /// The id of its first speaker.
     pub id: String,
-    /// Its name.
+    /// The room's name.
     pub name: String,
-    /// At least one of its speakers is running.
+    /// Whether at least one of its speakers is running.
     pub online: bool,
-    /// Its station; `None` for the unnamed one, and if it is off.
+    /// Its station; `None` if that is the unnamed one, or the room is off.
     pub station: Option<String>,
-    /// It plays no station.
+    /// Whether it is tuned to no station.
     pub off: bool,
-    /// `lanradio tune` can move it.
+    /// Whether `lanradio tune` can move it.
     pub movable: bool,
-    /// `None` for a room of the first release.
+    /// Its volume; `None` for a room that runs the first release.
     pub volume_percent: Option<u16>,
-    /// It is muted.
+    /// Whether it is muted.
     pub muted: bool,
-    /// By id.
+    /// Its speakers, sorted by id.
     pub speakers: Vec<Speaker>,
 }
 
@@ -103,29 +103,29 @@ pub struct Room {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Speaker {
-    /// Its id.
+    /// The speaker's id.
     pub id: String,
-    /// It is running.
+    /// Whether it is running.
     pub online: bool,
-    /// It stays listed while it is offline.
+    /// Whether it is resident, and so stays listed while it is offline.
     pub resident: bool,
-    /// It runs an earlier release, which knows nothing of the site.
+    /// Whether it runs an earlier release, which does not support sites.
     pub outdated: bool,
     /// Its version of lanradio; `None` while it is offline.
     pub version: Option<String>,
-    /// Its computer, unless it is offline or outdated.
+    /// The address of its computer; `None` if it is offline or outdated.
     pub address: Option<IpAddr>,
-    /// `None` for the first release.
+    /// Its volume; `None` if it runs the first release.
     pub volume_percent: Option<u16>,
-    /// It is muted.
+    /// Whether it is muted.
     pub muted: bool,
     /// The limit for its volume.
     pub max_volume_percent: u16,
-    /// It plays this much later than the others.
+    /// How much later it plays than the others.
     pub delay_ms: f64,
     /// The part of the stereo signal that it plays.
     pub channel: Channel,
-    /// The settings that its own flags determine.
+    /// The names of the settings that are fixed by its command-line flags.
     pub fixed: Vec<String>,
 }
 
@@ -133,19 +133,19 @@ pub struct Speaker {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Station {
-    /// `None` for the unnamed one.
+    /// The station's name; `None` for the unnamed one.
     pub name: Option<String>,
-    /// It has a leader.
+    /// Whether it has a leader.
     pub on_air: bool,
-    /// It is paused.
+    /// Whether it is paused.
     pub paused: bool,
-    /// What plays; may be empty.
+    /// The title of the current song; may be empty.
     pub title: String,
-    /// Who plays; may be empty.
+    /// The artist of the current song; may be empty.
     pub artist: String,
     /// The web page of one of its nodes.
     pub page: Option<String>,
-    /// The node that made this report is tuned to it.
+    /// Whether the node that made this report is tuned to it.
     pub is_here: bool,
 }
 
@@ -191,7 +191,8 @@ impl Report {
     /// Adds the library, the playlists, the radios and the settings for guests.
     #[must_use]
     pub(crate) fn with_music(self, site: &Site, library: Library) -> Report {
-        let (saved, guests) = (site.saved(), site.guests());
+        let saved = site.saved();
+        let guests = site.guests();
         let playlists = saved.playlists.iter().map(|playlist| Playlist {
             name: playlist.name.clone(),
             songs: playlist.songs.len(),
@@ -210,15 +211,18 @@ impl Report {
         }
     }
 
-    /// Whether this station is on air without any node of the site, so that none of them knows its rooms.
-    pub(crate) fn is_left_to_releases(&self, station: Option<&str>) -> bool {
-        let is_it = |known: &&Station| {
+    /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
+    pub(crate) fn has_only_released_nodes(&self, station: Option<&str>) -> bool {
+        let is_wanted = |known: &&Station| {
             let name = known.name.as_deref().unwrap_or_default();
             is_same_name(name, station.unwrap_or_default())
         };
-        let mut listed = self.stations.iter().filter(is_it);
+        let mut listed = self.stations.iter().filter(is_wanted);
         listed.any(|known| known.on_air && known.page.is_none())
-            && !(self.rooms.iter()).any(|room| room.online && room.is_on(station))
+            && !self
+                .rooms
+                .iter()
+                .any(|room| room.online && room.is_on(station))
     }
 }
 
@@ -257,7 +261,8 @@ impl Room {
 
 impl Speaker {
     fn new(member: &Member, own: IpAddr) -> Speaker {
-        let (speaker, fixed) = (member.speaker, member.speaker.fixed);
+        let speaker = member.speaker;
+        let fixed = member.speaker.fixed;
         let fixed = [
             ("name", fixed.name),
             ("station", fixed.station),

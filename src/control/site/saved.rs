@@ -1,4 +1,4 @@
-//! The requests of the commands `playlist` and `radio`, and their lists for people.
+//! The `playlist` and `radio` commands: their requests and their output.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use lanradio_sys::terminal::sanitize;
 /// The longest page of songs that a node returns.
 const PAGE: usize = 1_000;
 
-/// What `playlist` prints.
+/// Returns the output of `playlist`.
 ///
 /// # Errors
 /// If no node answers.
@@ -38,7 +38,7 @@ pub(crate) fn playlists(session: &mut Session, as_json: bool) -> Result<String, 
     ))
 }
 
-/// What `radio` prints. Only its JSON has the logins and tokens in the addresses.
+/// Returns the output of `radio`. Only the JSON form includes the logins and tokens in the addresses.
 ///
 /// # Errors
 /// If no node answers.
@@ -55,7 +55,7 @@ pub(crate) fn radios(session: &mut Session, as_json: bool) -> Result<String, App
     ))
 }
 
-/// What `playlist show` prints.
+/// Returns the output of `playlist show`.
 ///
 /// # Errors
 /// If no node answers, or there is no such playlist.
@@ -140,7 +140,7 @@ fn request(session: &mut Session, path: &str, body: Option<Value>) -> Result<Val
     parse(&answer.ok_or_else(|| no_node(session))?)
 }
 
-/// The JSON if there is any, or else a table.
+/// Formats `json` if it is given, and otherwise a table, or the text `empty` if there are no rows.
 fn list<const N: usize>(
     json: Option<&Value>,
     heading: [&str; N],

@@ -1,4 +1,4 @@
-//! The rooms of a site as a table for people.
+//! Formatting of a site's rooms as a table.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -8,7 +8,7 @@ use lanradio_sys::terminal::sanitize;
 
 /// What stands for the unnamed station in the table and on the command line.
 pub(super) const UNNAMED: &str = "-";
-/// Digits of an id that are shown. Commands accept them for the whole id.
+/// The number of digits of an id that are shown. Commands accept this prefix in place of the whole id.
 const ID_DIGITS: usize = 8;
 
 /// One line for each speaker, and then one for each station.
@@ -60,7 +60,7 @@ fn row(room: &Room, speaker: &Speaker) -> [String; 8] {
     ]
 }
 
-/// Nothing if the unnamed station is the only one, because `status` has more to say about that.
+/// The table of stations. It is left out if the unnamed station is the only one, because `status` shows that in more detail.
 fn stations(report: &Report) -> String {
     if report.stations.len() < 2 {
         return String::new();

@@ -35,7 +35,7 @@ pub(crate) struct Arguments {
     pub(crate) sound: Option<String>,
 }
 
-/// One text, or several.
+/// A single string, or a list of strings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged, expecting = "days must be a text, or a list of texts")]
 pub(crate) enum Words {
@@ -44,12 +44,14 @@ pub(crate) enum Words {
 }
 
 impl Arguments {
-    /// The rule that these describe; two if they have both music and a volume.
+    /// Builds the rule that these arguments describe, or two rules if they have both music and a volume.
     ///
     /// # Errors
     /// If they describe no valid rule.
     pub(crate) fn to_rules(&self) -> Result<Vec<Rule>, RequestError> {
-        let when = (self.when.as_deref())
+        let when = self
+            .when
+            .as_deref()
             .ok_or_else(|| invalid("a rule needs days and times, such as 'mon-fri 08:00'"))?;
         let when: When = when.parse()?;
         let station = self.station.as_deref().map(|name| match name.trim() {
@@ -122,7 +124,8 @@ pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
 /// The warning for a client whose zone a site without one cannot adopt.
 pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<String> {
     let name = client.filter(|name| table.zone_name.is_none() && zone(name).is_err())?;
-    let (name, adopted) = (sanitize(name), first_zone(None));
+    let name = sanitize(name);
+    let adopted = first_zone(None);
     let adopted = adopted.iana_name().unwrap_or("UTC");
     Some(format!(
         "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"

@@ -1,4 +1,4 @@
-//! The requests of the commands `schedule` and `alarm` to a node, and the files that go with them.
+//! The HTTP client of the `schedule` and `alarm` commands, including their file uploads.
 
 use std::fs::File;
 use std::io::Read;
@@ -21,16 +21,16 @@ use crate::node::session::Session;
 use lanradio_sys::random;
 use lanradio_sys::terminal::sanitize;
 
-/// A node may take six seconds for a request.
-const ANSWER_WITHIN: Duration = Duration::from_secs(8);
-/// A file has to travel, and a slow computer may encode a sound for a minute.
-const UPLOAD_WITHIN: Duration = Duration::from_secs(120);
+/// The timeout for a request. The node itself may take six seconds.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
+/// The timeout for an upload. It covers the transfer, and a slow computer may take a minute to encode a sound.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A command's connection to the site, and to its user.
 pub(super) struct Client<'a> {
     session: &'a mut Session,
     console: &'a mut dyn Console,
-    /// They are looked for once, so that a rule goes to the node that has just got its sound.
+    /// The nodes to ask. They are discovered only once, so that a rule goes to the node that has just received its sound.
     nodes: Vec<SocketAddr>,
 }
 
@@ -52,7 +52,7 @@ impl<'a> Client<'a> {
 
     /// Sends a GET request for a path below `/api/v1/`.
     pub(super) fn get(&mut self, path: &str) -> Result<Vec<u8>, AppError> {
-        self.request(path, None, ANSWER_WITHIN)
+        self.request(path, None, REQUEST_TIMEOUT)
     }
 
     /// The timetable, without any day's events.
@@ -64,7 +64,7 @@ impl<'a> Client<'a> {
     pub(super) fn post(&mut self, path: &str, mut arguments: Arguments) -> Result<Done, AppError> {
         arguments.id = Some(command_id()?);
         let body = serde_json::to_vec(&arguments).unwrap_or_default();
-        parse(&self.request(path, Some(body), ANSWER_WITHIN)?)
+        parse(&self.request(path, Some(body), REQUEST_TIMEOUT)?)
     }
 
     /// Sends an edit to `/api/v1/schedule/{command}`, and shows its warnings.
@@ -81,11 +81,12 @@ impl<'a> Client<'a> {
         query: &[(&str, &str)],
         file: Vec<u8>,
     ) -> Result<T, AppError> {
-        let query = (query.iter())
+        let query = query
+            .iter()
             .map(|(key, value)| format!("&{key}={}", utf8_percent_encode(value, NON_ALPHANUMERIC)));
         let query: String = query.collect();
         let path = format!("schedule/{command}?id={}{query}", command_id()?);
-        parse(&self.request(&path, Some(file), UPLOAD_WITHIN)?)
+        parse(&self.request(&path, Some(file), UPLOAD_TIMEOUT)?)
     }
 
     /// Stores the sound in `file`, and returns the name that it got.
@@ -112,8 +113,8 @@ impl<'a> Client<'a> {
                 name: Some(name),
                 ..Arguments::default()
             };
-            // The refusal matters more than this failure.
-            let _left_behind = self.post("schedule/remove-sound", arguments);
+            // Ignore a failure: the refusal is the error to report.
+            let _ = self.post("schedule/remove-sound", arguments);
         }
     }
 
@@ -156,10 +157,12 @@ impl<'a> Client<'a> {
 
 /// Reads a file of up to `limit_bytes`; `-` is standard input.
 pub(super) fn read(file: &Path, limit_bytes: usize) -> Result<Vec<u8>, AppError> {
-    let (mut bytes, most) = (Vec::new(), limit_bytes as u64 + 1);
-    let read = match file.as_os_str() == "-" {
-        true => std::io::stdin().take(most).read_to_end(&mut bytes),
-        false => File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes)),
+    let mut bytes = Vec::new();
+    let read_limit = limit_bytes as u64 + 1;
+    let read = if file.as_os_str() == "-" {
+        std::io::stdin().take(read_limit).read_to_end(&mut bytes)
+    } else {
+        File::open(file).and_then(|file| file.take(read_limit).read_to_end(&mut bytes))
     };
     let why = match read {
         Ok(length) if length <= limit_bytes => return Ok(bytes),

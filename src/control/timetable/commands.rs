@@ -27,13 +27,15 @@ pub(crate) enum Task {
     Show(Part, bool),
     /// Prints the log, with `true` as JSON.
     Log(bool),
-    /// Its `announce` may be a file.
+    /// Adds a rule. Its `announce` may be a file.
     Add(Box<Arguments>),
     /// `remove`, `enable` or `disable`, and the ids of the rules.
     Rules(&'static str, Vec<String>),
+    /// Carries out the rule with this id now.
     Try(String),
+    /// Sets the site's time zone.
     Zone(String),
-    /// A local time, or else the time of this computer.
+    /// Sets the site's time to a local time, or else to the time of this computer.
     SetTime(Option<DateTime>),
     AssignDays {
         day_type: String,
@@ -41,21 +43,21 @@ pub(crate) enum Task {
         label: Option<String>,
     },
     UnassignDays(Vec<String>),
-    /// An ICS file, and a day type.
+    /// Imports an ICS file, with the day type for its events.
     Holidays(PathBuf, Option<String>),
-    /// Silences the bells, or with `false` ends that.
+    /// Silences the bells of a day, or with `false` restores them.
     Silence(Day, bool),
-    /// The default sound may be a file.
+    /// Imports a spreadsheet. The default sound may be a file.
     Import {
         file: PathBuf,
         defaults: Defaults,
         replaces: bool,
     },
     Export(Option<PathBuf>),
-    /// A file, and the name of the sound that it replaces.
+    /// Stores a file as a sound, optionally replacing the sound with this name.
     StoreSound(PathBuf, Option<String>),
     RemoveSound(String),
-    /// A sound or a file, and the volume.
+    /// Starts the alarm with a sound or a file, at this volume.
     Alarm(String, Option<u16>),
     ClearAlarm,
 }
@@ -81,16 +83,16 @@ pub(crate) fn run(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let client = &mut Client::new(session, console);
-    let nothing = Arguments::default();
+    let empty = Arguments::default();
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
         Task::Log(as_json) => return log(client, as_json),
         Task::Export(file) => return export(client, file.as_deref()),
         Task::Add(arguments) => add(client, *arguments)?,
-        Task::Rules(command, rules) => client.edit(command, Arguments { rules, ..nothing })?,
+        Task::Rules(command, rules) => client.edit(command, Arguments { rules, ..empty })?,
         Task::Try(id) => {
             let rule = Some(id.clone());
-            let done = client.post("schedule/try", Arguments { rule, ..nothing })?;
+            let done = client.post("schedule/try", Arguments { rule, ..empty })?;
             client.note(&match done.rooms.join(", ") {
                 rooms if rooms.is_empty() => format!("carried out rule {id}"),
                 rooms => format!("sent the bell of rule {id} to {rooms}"),
@@ -99,7 +101,7 @@ pub(crate) fn run(
         }
         Task::Zone(name) => {
             let zone = Some(name);
-            client.edit("zone", Arguments { zone, ..nothing })?;
+            client.edit("zone", Arguments { zone, ..empty })?;
             return show(client, Part::Time, false);
         }
         Task::SetTime(time) => return set_time(client, time),
@@ -119,11 +121,11 @@ pub(crate) fn run(
         Task::StoreSound(file, replaced) => store_sound(client, &file, replaced)?,
         Task::RemoveSound(name) => {
             let name = Some(name);
-            client.edit("remove-sound", Arguments { name, ..nothing })?;
+            client.edit("remove-sound", Arguments { name, ..empty })?;
         }
         Task::Alarm(sound, volume) => alarm(client, &sound, volume)?,
         Task::ClearAlarm => {
-            let done = client.post("alarm/clear", nothing);
+            let done = client.post("alarm/clear", empty);
             let done = done.map_err(|error| refusal(format!("cannot end the alarm: {error}")))?;
             client.note("the alarm is off");
             client.warn_of_edit(&done);
@@ -165,7 +167,8 @@ fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
 }
 
 fn add(client: &mut Client<'_>, mut arguments: Arguments) -> Result<(), AppError> {
-    let (before, mut stored) = (client.report()?, Vec::new());
+    let before = client.report()?;
+    let mut stored = Vec::new();
     if let Some(word) = &arguments.announce {
         arguments.announce = Some(sound_name(client, &before, word, &mut stored)?);
     }
@@ -189,12 +192,13 @@ fn import(
     replaces: bool,
 ) -> Result<(), AppError> {
     let bytes = read(file, spreadsheet::MAX_BYTES)?;
-    let (before, mut stored) = (client.report()?, Vec::new());
+    let before = client.report()?;
+    let mut stored = Vec::new();
     let send = || {
         if let Some(word) = &defaults.sound {
             defaults.sound = Some(sound_name(client, &before, word, &mut stored)?);
         }
-        for (name, path) in lacking_sounds(&bytes, file, &defaults, &before)? {
+        for (name, path) in missing_sounds(&bytes, file, &defaults, &before)? {
             stored.push(client.store_sound(&path, &name, false)?);
         }
         let zone = zone_name();
@@ -234,17 +238,17 @@ fn import(
 }
 
 /// The sounds that a spreadsheet names and the site lacks, with their files beside it.
-fn lacking_sounds(
+fn missing_sounds(
     bytes: &[u8],
     file: &Path,
     defaults: &Defaults,
     site: &Report,
 ) -> Result<BTreeMap<String, PathBuf>, AppError> {
     let sheet = spreadsheet::read(bytes, as_text, defaults).map_err(refusal)?;
-    let mut lacking = BTreeMap::new();
+    let mut missing = BTreeMap::new();
     for (line, rule) in &sheet.rules {
         let is_known = |name: &&str| {
-            let mut taken = lacking.keys().chain(&defaults.sound);
+            let mut taken = missing.keys().chain(&defaults.sound);
             has_sound(site, name) || taken.any(|other| is_same_name(other, name))
         };
         let Some(name) = rule.sound().filter(|name| !is_known(name)) else {
@@ -257,12 +261,12 @@ fn lacking_sounds(
                 "line {line}: the site has no sound named {name}; put a file with that name beside the spreadsheet, or see lanradio schedule sound"
             )));
         }
-        lacking.insert(name.into(), path);
+        missing.insert(name.into(), path);
     }
-    Ok(lacking)
+    Ok(missing)
 }
 
-/// Says what was added, when that is due, and in which zone.
+/// Reports what was added, when it is next due, and in which zone.
 fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Done) {
     let next = done.next.as_ref().map(tables::due);
     client.note(&format!("{what}{}", next.unwrap_or_default()));
@@ -299,10 +303,10 @@ fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, 
     // This also waits for a node that has just started, which would make the time late.
     let site_zone = client.report()?.zone.and_then(|name| zone(&name).ok());
     let time = match local {
-        Some(local) => (site_zone
+        Some(local) => site_zone
             .unwrap_or_else(TimeZone::system)
-            .to_timestamp(local))
-        .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
+            .to_timestamp(local)
+            .map_err(|_| refusal("that time is out of range; give the current date and time"))?,
         None => client.now(),
     };
     let arguments = Arguments {
@@ -334,11 +338,13 @@ fn store_sound(
 fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
     let sound = match Path::new(word) {
         file if file.is_file() => {
-            (client.store_sound(file, &name_of(file), false)).map_err(|error| {
-                refusal(format!(
-                    "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
-                ))
-            })?
+            client
+                .store_sound(file, &name_of(file), false)
+                .map_err(|error| {
+                    refusal(format!(
+                        "the alarm is NOT on (lanradio alarm siren needs no file): {error}"
+                    ))
+                })?
         }
         _ => word.into(),
     };
@@ -369,10 +375,8 @@ fn sound_name(
             ))
         });
     }
-    let (wanted, name) = (
-        name_of(file),
-        client.store_sound(file, &name_of(file), false)?,
-    );
+    let wanted = name_of(file);
+    let name = client.store_sound(file, &name_of(file), false)?;
     if !has_sound(site, &name) {
         stored.push(name.clone());
     }
@@ -383,5 +387,7 @@ fn sound_name(
 }
 
 fn has_sound(site: &Report, name: &str) -> bool {
-    (site.sounds.iter()).any(|sound| is_same_name(&sound.name, name))
+    site.sounds
+        .iter()
+        .any(|sound| is_same_name(&sound.name, name))
 }

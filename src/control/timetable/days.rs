@@ -82,7 +82,7 @@ pub(super) fn holidays(
     Ok(())
 }
 
-/// Silences the bells of a day, or ends that.
+/// Silences the bells of a day, or restores them if `is_on` is false.
 pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<(), AppError> {
     let date = date_of(client, day)?;
     let arguments = Arguments {
@@ -92,10 +92,12 @@ pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<
     };
     client.edit("silence", arguments)?;
     let date = tables::date(date);
-    client.note(&match is_on {
-        true => format!("no bells ring on {date}; --undo restores them"),
-        false => format!("the bells ring as usual on {date}"),
-    });
+    let note = if is_on {
+        format!("no bells ring on {date}; --undo restores them")
+    } else {
+        format!("the bells ring as usual on {date}")
+    };
+    client.note(&note);
     Ok(())
 }
 

@@ -15,7 +15,7 @@ use lanradio_wire::site::time::Source;
 pub(crate) const MAX_DAYS: u8 = 7;
 /// The most events that are listed for one day.
 const MAX_EVENTS: usize = 500;
-/// How far ahead the next event is looked for.
+/// How far ahead to search for the next event.
 const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(366 * 24);
 
 /// The document of `GET /api/v1/schedule`.
@@ -41,21 +41,21 @@ pub(crate) struct Report {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Summary {
-    /// It changes whenever the timetable does.
+    /// Changes whenever the timetable does.
     pub revision: u32,
-    /// How many rules there are.
+    /// The number of rules.
     pub rules: usize,
-    /// `None` unless the alarm is on.
+    /// The alarm; `None` unless it is on.
     pub alarm: Option<Alarm>,
     /// The state of the site's clock.
     pub clock: Trust,
 }
 
-/// Whether bells may ring by the site's time.
+/// The state of the site's clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Trust {
-    /// They may.
+    /// Whether the time is reliable enough for bells to ring.
     pub trusted: bool,
     /// Where the time comes from.
     pub source: Source,
@@ -147,12 +147,12 @@ pub(crate) struct Done {
     pub(crate) rules: Vec<String>,
     pub(crate) added: usize,
     pub(crate) removed: usize,
-    /// The rules of the timetable that are not among `rules`.
+    /// The number of rules in the timetable that are not among `rules`.
     pub(crate) others: usize,
     pub(crate) zone: Option<String>,
-    /// When one of `rules` next begins.
+    /// The next event of any of `rules`.
     pub(crate) next: Option<Event>,
-    /// The rooms that the trial of a bell has reached.
+    /// The rooms that a bell reached when it was tried out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) rooms: Vec<String>,
 }
@@ -160,8 +160,11 @@ pub(crate) struct Done {
 impl Report {
     /// The report with the events of `days` days, from the date `from` or else from today.
     pub(crate) fn new(situation: &Situation, from: Option<Date>, days: u8) -> Report {
-        let (table, zone) = (&*situation.table, situation.zone());
-        let today = (situation.trusted_time()).map(|now| zone.to_datetime(now).date());
+        let table = &*situation.table;
+        let zone = situation.zone();
+        let today = situation
+            .trusted_time()
+            .map(|now| zone.to_datetime(now).date());
         let dates = std::iter::successors(from.or(today), |date| date.tomorrow().ok());
         let special = table.calendar.special.iter().map(|day| SpecialDay {
             days: day.days.to_string(),
@@ -177,16 +180,24 @@ impl Report {
             },
             today,
             alarm: Alarm::of(table),
-            alarm_warnings: (table.held_alarm.iter().map(warnings::of_held_alarm))
+            alarm_warnings: table
+                .held_alarm
+                .iter()
+                .map(warnings::of_held_alarm)
                 .chain(warnings::of_alarm(&situation.view))
                 .collect(),
             rules: table.rules.iter().map(Rule::new).collect(),
-            days: (dates.take(days.min(MAX_DAYS).into()))
+            days: dates
+                .take(days.min(MAX_DAYS).into())
                 .map(|date| Day::new(table, date, &zone))
                 .collect(),
             next: Event::next(situation, |_| true),
             special_days: special.collect(),
-            silent_days: (table.calendar.silent.iter().copied())
+            silent_days: table
+                .calendar
+                .silent
+                .iter()
+                .copied()
                 .filter(|date| today.is_none_or(|today| *date >= today))
                 .collect(),
             day_types: day_types(table),
@@ -246,7 +257,8 @@ impl Rule {
         match &rule.action {
             Action::Announce(sound) => shown.announce = Some(sound.clone()),
             Action::Play { music, shuffle } => {
-                (shown.play, shown.shuffle) = (Some(music.clone()), *shuffle);
+                shown.play = Some(music.clone());
+                shown.shuffle = *shuffle;
             }
             Action::Volume(percent) => shown.volume = Some(*percent),
         }
@@ -270,7 +282,7 @@ impl Day {
 }
 
 impl Event {
-    /// The next event of the rules that `keep` accepts, if the time is trusted. Where one rule ends as another starts, it is the start.
+    /// The next event of the rules that `keep` accepts, if the time is trusted. If one rule ends as another starts, the start is returned.
     pub(crate) fn next(
         situation: &Situation,
         keep: impl Fn(&timetable::Rule) -> bool,
@@ -305,14 +317,16 @@ fn day_types(table: &Timetable) -> Vec<String> {
     table.day_types().iter().map(ToString::to_string).collect()
 }
 
-/// A stored sound hides a built-in one with its name.
+/// Lists the sounds. A stored sound hides a built-in one with the same name.
 fn sounds(table: &Timetable) -> Vec<Sound> {
     let built_in = BUILT_IN_SOUNDS.into_iter();
-    let built_in = (built_in.filter(|name| table.sound(name).is_none())).map(|name| Sound {
-        name: name.into(),
-        built_in: true,
-        duration_ms: None,
-    });
+    let built_in = built_in
+        .filter(|name| table.sound(name).is_none())
+        .map(|name| Sound {
+            name: name.into(),
+            built_in: true,
+            duration_ms: None,
+        });
     let stored = table.sounds.iter().map(|sound| Sound {
         name: sound.name.clone(),
         built_in: false,

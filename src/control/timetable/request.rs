@@ -1,4 +1,4 @@
-//! What a client can ask of the timetable.
+//! Requests about the timetable, from the HTTP server to the node.
 
 use jiff::Timestamp;
 
@@ -8,10 +8,10 @@ use lanradio_timetable::{Edit, RuleId, SoundId};
 /// The largest sound file that the command line sends: a minute of uncompressed sound at a high resolution.
 pub(crate) const MAX_SOUND_FILE_BYTES: usize = 64 << 20;
 
-/// What a client wants of the timetable.
+/// A request about the timetable.
 #[derive(Debug)]
 pub enum TimetableRequest {
-    /// The timetable, with all that decides whether it works. The answer is `Answer::Situation`.
+    /// The timetable, with the state that determines whether it works. The answer is `Answer::Situation`.
     Show,
     /// The timetable itself. The answer is `Answer::Timetable`.
     Table,
@@ -19,12 +19,12 @@ pub enum TimetableRequest {
     Edit {
         /// Identifies the command across retries.
         number: u64,
-        /// What is to be done.
+        /// The edit to make.
         edit: Box<Edit>,
     },
     /// Carries out a rule now.
     Try {
-        /// As above.
+        /// Identifies the command across retries.
         number: u64,
         /// The rule.
         rule: RuleId,
@@ -33,23 +33,23 @@ pub enum TimetableRequest {
     SetTime(Timestamp),
     /// The latest bells of all rooms.
     Log {
-        /// The most to list.
+        /// The most bells to list.
         limit: usize,
     },
-    /// Those of this node alone, for another node.
+    /// The latest bells of this node alone, for another node that is collecting the log.
     OwnLog {
-        /// As above.
+        /// The most bells to list.
         limit: usize,
     },
-    /// Whether a sound will be taken, before all of it has come.
+    /// Checks whether a sound would be accepted, before its file is read.
     MayAddSound,
     /// Stores a sound.
     AddSound {
         /// The uploaded file.
         file: Box<Spool>,
-        /// Its name.
+        /// The sound's name.
         name: String,
-        /// It takes the place of a sound with that name.
+        /// Whether it replaces an existing sound with that name.
         replaces: bool,
     },
     /// The file of a sound, for another node.
@@ -57,7 +57,7 @@ pub enum TimetableRequest {
 }
 
 impl TimetableRequest {
-    /// Whether only staff may ask this.
+    /// Whether only staff may make this request.
     pub(crate) fn is_for_staff(&self) -> bool {
         use TimetableRequest::{AddSound, Edit, MayAddSound, SetTime, Try};
         matches!(

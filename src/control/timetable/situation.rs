@@ -1,6 +1,6 @@
-//! What a node knows about its timetable at one moment.
+//! A snapshot of a node's timetable and its context.
 //!
-//! It is cheap to make, so the node's thread only takes this snapshot. Reports and warnings are worked out from it on other threads.
+//! The snapshot is cheap, so it is all that the node's thread makes. Other threads derive the reports and warnings from it.
 
 use std::sync::Arc;
 
@@ -11,46 +11,46 @@ use lanradio_core::site::{Confirmation, View};
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::site::time::Source;
 
-/// The timetable, with all that decides whether it works.
+/// The timetable, with the state that determines whether it works.
 #[derive(Clone, Debug, Default)]
 pub struct Situation {
     /// The rules, days and sounds.
     pub table: Arc<Timetable>,
     /// The site's time, trusted or not.
     pub now: Timestamp,
-    /// Where that comes from.
+    /// The source of that time.
     pub source: Source,
     /// The rooms and stations.
     pub view: View,
-    /// The site has a passphrase.
+    /// Whether the site has a passphrase.
     pub has_passphrase: bool,
-    /// Sentences about the clocks.
+    /// Warnings about the clocks.
     pub clock_warnings: Vec<String>,
-    /// Sentences about the sounds and the music.
+    /// Warnings about the sounds and the music.
     pub warnings: Vec<String>,
 }
 
-/// What an edit has done.
+/// The effect of an edit.
 #[derive(Clone, Debug, Default)]
 pub struct Edited {
-    /// The ids of the rules that it has added or changed.
+    /// The ids of the rules that were added or changed.
     pub rules: Vec<RuleId>,
-    /// How many rules are new.
+    /// The number of new rules.
     pub added: usize,
-    /// How many rules are removed.
+    /// The number of removed rules.
     pub removed: usize,
-    /// Sentences about its music, and about rules that it has enabled.
+    /// Warnings about the edit's music, and about rules that it has enabled.
     pub warnings: Vec<String>,
 }
 
 /// An edit that the site has confirmed.
 #[derive(Clone, Debug)]
 pub struct Confirmed {
-    /// What it has done.
+    /// The edit's effect.
     pub edited: Arc<Edited>,
-    /// How far it has spread.
+    /// Whether the rooms have applied the edit, and a disk has stored it.
     pub confirmation: Confirmation,
-    /// The timetable after it.
+    /// The timetable after the edit.
     pub situation: Situation,
 }
 

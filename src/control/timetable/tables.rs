@@ -1,4 +1,4 @@
-//! The timetable and its log as text for people.
+//! Formatting of the timetable and its log as text.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ struct Outcome {
     reason: Option<String>,
 }
 
-/// The lines that `status` has about the timetable; none while all is well.
+/// The lines about the timetable in the output of `status`; empty while all is well.
 pub(crate) fn status(summary: &Summary) -> String {
     let alarm = summary.alarm.as_ref().map(|on| alarm(Some(on)));
     let clock = (summary.rules > 0 && !summary.clock.trusted).then(|| format!("{NO_CLOCK}\n"));
@@ -76,7 +76,8 @@ pub(super) fn timetable(report: &Report) -> String {
     if let Some(next) = &report.next
         && let Some(rule) = rules.get(&*next.rule)
     {
-        let (at, what) = (moment(&next.at), action(rule, next.edge));
+        let at = moment(&next.at);
+        let what = action(rule, next.edge);
         text += &format!(
             "\n{}",
             line(&format!("next: {at}, {what} in {}", place(rule)))
@@ -89,7 +90,8 @@ pub(super) fn time(report: &Report) -> String {
     let source = origin(report.clock.trust.source);
     let now = local(&report.clock.now).map(|now| now.strftime("%a %F %T").to_string());
     let zone = report.zone.as_ref().map(|zone| format!(" in {zone}"));
-    let (now, zone) = (now.unwrap_or_default(), zone.unwrap_or_default());
+    let now = now.unwrap_or_default();
+    let zone = zone.unwrap_or_default();
     line(&format!("{now}{zone}, from {source}"))
 }
 
@@ -99,19 +101,26 @@ pub(super) fn zone(report: &Report) -> String {
 }
 
 pub(super) fn special_days(report: &Report) -> String {
-    let special = (report.special_days.iter())
+    let special = report
+        .special_days
+        .iter()
         .map(|day| [day.days.clone(), day.r#type.clone(), day.label.clone()]);
-    let silent = (report.silent_days.iter())
+    let silent = report
+        .silent_days
+        .iter()
         .map(|date| [date.to_string(), "no bells".into(), String::new()]);
-    match report.special_days.is_empty() && report.silent_days.is_empty() {
-        true => line("no special days; add one with lanradio schedule day holiday 2027-05-06"),
-        false => table(["days", "type", "label"], special.chain(silent)),
+    if report.special_days.is_empty() && report.silent_days.is_empty() {
+        line("no special days; add one with lanradio schedule day holiday 2027-05-06")
+    } else {
+        table(["days", "type", "label"], special.chain(silent))
     }
 }
 
 pub(super) fn sounds(report: &Report) -> String {
     let rows = report.sounds.iter().map(|sound| {
-        let length = (sound.duration_ms).map(|ms| format!("{:.1} s", ms as f64 / 1e3));
+        let length = sound
+            .duration_ms
+            .map(|ms| format!("{:.1} s", ms as f64 / 1e3));
         [
             sound.name.clone(),
             length.unwrap_or_else(|| "built in".into()),
@@ -154,7 +163,7 @@ pub(super) fn log(log: &Log) -> String {
     table(["due", "sound", "label", "outcome", "rooms"], rows)
 }
 
-/// The end of the sentence about added rules.
+/// The end of the message about added rules, which says when they are next due.
 pub(super) fn due(next: &Event) -> String {
     match next.edge {
         Edge::Start => format!("; next due on {}", moment(&next.at)),
@@ -188,7 +197,8 @@ fn today(day: &Day, rules: &BTreeMap<&str, &Rule>) -> String {
         return line(&format!("{heading}: nothing is due"));
     }
     let rows = day.events.iter().take(MAX_EVENTS).filter_map(|event| {
-        let (rule, at) = (rules.get(&*event.rule)?, local(&event.at)?);
+        let rule = rules.get(&*event.rule)?;
+        let at = local(&event.at)?;
         let next_day = if at.date() == day.date {
             ""
         } else {
@@ -226,7 +236,7 @@ fn place(rule: &Rule) -> String {
     }
 }
 
-/// The site's local time in a time of the API.
+/// Parses a timestamp of the API into the site's local time.
 fn local(time: &str) -> Option<DateTime> {
     time.trim_end_matches('Z').parse().ok()
 }
@@ -243,12 +253,15 @@ fn time_of_day(at: DateTime) -> String {
     at.strftime(format).to_string()
 }
 
-/// Without the heading of a column that has no text.
+/// Formats a table. A column that has no text gets no heading.
 fn table<const N: usize>(heading: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let mut rows = Vec::from_iter(rows.map(|row| row.map(|cell| sanitize(&cell))));
-    let heading = std::array::from_fn(|at| match rows.iter().all(|row| row[at].is_empty()) {
-        true => String::new(),
-        false => heading[at].into(),
+    let heading = std::array::from_fn(|at| {
+        if rows.iter().all(|row| row[at].is_empty()) {
+            String::new()
+        } else {
+            heading[at].into()
+        }
     });
     rows.insert(0, heading);
     aligned(&rows)

@@ -1,4 +1,4 @@
-//! Sentences about what keeps the timetable or the alarm from working, each with a remedy.
+//! Warnings about what keeps the timetable or the alarm from working, each with a remedy.
 
 use std::collections::BTreeSet;
 
@@ -10,14 +10,14 @@ use lanradio_timetable::{
     Action, Alarm, DayType, Edge, Rule, RuleId, SpecialDay, Times, Timetable,
 };
 
-/// Why nothing is due.
+/// The warning that nothing rings because no clock is trusted.
 pub(crate) const NO_CLOCK: &str = "no clock can be trusted, so nothing rings; set the time with lanradio schedule time now, or give one computer NTP or a battery clock";
 /// The most names in one sentence.
 const MAX_LISTED: usize = 12;
 
-type Test<'a> = &'a dyn Fn(&Member) -> bool;
+type Predicate<'a> = &'a dyn Fn(&Member) -> bool;
 
-/// All that is wrong with the timetable.
+/// All warnings about the timetable.
 pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
     let rules = situation.table.rules.iter().filter(|rule| rule.is_enabled);
     let mut warnings = of_rules(situation, &rules.collect::<Vec<_>>());
@@ -29,12 +29,13 @@ pub(crate) fn of_timetable(situation: &Situation) -> Vec<String> {
     warnings
 }
 
-/// What keeps these rules from working.
+/// Warnings about what keeps these rules from working.
 pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
     if rules.is_empty() {
         return Vec::new();
     }
-    let (table, view) = (&situation.table, &situation.view);
+    let table = &situation.table;
+    let view = &situation.view;
     let unknown_zone = table.zone_name.as_ref().filter(|_| table.zone.is_none());
     let rooms = distinct(
         rules
@@ -47,8 +48,11 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
     let exists = |room: &str| members(view).any(|one| Rule::names(room, &one.name, one.speaker.id));
     let is_tuned = |station: &str| members(view).any(|member| member.is_on(station));
     let is_addressed = |member: &&Member| {
-        let (id, station) = (member.speaker.id, member.station.as_deref());
-        (rules.iter()).any(|rule| rule.addresses(&member.name, id, station))
+        let id = member.speaker.id;
+        let station = member.station.as_deref();
+        rules
+            .iter()
+            .any(|rule| rule.addresses(&member.name, id, station))
     };
     let outdated = members(view).filter(|member| member.is_released());
     let warnings = [
@@ -74,11 +78,11 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<String> {
     warnings.into_iter().flatten().collect()
 }
 
-/// The rooms in which the alarm cannot sound.
+/// Warnings about the rooms in which the alarm cannot sound.
 pub(crate) fn of_alarm(view: &View) -> Vec<String> {
     // The site's limit for the volume does not apply to the alarm.
     let is_limited = |member: &Member| member.speaker.max_volume == 0 && view.max_volume != Some(0);
-    let reasons: [(Test<'_>, &str); 3] = [
+    let reasons: [(Predicate<'_>, &str); 3] = [
         (&|member| !member.is_online(), "offline"),
         (&Member::is_released, "older lanradio"),
         (
@@ -86,20 +90,23 @@ pub(crate) fn of_alarm(view: &View) -> Vec<String> {
             "--max-volume 0",
         ),
     ];
-    let silent = reasons.into_iter().filter_map(|(is_so, reason)| {
-        let rooms = (view.rooms.iter()).filter(|room| room.members.iter().all(is_so));
+    let silent = reasons.into_iter().filter_map(|(applies, reason)| {
+        let rooms = view
+            .rooms
+            .iter()
+            .filter(|room| room.members.iter().all(applies));
         let names = list(rooms.map(|room| room.name()))?;
         Some(format!(
             "the alarm cannot sound in {names} ({reason}); warn the people there by other means"
         ))
     });
-    let nowhere = (view.rooms.is_empty()).then(|| {
+    let nowhere = view.rooms.is_empty().then(|| {
         "the alarm cannot sound, because there are no rooms; run lanradio listen in a room".into()
     });
     silent.chain(nowhere).collect()
 }
 
-/// Reports an alarm that is not sounded.
+/// The warning about an old alarm that is held back instead of sounded.
 pub(crate) fn of_held_alarm(alarm: &Alarm) -> String {
     format!(
         "a computer has come back with an old alarm ({}), which the other rooms do not sound; end it with lanradio alarm --clear, or start the alarm again if it is real",
@@ -107,13 +114,13 @@ pub(crate) fn of_held_alarm(alarm: &Alarm) -> String {
     )
 }
 
-/// What may surprise the author of a new rule.
+/// A warning about a new rule whose effect may surprise its author.
 pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
     let hours = match rule.when.times() {
         Times::At(at) => [at.hour(); 2],
         Times::Span(start, end) | Times::Every(start, end, _) => [start.hour(), end.hour()],
     };
-    // `1:15` and `9:00-5:00`, but not `22:00-02:00`.
+    // Matches `1:15` and `9:00-5:00`, but not `22:00-02:00`.
     if hours[0] <= 12 && (1..=5).contains(&hours[1]) {
         return Some(format!(
             "'{}' is at night; for the afternoon, add 12 hours or write PM",
@@ -150,15 +157,15 @@ pub(crate) fn of_idle_rules(rules: &[&Rule]) -> String {
     format!("this is not due within a year; {remedy}")
 }
 
-/// Says so if one of these rules is playing music, which nothing will stop once the rule is gone.
+/// Warns if one of these rules is playing music, because nothing will stop it once the rule is gone.
 pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) -> Option<String> {
     let plays = |rule: &Rule| ids.contains(&rule.id) && matches!(rule.action, Action::Play { .. });
     let until = now.checked_add(SignedDuration::from_hours(24)).ok()?;
     let mut seen = BTreeSet::new();
-    let mut firsts = table
+    let mut next_events = table
         .between(now, until, plays)
         .filter(|one| seen.insert(one.rule.id));
-    (firsts.any(|one| one.edge == Edge::End)).then(|| {
+    next_events.any(|one| one.edge == Edge::End).then(|| {
         "the rule's music continues, and no longer ends by itself; stop it with lanradio pause"
             .into()
     })
@@ -172,7 +179,7 @@ pub(crate) fn of_enabled(ids: &[RuleId]) -> Option<String> {
     })
 }
 
-/// Names the days of a calendar file that keep the type that they have.
+/// Names the days of a calendar file that keep their existing type.
 pub(crate) fn of_kept_days(kept: &[SpecialDay]) -> Option<String> {
     let days = Vec::from_iter(kept.iter().map(|day| day.days.to_string()));
     list(days.iter().map(String::as_str)).map(|days| {
@@ -180,11 +187,12 @@ pub(crate) fn of_kept_days(kept: &[SpecialDay]) -> Option<String> {
     })
 }
 
-/// Says so if days of this type have no rules of their own, unless they are holidays.
+/// Warns if days of this type have no rules of their own, unless they are holidays.
 pub(crate) fn of_day_type(table: &Timetable, day_type: &DayType) -> Option<String> {
-    let is_its = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
-    let is_intended =
-        day_type.is_normal() || *day_type == DayType::holiday() || table.rules.iter().any(is_its);
+    let has_this_type = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
+    let is_intended = day_type.is_normal()
+        || *day_type == DayType::holiday()
+        || table.rules.iter().any(has_this_type);
     (!is_intended).then(|| {
         format!("nothing rings on {day_type} days, except rules with a date or the type any; a rule for such days looks like '{day_type} 08:00'")
     })
@@ -198,7 +206,7 @@ fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> impl Iterator<Item = &'
     BTreeSet::from_iter(names).into_iter()
 }
 
-/// `None` if there are no names.
+/// Joins up to `MAX_LISTED` names, and counts the rest. `None` if there are no names.
 fn list<'a>(mut names: impl Iterator<Item = &'a str>) -> Option<String> {
     let listed: Vec<_> = names.by_ref().take(MAX_LISTED).collect();
     let more = match names.count() {

@@ -3,30 +3,31 @@
 use axum::body::Body;
 use futures_util::StreamExt;
 
-/// Of a body that is too long, so many times what is allowed are read before the connection is closed.
-const DROPPED: usize = 8;
+/// An oversized body is read up to this multiple of the limit before the connection is closed.
+const DRAIN_FACTOR: usize = 8;
 
-/// Why there is no body.
+/// Why a body could not be read.
 pub(super) enum Unread {
     TooLong,
     Broken,
 }
 
-/// A body, if it has no more than `most` bytes and comes to its end. A longer one is read on for a while, and dropped: whoever is still
-/// sending reads no answer.
-pub(super) async fn read(body: Body, most: usize) -> Result<Vec<u8>, Unread> {
-    let (mut kept, mut length) = (Vec::new(), 0);
+/// Reads a complete body of up to `limit_bytes`. A longer body is drained for a while, because a client that is still sending does not read
+/// the response.
+pub(super) async fn read(body: Body, limit_bytes: usize) -> Result<Vec<u8>, Unread> {
+    let mut kept = Vec::new();
+    let mut length = 0;
     let mut pieces = body.into_data_stream();
     while let Some(piece) = pieces.next().await {
         let piece = piece.map_err(|_| Unread::Broken)?;
         length += piece.len();
-        if length <= most {
+        if length <= limit_bytes {
             kept.extend_from_slice(&piece);
-        } else if length > most.saturating_mul(DROPPED) {
+        } else if length > limit_bytes.saturating_mul(DRAIN_FACTOR) {
             break;
         }
     }
-    if length <= most {
+    if length <= limit_bytes {
         Ok(kept)
     } else {
         Err(Unread::TooLong)

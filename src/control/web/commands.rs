@@ -20,18 +20,18 @@ use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
-/// Bytes of a body.
+/// The largest body of a command.
 pub(super) const MAX_BYTES: usize = 1_024;
 /// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
-/// What can be asked for.
+/// The names of the commands.
 pub(super) const COMMANDS: &str = "next, previous, play, seek, pause, resume, toggle, remove, move, clear, shuffle, repeat, volume";
 
-/// What a command is about.
+/// The JSON body of a command.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct About {
-    /// By which a command is known that is sent again: up to 16 hexadecimal digits.
+struct CommandBody {
+    /// Identifies the command across retries: up to 16 hexadecimal digits.
     id: Option<String>,
     song: Option<String>,
     before: Option<String>,
@@ -53,11 +53,11 @@ pub(super) async fn command(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let about = match arguments(&client, &headers, body).await {
-        Ok(about) => about,
+    let given = match arguments(&client, &headers, body).await {
+        Ok(given) => given,
         Err((status, why)) => return refused(status, &why),
     };
-    match asked(&name, about) {
+    match to_request(&name, given) {
         Ok(RequestKind::PlanVolumes { number, change }) => {
             client.turn_all_rooms(number, change).await
         }
@@ -90,10 +90,8 @@ pub(super) async fn cancel(
         }
         (Ok(number), only) => (number, only.flatten()),
     };
-    let (node, timeout) = (
-        client.shared.node.for_client(client.has_key),
-        client.shared.limits.command,
-    );
+    let node = client.shared.node.for_client(client.has_key);
+    let timeout = client.shared.limits.command;
     let in_stream = node.cancel_announcements(number, only, client.from, timeout);
     let clips = node.ask(RequestKind::CancelClips(only), client.from, timeout);
     let cancelled = match join(in_stream, clips).await {
@@ -127,7 +125,7 @@ pub(super) async fn arguments<T: Default + DeserializeOwned>(
     }
 }
 
-/// Reads a body of up to `limit_bytes` that no plain form can have sent.
+/// Reads a body of up to `limit_bytes`. Refuses the content types that a plain HTML form can send.
 pub(super) async fn json_body(
     client: &Client,
     headers: &HeaderMap,
@@ -147,11 +145,11 @@ pub(super) async fn json_body(
     }
 }
 
-fn asked(name: &str, about: About) -> Result<RequestKind, String> {
-    let number = number(about.id.as_deref())?;
+fn to_request(name: &str, given: CommandBody) -> Result<RequestKind, String> {
+    let number = number(given.id.as_deref())?;
     if name == "volume" {
-        let change = volume(about.percent, about.by, about.muted)?;
-        return match (about.all, about.room) {
+        let change = volume(given.percent, given.by, given.muted)?;
+        return match (given.all, given.room) {
             (false, room) => Ok(RequestKind::Volume {
                 number,
                 room,
@@ -161,7 +159,7 @@ fn asked(name: &str, about: About) -> Result<RequestKind, String> {
             (true, Some(_)) => Err("volume takes either room or all, not both".into()),
         };
     }
-    change(name, &about).map(|change| RequestKind::Change { number, change })
+    change(name, &given).map(|change| RequestKind::Change { number, change })
 }
 
 /// The change that a volume command's arguments ask for.
@@ -191,12 +189,13 @@ pub(super) fn number(id: Option<&str>) -> Result<u64, String> {
     }
 }
 
-fn change(name: &str, body: &About) -> Result<Change, String> {
+fn change(name: &str, body: &CommandBody) -> Result<Change, String> {
     let track = |field: &Option<String>, name: &str| match field.as_deref().map(track_id) {
         Some(None) => Err(format!("{name} must be a song id from GET /api/v1/queue")),
         track => Ok(track.flatten()),
     };
-    let (song, before) = (track(&body.song, "song")?, track(&body.before, "before")?);
+    let song = track(&body.song, "song")?;
+    let before = track(&body.before, "before")?;
     let named = || -> Result<TrackId, String> {
         song.ok_or_else(|| format!("{name} needs a song: set song to an id from GET /api/v1/queue"))
     };

@@ -24,16 +24,16 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_io_timeout::TimeoutStream;
 
-use super::door::{Door, Pass};
-use super::places::{Place, Visitor};
+use super::door::{Access, Authenticator};
+use super::places::{Admission, Permit};
 use super::routes::router;
 use super::{Client, JSON, Limits, error_json};
-use crate::control::lobby::Seat;
+use crate::control::lobby::PendingHandle;
 use lanradio_sys::system::sockets::give_up_after;
 use lanradio_wire::signature::Signer;
 
-/// How long a client that was refused may go on sending, and how many bytes, before the connection is closed: closed at once, it might
-/// never read why.
+/// How long, and for how many bytes, a client may keep sending after the response. If the connection were closed at once, the client might
+/// never read why it was refused.
 const LINGER: Duration = Duration::from_millis(200);
 const LINGER_BYTES: usize = 1 << 20;
 const TOO_MANY: &str = "too many open connections; close some, or try again later";
@@ -42,53 +42,62 @@ const TOO_MANY: &str = "too many open connections; close some, or try again late
 pub(super) async fn handle(
     stream: TcpStream,
     client: Client,
-    door: Rc<Door>,
-    (seat, visitor): (Seat, Visitor),
+    authenticator: Rc<Authenticator>,
+    pending: PendingHandle,
+    admission: Admission,
 ) {
-    let (limits, refusals) = (client.shared.limits, &client.shared.refusals);
+    let limits = client.shared.limits;
+    let refusals = &client.shared.refusals;
     let Ok(at) = stream.local_addr() else { return };
-    // Who has left without a word takes no place for longer than who does not read.
+    // A client that vanishes times out like one that stops reading.
     give_up_after(&SockRef::from(&stream), limits.idle);
     let mut stream = TimeoutStream::new(stream);
     stream.set_write_timeout(Some(limits.idle));
     let mut stream = Box::pin(stream);
-    let request: Arc<OnceLock<Option<Place>>> = Arc::default();
+    // Set once a request has arrived. It holds the request's permit, if any, until the connection ends.
+    let request: Arc<OnceLock<Option<Permit>>> = Arc::default();
     let mut held_back = Vec::new();
-    let gate = Gate {
+    let held_back_stream = HeldBackStream {
         stream: &mut stream,
         request: Arc::clone(&request),
         held_back: &mut held_back,
     };
-    let service = service_fn(|asked: Request<Incoming>| {
-        let (door, pass) = (&door, door.pass(&asked, at));
-        let is_inside = !matches!(pass, Pass::Refused | Pass::Public);
-        let place = request.get_or_init(|| match pass {
-            Pass::Refused | Pass::Public => None,
-            Pass::Signed(signed) if signed.by == Signer::Node => visitor.place_of_node(),
-            _ => visitor.place_for(asked.uri().path()),
+    let service = service_fn(|incoming: Request<Incoming>| {
+        let authenticator = &authenticator;
+        let access = authenticator.check(&incoming, at);
+        let needs_permit = !matches!(access, Access::Refused | Access::Public);
+        let permit = request.get_or_init(|| match access {
+            Access::Refused | Access::Public => None,
+            Access::Signed(signed) if signed.by == Signer::Node => admission.node_permit(),
+            _ => admission.permit_for(incoming.uri().path()),
         });
-        let is_full = is_inside && place.is_none();
-        match pass {
-            Pass::Refused => _ = refusals.keyless.fetch_add(1, Ordering::Relaxed),
-            _ if place.is_some() => seat.leave(),
+        let is_full = needs_permit && permit.is_none();
+        match access {
+            Access::Refused => {
+                refusals.keyless.fetch_add(1, Ordering::Relaxed);
+            }
+            _ if permit.is_some() => pending.mark_admitted(),
             _ => {}
         }
         let client = Client {
-            has_key: pass.has_key(),
+            has_key: access.has_key(),
             ..client.clone()
         };
-        let visited = client.clone();
-        let route = async |asked| {
-            let Ok(response) = TowerToHyperService::new(router(client)).call(asked).await;
+        let same_client = client.clone();
+        let route = async |incoming| {
+            let Ok(response) = TowerToHyperService::new(router(client))
+                .call(incoming)
+                .await;
             response
         };
         async move {
-            Ok::<_, Infallible>(match is_full {
-                true => refusals.connection(TOO_MANY),
-                false => {
-                    let answer = async |asked| door.answer(pass, asked, limits, route).await;
-                    super::page::visitors::serve(&visited, pass, asked.map(Body::new), answer).await
-                }
+            Ok::<_, Infallible>(if is_full {
+                refusals.connection(TOO_MANY)
+            } else {
+                let answer =
+                    async |incoming| authenticator.answer(access, incoming, limits, route).await;
+                super::page::visitors::serve(&same_client, access, incoming.map(Body::new), answer)
+                    .await
             })
         }
     });
@@ -97,37 +106,39 @@ pub(super) async fn handle(
         .header_read_timeout(limits.head)
         .max_buf_size(limits.head_bytes)
         .keep_alive(false)
-        .serve_connection(TokioIo::new(gate), service);
+        .serve_connection(TokioIo::new(held_back_stream), service);
     let ended = connection.await;
     if request.get().is_some() {
         match ended {
             Ok(()) => linger(stream.get_ref()).await,
-            // A client that breaks off is nobody's fault.
+            // Clients may disconnect at any time, so this is not worth a warning.
             Err(error) => tracing::trace!(%error, "an HTTP connection ended early"),
         }
         return;
     }
     let status = match &ended {
-        Ok(()) if held_back.is_empty() => return, // it has asked nothing
+        Ok(()) if held_back.is_empty() => return, // the client sent no request
         Err(error) if error.is_timeout() => StatusCode::REQUEST_TIMEOUT,
         _ => status_of(&held_back).unwrap_or(StatusCode::BAD_REQUEST),
     };
     let stream = stream.get_ref();
-    let told = stream.try_write(&refusal(status, &why(status, limits)));
-    let goes_on = status != StatusCode::REQUEST_TIMEOUT;
-    if told.is_ok() && goes_on && SockRef::from(stream).shutdown(Shutdown::Write).is_ok() {
+    let written = stream.try_write(&refusal(status, &why(status, limits)));
+    let may_still_send = status != StatusCode::REQUEST_TIMEOUT;
+    if written.is_ok() && may_still_send && SockRef::from(stream).shutdown(Shutdown::Write).is_ok()
+    {
         linger(stream).await;
     }
 }
 
-/// Reads on for a moment what somebody still sends who has been answered.
+/// Drains the client's input for a moment after the response, so that closing does not reset the connection.
 async fn linger(stream: &TcpStream) {
-    let _closed_or_not = tokio::time::timeout(LINGER, discard(stream)).await;
+    let _ = tokio::time::timeout(LINGER, discard(stream)).await;
 }
 
-/// Reads what still comes.
+/// Reads and discards up to `LINGER_BYTES`.
 async fn discard(stream: &TcpStream) {
-    let (mut left, mut buffer) = (LINGER_BYTES, [0; 4_096]);
+    let mut left = LINGER_BYTES;
+    let mut buffer = [0; 4_096];
     while left > 0 && stream.readable().await.is_ok() {
         match stream.try_read(&mut buffer) {
             Ok(0) => return,
@@ -138,11 +149,12 @@ async fn discard(stream: &TcpStream) {
     }
 }
 
-/// Turns a client away for whom there is no place, without waiting for it.
-pub(super) fn turn_away(stream: &TcpStream) {
-    let _full = stream.try_write(&refusal(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY));
-    // What has been sent and not read would keep the answer from being read.
-    let _empty = stream.try_read(&mut [0; 4_096]);
+/// Rejects a connection over the limit, without waiting for the client.
+pub(super) fn reject(stream: &TcpStream) {
+    // Best effort: the response is lost if the socket cannot take it at once.
+    let _ = stream.try_write(&refusal(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY));
+    // Closing a socket with unread input resets the connection, and the client could not read the response.
+    let _ = stream.try_read(&mut [0; 4_096]);
 }
 
 fn why(status: StatusCode, limits: Limits) -> String {
@@ -159,7 +171,7 @@ fn why(status: StatusCode, limits: Limits) -> String {
     }
 }
 
-/// A whole answer, as it travels.
+/// Serialises a complete error response.
 fn refusal(status: StatusCode, why: &str) -> Vec<u8> {
     let body = error_json(why);
     let length = body.len();
@@ -169,25 +181,25 @@ fn refusal(status: StatusCode, why: &str) -> Vec<u8> {
     (head + &body).into_bytes()
 }
 
-/// The status in an answer.
+/// Parses the status code of a serialised response.
 fn status_of(answer: &[u8]) -> Option<StatusCode> {
     StatusCode::from_bytes(answer.get(9..12)?).ok()
 }
 
-/// A connection that nothing is written to before there is a request.
-struct Gate<'a, S> {
+/// A stream that holds back all writes until a request has reached the router.
+struct HeldBackStream<'a, S> {
     stream: &'a mut S,
-    request: Arc<OnceLock<Option<Place>>>,
+    request: Arc<OnceLock<Option<Permit>>>,
     held_back: &'a mut Vec<u8>,
 }
 
-impl<S> Gate<'_, S> {
-    fn is_open(&self) -> bool {
+impl<S> HeldBackStream<'_, S> {
+    fn has_request(&self) -> bool {
         self.request.get().is_some()
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Gate<'_, S> {
+impl<S: AsyncRead + Unpin> AsyncRead for HeldBackStream<'_, S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -197,26 +209,26 @@ impl<S: AsyncRead + Unpin> AsyncRead for Gate<'_, S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Gate<'_, S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for HeldBackStream<'_, S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        if self.is_open() {
+        if self.has_request() {
             return Pin::new(&mut *self.stream).poll_write(context, bytes);
         }
         self.held_back.extend_from_slice(bytes);
         Poll::Ready(Ok(bytes.len()))
     }
 
-    /// In pieces that are not copied before: many pages read the same ones.
+    /// Vectored writes spare hyper from copying the pieces, which many pages share.
     fn poll_write_vectored(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         pieces: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        if self.is_open() {
+        if self.has_request() {
             return Pin::new(&mut *self.stream).poll_write_vectored(context, pieces);
         }
         self.poll_write(context, pieces.first().map_or(&[], |piece| piece))
@@ -231,9 +243,10 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Gate<'_, S> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.is_open() {
-            true => Pin::new(&mut *self.stream).poll_shutdown(context),
-            false => Poll::Ready(Ok(())),
+        if self.has_request() {
+            Pin::new(&mut *self.stream).poll_shutdown(context)
+        } else {
+            Poll::Ready(Ok(()))
         }
     }
 }

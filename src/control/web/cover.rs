@@ -19,12 +19,12 @@ pub(super) async fn cover(State(client): State<Client>, Path(song): Path<String>
     }
 }
 
-/// A song never gets another picture, so browsers may keep it.
+/// A song's picture never changes, so browsers may cache it.
 pub(super) fn picture(picture: Picture) -> Response {
     let mut response = content(picture.media_type(), Bytes::from_owner(picture));
-    let lasting = HeaderValue::from_static("max-age=86400, immutable");
+    let cache_control = HeaderValue::from_static("max-age=86400, immutable");
     response
         .headers_mut()
-        .insert(header::CACHE_CONTROL, lasting);
+        .insert(header::CACHE_CONTROL, cache_control);
     response
 }

@@ -22,65 +22,66 @@ use lanradio_sys::random::{self, RandomError};
 use lanradio_wire::keys::Password;
 use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 
-/// What is the same at every station.
-const PUBLIC: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
+/// The paths that need no authentication, because they reveal nothing about the station.
+const PUBLIC_PATHS: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
 
 /// The paths to which the command line sends files, which it signs as a whole.
-const TAKE_FILES: [&str; 3] = [
+const FILE_PATHS: [&str; 3] = [
     "/api/v1/schedule/sounds",
     "/api/v1/schedule/import",
     "/api/v1/schedule/holidays",
 ];
-/// How long such a file may take to arrive.
-const FILE_WITHIN: Duration = Duration::from_secs(60);
+/// The timeout for receiving such a file.
+const FILE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// On what terms a request is served.
+/// The access that a request is granted.
 #[derive(Clone, Copy)]
-pub(super) enum Pass {
-    /// It is not.
+pub(super) enum Access {
+    /// The request is refused.
     Refused,
-    /// In the lobby: it asks nothing of the node.
+    /// The request is for a public path. It does not reach the node, and its connection stays pending.
     Public,
-    /// Without the key, which is not demanded of it.
+    /// The request has no key, and does not need one.
     Guest,
-    /// It has the password.
+    /// The request has the password.
     Password,
-    /// It is signed.
+    /// The request has a valid signature.
     Signed(Signed),
 }
 
-impl Pass {
+impl Access {
     pub(super) fn has_key(self) -> bool {
-        matches!(self, Pass::Password | Pass::Signed(_))
+        matches!(self, Access::Password | Access::Signed(_))
     }
 }
 
-/// One server's door.
-pub(super) struct Door {
+/// Authenticates the requests of one server.
+pub(super) struct Authenticator {
     node: NodeHandle,
     verifier: RefCell<Verifier>,
     clock: Clock,
 }
 
-impl Door {
-    pub(super) fn new(node: NodeHandle) -> Result<Door, RandomError> {
+impl Authenticator {
+    pub(super) fn new(node: NodeHandle) -> Result<Authenticator, RandomError> {
         let verifier = Verifier::new(random::secret()?).into();
-        Ok(Door {
+        Ok(Authenticator {
             node,
             verifier,
             clock: Clock::new(),
         })
     }
 
-    /// Judges a request that has come to the address `at`.
-    pub(super) fn pass<B>(&self, request: &Request<B>, at: SocketAddr) -> Pass {
+    /// Decides the access for a request that has arrived at the local address `at`.
+    pub(super) fn check<B>(&self, request: &Request<B>, at: SocketAddr) -> Access {
         let Some(keys) = self.node.keys() else {
-            return Pass::Guest;
+            return Access::Guest;
         };
-        let (path, method) = (request.uri().path(), request.method());
+        let path = request.uri().path();
+        let method = request.method();
         let reads = [Method::GET, Method::HEAD].contains(method);
-        if reads && (PUBLIC.contains(&path) || path.starts_with("/page/")) {
-            return Pass::Public;
+        if reads && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/")) {
+            return Access::Public;
         }
         let target = request
             .uri()
@@ -90,47 +91,48 @@ impl Door {
             self.verifier
                 .borrow_mut()
                 .verify(&keys, at, method.as_str(), target, self.clock.now());
-        let has = |password| bearer(request).is_some_and(|said| keys.has_password(password, said));
+        let has =
+            |password| bearer(request).is_some_and(|given| keys.has_password(password, given));
         match signed {
-            Some(signed) if signed.by == Signer::Node => Pass::Signed(signed),
-            _ if is_for_nodes(path) && !(reads && path == "/programme") => Pass::Refused,
-            Some(signed) => Pass::Signed(signed),
+            Some(signed) if signed.by == Signer::Node => Access::Signed(signed),
+            _ if is_for_nodes(path) && !(reads && path == "/programme") => Access::Refused,
+            Some(signed) => Access::Signed(signed),
             None if has(Password::Api) || reads && path == "/metrics" && has(Password::Metrics) => {
-                Pass::Password
+                Access::Password
             }
-            // Anybody may listen, as on the group: an old radio cannot show a key.
-            None if reads && path == super::listening::STREAM => Pass::Guest,
+            // Anybody may listen, as on the multicast group, because an old internet radio cannot send a key.
+            None if reads && path == super::listening::STREAM => Access::Guest,
             None if self.node.is_locked()
                 || ["/stop", "/programme", "/dismiss"].contains(&path) =>
             {
-                Pass::Refused
+                Access::Refused
             }
-            None => Pass::Guest,
+            None => Access::Guest,
         }
     }
 
-    /// Answers a request, by `route` if it gets that far.
+    /// Responds to a request, and calls `route` if `access` allows it.
     pub(super) async fn answer(
         &self,
-        pass: Pass,
+        access: Access,
         request: Request<Body>,
         limits: Limits,
         route: impl AsyncFnOnce(Request<Body>) -> Response,
     ) -> Response {
-        match pass {
-            Pass::Refused => unauthorized(),
+        match access {
+            Access::Refused => unauthorized(),
             _ if request.uri().path() == NONCE && request.method() == Method::GET => content(
                 "text/plain",
                 format!("{:x}", self.verifier.borrow().nonce(self.clock.now())),
             ),
-            Pass::Signed(signed) => match with_signed_body(request, signed, limits).await {
+            Access::Signed(signed) => match with_signed_body(request, signed, limits).await {
                 Some(request) if signed.by == Signer::Node => {
                     tagged(route(request).await, signed).await
                 }
                 Some(request) => route(request).await,
                 None => refused(400, "the request body does not match its signature"),
             },
-            Pass::Public | Pass::Guest | Pass::Password => route(request).await,
+            Access::Public | Access::Guest | Access::Password => route(request).await,
         }
     }
 }
@@ -156,6 +158,7 @@ fn unauthorized() -> Response {
     response
 }
 
+/// Reads the body if the signature covers one. Returns `None` if it cannot be read, or does not match.
 async fn with_signed_body(
     request: Request<Body>,
     signed: Signed,
@@ -165,9 +168,10 @@ async fn with_signed_body(
         return Some(request);
     };
     let (head, body) = request.into_parts();
-    let (timeout, limit_bytes) = match TAKE_FILES.contains(&head.uri.path()) {
-        true => (FILE_WITHIN, MAX_SOUND_FILE_BYTES),
-        false => (limits.idle, limits.body_bytes),
+    let (timeout, limit_bytes) = if FILE_PATHS.contains(&head.uri.path()) {
+        (FILE_TIMEOUT, MAX_SOUND_FILE_BYTES)
+    } else {
+        (limits.idle, limits.body_bytes)
     };
     let bytes = tokio::time::timeout(timeout, body::read(body, limit_bytes))
         .await
@@ -176,7 +180,7 @@ async fn with_signed_body(
     (blake3::hash(&bytes) == hash).then(|| Request::from_parts(head, bytes.into()))
 }
 
-/// Only success has a tag: a refusal is worth no more than silence.
+/// Authenticates a response to another node with a tag. Errors get none, because forging one achieves no more than dropping the response.
 async fn tagged(response: Response, signed: Signed) -> Response {
     if !response.status().is_success() {
         return response;

@@ -15,12 +15,13 @@ use crate::control::news::{News, Watcher};
 use crate::control::songs::Selection;
 use lanradio_sys::clock::Clock;
 
-/// How soon a browser connects again, and the beginning of each stream.
+/// The first line of each stream, which sets the browser's reconnection delay in milliseconds.
 const RETRY: &str = "retry: 1000\n\n";
-/// What is sent while there is no news, so that neither end takes the other for gone. Pages are not told of comments.
+/// The keep-alive message, so that neither end takes an idle stream for dead. It is an event because browsers do not pass comments on to
+/// pages.
 const ALIVE: &str = "event: alive\ndata: {}\n\n";
-/// How often.
-const ALIVE_EVERY: Duration = Duration::from_secs(5);
+/// The interval between keep-alive messages.
+const ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The events that a client gets only if it asks for them.
 #[derive(serde::Deserialize)]
@@ -45,12 +46,14 @@ pub(super) async fn events(
     };
     let pieces = futures_util::stream::unfold(reader, |mut reader| async {
         let piece = reader.next_piece().await?;
-        reader.client.shared.pace.turn(piece.len()).await;
+        reader.client.shared.pace.acquire(piece.len()).await;
         Some((Ok::<_, Infallible>(piece), reader))
     });
     let mut response = content("text/event-stream", Body::from_stream(pieces));
     let no_store = HeaderValue::from_static("no-store");
-    (response.headers_mut()).insert(header::CACHE_CONTROL, no_store);
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, no_store);
     response
 }
 
@@ -71,14 +74,14 @@ impl Reader {
     /// The next bytes to send; none when the node is gone.
     async fn next_piece(&mut self) -> Option<Vec<u8>> {
         loop {
-            // Other clients have their turn between the pieces.
+            // Yield to other clients between the pieces.
             tokio::task::yield_now().await;
             match self.unsent.next() {
                 Some(piece) if piece.is_empty() => continue,
                 Some(piece) => return Some(piece),
                 None => {}
             }
-            let Ok(news) = tokio::time::timeout(ALIVE_EVERY, self.watcher.next()).await else {
+            let Ok(news) = tokio::time::timeout(ALIVE_INTERVAL, self.watcher.next()).await else {
                 return Some(ALIVE.into());
             };
             self.unsent = self.events(news?);

@@ -14,10 +14,10 @@ use axum::response::Response;
 
 use super::{Shared, refused};
 
-/// Domains that only a network itself gives names in: nobody can have one on the internet.
-const OF_NETWORKS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
+/// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
+const LOCAL_DOMAINS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
 
-/// Lets through what no foreign page can have sent.
+/// Refuses requests that a foreign web site may have sent, and adds security headers to the response.
 pub(super) async fn guard(
     State(shared): State<Arc<Shared>>,
     request: Request,
@@ -44,7 +44,7 @@ pub(super) async fn guard(
     response
 }
 
-/// Why a request is not let through.
+/// The status and the reason, if the request must be refused.
 fn refusal(request: &Request, names: &[String]) -> Option<(u16, String)> {
     let headers = request.headers();
     let named = request.uri().authority().map(|name| name.as_str());
@@ -63,7 +63,7 @@ fn refusal(request: &Request, names: &[String]) -> Option<(u16, String)> {
     })
 }
 
-/// All values of a header; what is no text says nothing that is known.
+/// All values of a header. A value that is not text becomes a placeholder that matches no host or origin.
 fn all<'a>(headers: &'a HeaderMap, name: &HeaderName) -> impl Iterator<Item = &'a str> {
     let values = headers.get_all(name).into_iter();
     values.map(|value| value.to_str().unwrap_or("no.text"))
@@ -78,15 +78,14 @@ fn name_of(host: &str) -> &str {
     }
 }
 
-/// Whether this can only mean this computer, or another one on this network: an address, a name that the network has given, or one of its
-/// own.
+/// Whether `host` can only mean this computer or another one on this network: an IP address, a local name, or one of `names`.
 fn is_own(host: &str, names: &[String]) -> bool {
     let name = name_of(host).trim_end_matches('.').to_lowercase();
-    let is_local = !name.contains('.') || OF_NETWORKS.iter().any(|domain| name.ends_with(domain));
+    let is_local = !name.contains('.') || LOCAL_DOMAINS.iter().any(|domain| name.ends_with(domain));
     is_local || name.parse::<IpAddr>().is_ok() || names.contains(&name)
 }
 
-/// Whether no page has sent this, or one that came from the same address. (`Origin: null` is a page that does not say.)
+/// Whether the request has no `Origin`, or comes from a page of the same host. `Origin: null` hides the page, and counts as foreign.
 fn is_from_here(headers: &HeaderMap) -> bool {
     let is_host = |origin: &str| {
         let mut schemes = ["http://", "https://"].iter();
@@ -98,7 +97,7 @@ fn is_from_here(headers: &HeaderMap) -> bool {
     all(headers, &header::ORIGIN).all(is_host)
 }
 
-/// Whether the body is of a type that a plain form can have. Old browsers send forms to anybody, and do not say from which page.
+/// Whether the body has a type that a plain HTML form can send. Old browsers submit forms to any host without an `Origin` header.
 pub(super) fn is_form(headers: &HeaderMap) -> bool {
     const FORMS: [&str; 3] = [
         "application/x-www-form-urlencoded",

@@ -27,8 +27,8 @@ const DEFAULT_LIMIT: usize = 100;
 const MAX_LIMIT: usize = 1_000;
 /// The most albums, and the most artists, on the first page of a search.
 const SEARCH_GROUPS: usize = 12;
-/// How long a client waits for a cover, or another node for a file.
-const READS_WITHIN: Duration = Duration::from_secs(10);
+/// The timeout for reading a cover for a client, or a file for another node.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 const NO_LIBRARY: &str =
     "this command holds no library; ask a computer that runs lanradio listen or lanradio send";
@@ -42,8 +42,8 @@ pub(super) struct Paging {
     pub(super) limit: Option<usize>,
 }
 
-/// The library of a command that holds one.
-struct Held(SiteLibrary);
+/// Extracts the library, and refuses the request if this process holds none.
+struct LocalLibrary(SiteLibrary);
 
 /// The routes for people and for other nodes.
 pub(super) fn routes() -> Router<Client> {
@@ -107,14 +107,15 @@ impl Paging {
     }
 }
 
-impl FromRequestParts<Client> for Held {
+impl FromRequestParts<Client> for LocalLibrary {
     type Rejection = Response;
 
-    async fn from_request_parts(_: &mut Parts, client: &Client) -> Result<Held, Response> {
+    async fn from_request_parts(_: &mut Parts, client: &Client) -> Result<LocalLibrary, Response> {
         let library = &client.shared.node.library;
-        match library.exists() {
-            true => Ok(Held(library.clone())),
-            false => Err(refused(503, NO_LIBRARY)),
+        if library.exists() {
+            Ok(LocalLibrary(library.clone()))
+        } else {
+            Err(refused(503, NO_LIBRARY))
         }
     }
 }
@@ -134,7 +135,7 @@ struct Rescan {
     forget: bool,
 }
 
-async fn summary(Held(library): Held) -> Response {
+async fn summary(LocalLibrary(library): LocalLibrary) -> Response {
     let snapshot = library.snapshot();
     let mut volumes: Vec<_> = snapshot.volumes.values().collect();
     volumes.sort_by_key(|(listing, _)| (&listing.computer, &listing.folder));
@@ -158,7 +159,7 @@ async fn summary(Held(library): Held) -> Response {
 }
 
 async fn search(
-    Held(library): Held,
+    LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
     filter: Query<Filter>,
 ) -> Response {
@@ -186,7 +187,7 @@ async fn search(
 }
 
 async fn songs(
-    Held(library): Held,
+    LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
     filter: Query<Filter>,
 ) -> Response {
@@ -200,22 +201,24 @@ async fn songs(
     }
 }
 
-async fn song(Held(library): Held, Path(id): Path<String>) -> Response {
+async fn song(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
     let catalog = library.catalog();
     let song = id.parse().ok().and_then(|id| catalog.song(id));
     song.map_or_else(|| refused(404, NO_SONG), |song| found(song_json(song)))
 }
 
-/// A file may get other artwork and keep its id, so browsers keep the picture only for an hour.
-async fn cover(Held(library): Held, Path(id): Path<String>) -> Response {
+/// A file may get other artwork and keep its id, so browsers cache the picture only for an hour.
+async fn cover(LocalLibrary(library): LocalLibrary, Path(id): Path<String>) -> Response {
     let Ok(id) = id.parse() else {
         return refused(404, NO_SONG);
     };
-    match tokio::time::timeout(READS_WITHIN, library.cover(id)).await {
+    match tokio::time::timeout(READ_TIMEOUT, library.cover(id)).await {
         Ok(Some(picture)) => {
             let mut response = content(picture.media_type(), Bytes::from_owner(picture));
-            let kept = HeaderValue::from_static("max-age=3600");
-            response.headers_mut().insert(header::CACHE_CONTROL, kept);
+            let cache_control = HeaderValue::from_static("max-age=3600");
+            response
+                .headers_mut()
+                .insert(header::CACHE_CONTROL, cache_control);
             response
         }
         Ok(None) => refused(
@@ -227,7 +230,7 @@ async fn cover(Held(library): Held, Path(id): Path<String>) -> Response {
 }
 
 async fn albums(
-    Held(library): Held,
+    LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
     filter: Query<Filter>,
 ) -> Response {
@@ -242,7 +245,7 @@ async fn albums(
 }
 
 async fn album(
-    Held(library): Held,
+    LocalLibrary(library): LocalLibrary,
     Path(id): Path<String>,
     Query(paging): Query<Paging>,
 ) -> Response {
@@ -256,13 +259,13 @@ async fn album(
     found(page)
 }
 
-async fn artists(Held(library): Held, Query(paging): Query<Paging>) -> Response {
+async fn artists(LocalLibrary(library): LocalLibrary, Query(paging): Query<Paging>) -> Response {
     found(paging.page("artists", library.catalog().artists(), artist_json))
 }
 
 /// The subfolders and the songs are one list, which is paged as a whole.
 async fn folders(
-    Held(library): Held,
+    LocalLibrary(library): LocalLibrary,
     Query(paging): Query<Paging>,
     filter: Query<Filter>,
 ) -> Response {
@@ -271,7 +274,8 @@ async fn folders(
         let why = "the library has no such folder; GET /api/v1/library/folders lists the top level";
         return refused(404, why);
     };
-    let (folders, songs) = (folder.folders().len(), folder.songs().len());
+    let folders = folder.folders().len();
+    let songs = folder.songs().len();
     let shown = folders.saturating_sub(paging.offset()).min(paging.limit());
     let rest = folder.songs().skip(paging.offset().saturating_sub(folders));
     let mut page = paging.page("folders", folder.folders(), folder_json);
@@ -280,15 +284,19 @@ async fn folders(
     found(page)
 }
 
-async fn rescan(Held(library): Held, State(client): State<Client>, body: Body) -> Response {
+async fn rescan(
+    LocalLibrary(library): LocalLibrary,
+    State(client): State<Client>,
+    body: Body,
+) -> Response {
     let limits = client.shared.limits;
     let bytes = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
-    let asked = match bytes {
+    let arguments = match bytes {
         Ok(Ok(bytes)) if bytes.trim_ascii().is_empty() => Some(Rescan::default()),
         Ok(Ok(bytes)) => serde_json::from_slice(&bytes).ok(),
         _ => None,
     };
-    let Some(Rescan { forget }) = asked else {
+    let Some(Rescan { forget }) = arguments else {
         return refused(400, r#"send no body, or {"forget": true}"#);
     };
     match client.ask(RequestKind::Role).await {
@@ -302,15 +310,19 @@ async fn rescan(Held(library): Held, State(client): State<Client>, body: Body) -
 }
 
 fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response {
-    match library.send(Input::Rescan { forgets, spreads }) {
-        true => found(json!({ "done": true })),
-        false => refused(503, "the library is busy; try again"),
+    if library.send(Input::Rescan { forgets, spreads }) {
+        found(json!({ "done": true }))
+    } else {
+        refused(503, "the library is busy; try again")
     }
 }
 
-/// The artist that a client has asked for, if any; `None` if there is no such artist.
+/// The artist that the client has asked for: `Some(None)` if it has named none, and `None` if there is no such artist.
 fn chosen_artist<'a>(catalog: &'a Catalog, filter: &Filter) -> Option<Option<Artist<'a>>> {
-    (filter.artist.as_ref()).map_or(Some(None), |name| catalog.artist(name).map(Some))
+    filter
+        .artist
+        .as_ref()
+        .map_or(Some(None), |name| catalog.artist(name).map(Some))
 }
 
 fn no_artist() -> Response {

@@ -17,15 +17,15 @@ use crate::control::request::{OnAir, Wanted};
 use crate::outlets::on_air::OggStream;
 use lanradio_wire::{Slot, StationId};
 
-/// Where the stream is.
+/// The path of the stream.
 pub(super) const STREAM: &str = "/stream.opus";
-/// How long it is said to be where a length is demanded: two years at 128 kbit/s.
-const LENGTH: u64 = 1 << 40;
-/// These ask for `bytes=0-` to learn whether they can seek. Told that they can, they would look for the last page.
-const SEEKERS: [&str; 6] = ["Lavf", "VLC", "mpv", "GStreamer", "Chrome", "Firefox"];
+/// The length that is reported to clients that need one: two years at 128 kbit/s.
+const NOMINAL_LENGTH: u64 = 1 << 40;
+/// These user agents send `bytes=0-` to learn whether they can seek. Given a 206 response, they would seek to the last Ogg page.
+const SEEKING_AGENTS: [&str; 6] = ["Lavf", "VLC", "mpv", "GStreamer", "Chrome", "Firefox"];
 const NO_STORE: [(header::HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
 /// A browser opens the stream in a player page of its own, which is subject to this response's policy and loads the stream again.
-const MAY_PLAY: [(header::HeaderName, &str); 1] = [(
+const MEDIA_POLICY: [(header::HeaderName, &str); 1] = [(
     header::CONTENT_SECURITY_POLICY,
     "default-src 'none'; media-src 'self'; frame-ancestors 'none'",
 )];
@@ -34,11 +34,11 @@ const MAY_PLAY: [(header::HeaderName, &str); 1] = [(
 pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> Response {
     let range = range_of(&headers);
     let length = range.map_or(u64::MAX, |(first, last)| last - first + 1);
-    let begun = (
+    let state = (
         OggStream::new(client.shared.node.clone(), client.from),
         length,
     );
-    let pages = futures_util::stream::unfold(begun, async |(mut stream, left)| {
+    let pages = futures_util::stream::unfold(state, async |(mut stream, left)| {
         let mut pages = if left > 0 {
             stream.next_pages().await?
         } else {
@@ -48,14 +48,14 @@ pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> 
         let left = left - pages.len() as u64;
         Some((Ok::<_, Infallible>(pages), (stream, left)))
     });
-    let body = (MAY_PLAY, content("audio/ogg", Body::from_stream(pages)));
+    let body = (MEDIA_POLICY, content("audio/ogg", Body::from_stream(pages)));
     let Some((first, last)) = range else {
         return (NO_STORE, [("icy-name", "lanradio")], body).into_response();
     };
     let part = [
         (
             header::CONTENT_RANGE,
-            format!("bytes {first}-{last}/{LENGTH}"),
+            format!("bytes {first}-{last}/{NOMINAL_LENGTH}"),
         ),
         (header::CONTENT_LENGTH, length.to_string()),
         (header::ACCEPT_RANGES, "bytes".into()),
@@ -63,7 +63,8 @@ pub(super) async fn stream(State(client): State<Client>, headers: HeaderMap) -> 
     (StatusCode::PARTIAL_CONTENT, NO_STORE, part, body).into_response()
 }
 
-/// The first and the last byte, for a client that plays nothing without status 206: Safari asks for two bytes, and then for the rest.
+/// The first and the last byte of the range, for a client that plays only with status 206. Safari asks for two bytes, and then for the
+/// rest.
 fn range_of(headers: &HeaderMap) -> Option<(u64, u64)> {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let (first, last) = text(header::RANGE)?
@@ -71,13 +72,13 @@ fn range_of(headers: &HeaderMap) -> Option<(u64, u64)> {
         .split_once('-')?;
     let agent = text(header::USER_AGENT).unwrap_or_default();
     let wants_radio = headers.contains_key("icy-metadata") && !agent.contains("AppleCoreMedia")
-        || SEEKERS.iter().any(|name| agent.contains(name));
+        || SEEKING_AGENTS.iter().any(|name| agent.contains(name));
     let last = if last.is_empty() && !wants_radio {
         u64::MAX
     } else {
         last.parse().ok()?
     };
-    Some((first.parse().ok()?, last.min(LENGTH - 1))).filter(|(first, last)| first <= last)
+    Some((first.parse().ok()?, last.min(NOMINAL_LENGTH - 1))).filter(|(first, last)| first <= last)
 }
 
 /// `GET /api/v1/time`.
@@ -94,19 +95,23 @@ pub(super) async fn time(State(client): State<Client>) -> Response {
 }
 
 #[derive(Deserialize)]
-pub(super) struct From {
+pub(super) struct SoundQuery {
     station: Option<String>,
     from: Option<u64>,
 }
 
-/// `GET /api/v1/sound?station=ID&from=SLOT`: station u32, plan u32, first slot u64, then each packet behind its length u16; big-endian.
-pub(super) async fn sound(State(client): State<Client>, Query(asked): Query<From>) -> Response {
-    let station = asked
+/// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
+/// prefixed with its length (u16).
+pub(super) async fn sound(
+    State(client): State<Client>,
+    Query(query): Query<SoundQuery>,
+) -> Response {
+    let station = query
         .station
         .and_then(|id| u32::from_str_radix(&id, 16).ok())
         .map(StationId);
     let wanted = Wanted {
-        from: station.zip(asked.from.map(Slot)),
+        from: station.zip(query.from.map(Slot)),
         ahead: u64::MAX,
     };
     client

@@ -8,31 +8,33 @@ use std::time::Duration;
 use lanradio_sys::clock::Clock;
 use lanradio_wire::time::Instant;
 
-/// What all pages together are told in a second: a third of a 100 Mbit/s network, which many phones share with the music.
+/// The rate that all pages share: a third of a 100 Mbit/s network, which many phones share with the music.
 const BYTES_PER_SECOND: u64 = 4 << 20;
 
-/// The pace of one server.
+/// The rate limiter of one server.
 #[derive(Debug, Default)]
-pub(super) struct Pace {
+pub(super) struct RateLimiter {
     clock: Clock,
-    /// When all has gone out for which there was a turn, in microseconds.
+    /// The time at which all reserved bytes will have been sent, in microseconds.
     busy_until: AtomicU64,
 }
 
-impl Pace {
-    /// Waits until it is the turn of so many bytes.
-    pub(super) async fn turn(&self, bytes: usize) {
+impl RateLimiter {
+    /// Reserves time for `bytes`, and waits until they may be sent.
+    pub(super) async fn acquire(&self, bytes: usize) {
         let wait = self.reserve(bytes, self.clock.now());
         if !wait.is_zero() {
             tokio::time::sleep(wait).await;
         }
     }
 
+    /// Reserves time for `bytes`, and returns the delay until it begins.
     fn reserve(&self, bytes: usize, now: Instant) -> Duration {
-        let takes = bytes as u64 * 1_000_000 / BYTES_PER_SECOND;
-        let after = |busy_until: u64| Some(busy_until.max(now.as_micros()) + takes);
-        let (order, busy_until) = (Ordering::Relaxed, &self.busy_until);
-        let before = busy_until.fetch_update(order, order, after);
+        let duration_us = bytes as u64 * 1_000_000 / BYTES_PER_SECOND;
+        let after = |busy_until: u64| Some(busy_until.max(now.as_micros()) + duration_us);
+        let before = self
+            .busy_until
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
         let before = before.unwrap_or_else(|before| before);
         Duration::from_micros(before.saturating_sub(now.as_micros()))
     }
@@ -44,7 +46,7 @@ mod tests {
 
     #[test]
     fn who_comes_after_others_waits_until_they_have_theirs() {
-        let pace = Pace::default();
+        let pace = RateLimiter::default();
         let (now, quarter) = (Instant::from_micros(1_000_000), 1 << 20);
         let wait_ms = |now| pace.reserve(quarter, now).as_millis();
         assert_eq!([wait_ms(now), wait_ms(now), wait_ms(now)], [0, 250, 500]);

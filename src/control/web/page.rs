@@ -120,8 +120,9 @@ pub(super) async fn page(State(client): State<Client>) -> Response {
 }
 
 fn html(has_passphrase: bool) -> String {
-    let modules =
-        (FILES.iter()).filter(|(name, _)| name.ends_with(".js") && !is_loaded_later(name));
+    let modules = FILES
+        .iter()
+        .filter(|(name, _)| name.ends_with(".js") && !is_loaded_later(name));
     let preloads: Vec<String> = modules
         .map(|(name, _)| format!(r#"<link rel="modulepreload" href="{}/{name}">"#, *FOLDER))
         .collect();
@@ -142,9 +143,10 @@ async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) 
     let Some((_, source)) = FILES.iter().find(|(known, _)| is_current && *known == name) else {
         return refused(404, "this release has no such file; reload the web page");
     };
-    let kind = match name.ends_with(".css") {
-        true => "text/css; charset=utf-8",
-        false => JAVASCRIPT,
+    let kind = if name.ends_with(".css") {
+        "text/css; charset=utf-8"
+    } else {
+        JAVASCRIPT
     };
     let caching = [
         (header::CACHE_CONTROL, "max-age=31536000, immutable"),
@@ -159,7 +161,7 @@ async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) 
     (caching, encoding, content(kind, compressed)).into_response()
 }
 
-/// Browsers list it without a weight. A client that gives it one may mean to refuse it, and gets plain text.
+/// Whether the client accepts `deflate` without a weight, as browsers do. A weight may be meant as a refusal, so it gets plain text.
 fn accepts_deflate(headers: &HeaderMap) -> bool {
     let accepted = headers
         .get(header::ACCEPT_ENCODING)
@@ -167,7 +169,7 @@ fn accepts_deflate(headers: &HeaderMap) -> bool {
     accepted.is_some_and(|list| list.split(',').any(|coding| coding.trim() == "deflate"))
 }
 
-/// A file as the browser gets it. Those that are kept unchanged in the repository are adapted to the other modules here.
+/// A file as the browser gets it. Vendored files are kept unchanged in the repository, and are adapted to the other modules here.
 fn served(name: &str, source: &str) -> String {
     match name {
         "blake3.js" => without_comments(source) + "export { blake3 };\n",
@@ -190,21 +192,21 @@ fn without_comments(source: &str) -> String {
         .collect()
 }
 
-/// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when somebody wants to listen. See the licence beside it.
+/// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when the user starts to listen. Its licence is beside the file.
 pub(super) async fn decoder() -> Response {
     content(JAVASCRIPT, include_str!("page/opus-decoder.min.js"))
 }
 
 #[derive(Deserialize)]
-pub(super) struct Of {
+pub(super) struct QrQuery {
     address: SocketAddr,
 }
 
-/// `GET /qr.svg?address=192.0.2.7:7777`: the address of a page, to be read by a camera.
-pub(super) async fn qr_code(of: Result<Query<Of>, QueryRejection>) -> Response {
-    let svg = of
+/// `GET /qr.svg?address=192.0.2.7:7777`: the address of a web page as a QR code.
+pub(super) async fn qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Response {
+    let svg = query
         .ok()
-        .and_then(|Query(of)| qr_code::svg(&format!("http://{}", of.address)));
+        .and_then(|Query(query)| qr_code::svg(&format!("http://{}", query.address)));
     match svg {
         Some(svg) => content("image/svg+xml", svg),
         None => refused(

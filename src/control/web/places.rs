@@ -12,10 +12,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::Limits;
 
-/// Places, by what they are for.
+/// One semaphore for each kind of client.
 #[derive(Debug)]
 struct Pool {
-    /// For each connection, whatever it is there for.
+    /// Counts every connection, whatever its kind.
     any: Arc<Semaphore>,
     nodes: Arc<Semaphore>,
     pages: Arc<Semaphore>,
@@ -25,66 +25,67 @@ struct Pool {
 
 impl Pool {
     fn new(limits: Limits, share: impl Fn(usize) -> usize) -> Arc<Pool> {
-        let places = |count| Arc::new(Semaphore::new(share(count)));
+        let semaphore = |count| Arc::new(Semaphore::new(share(count)));
         Arc::new(Pool {
-            any: places(limits.connections),
-            nodes: places(limits.nodes),
-            pages: places(limits.pages),
-            streams: places(limits.streams),
-            people: places(limits.people),
+            any: semaphore(limits.connections),
+            nodes: semaphore(limits.nodes),
+            pages: semaphore(limits.pages),
+            streams: semaphore(limits.streams),
+            people: semaphore(limits.people),
         })
     }
 }
 
-/// All places of a server.
-pub(crate) struct Places {
+/// The connection limits of one server: in total, and for each address.
+pub(crate) struct ConnectionLimiter {
     limits: Limits,
     all: Arc<Pool>,
     by_address: HashMap<IpAddr, Arc<Pool>>,
 }
 
-/// Of those that an address may take, and of all.
-pub(super) type Place = (OwnedSemaphorePermit, OwnedSemaphorePermit);
+/// A permit from the pool of the client's address, and one from the server's pool.
+pub(super) type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
-/// A connection that has a place, until this is dropped.
-pub(crate) struct Visitor {
+/// An admitted connection. It counts against the connection limit until it is dropped.
+pub(crate) struct Admission {
     own: Arc<Pool>,
     all: Arc<Pool>,
-    _place: Place,
+    _permit: Permit,
 }
 
-impl Places {
-    pub(crate) fn new(limits: Limits) -> Places {
-        Places {
+impl ConnectionLimiter {
+    pub(crate) fn new(limits: Limits) -> ConnectionLimiter {
+        ConnectionLimiter {
             limits,
             all: Pool::new(limits, |count| count),
             by_address: HashMap::new(),
         }
     }
 
-    /// Somebody has connected; none if that is one too many.
-    pub(crate) fn enter(&mut self, from: IpAddr) -> Option<Visitor> {
-        (self.by_address).retain(|_, pool| Arc::strong_count(pool) > 1);
+    /// Admits a new connection; `None` if the server or the address is at its limit.
+    pub(crate) fn admit(&mut self, from: IpAddr) -> Option<Admission> {
+        self.by_address
+            .retain(|_, pool| Arc::strong_count(pool) > 1);
         let half = || Pool::new(self.limits, |count| count.div_ceil(2));
         let own = Arc::clone(self.by_address.entry(from).or_insert_with(half));
         let all = Arc::clone(&self.all);
-        let place = take(&own.any, &all.any)?;
-        Some(Visitor {
+        let permit = take(&own.any, &all.any)?;
+        Some(Admission {
             own,
             all,
-            _place: place,
+            _permit: permit,
         })
     }
 }
 
-impl Visitor {
-    /// One of the nodes' places, for whatever a node has signed.
-    pub(super) fn place_of_node(&self) -> Option<Place> {
+impl Admission {
+    /// A permit from the nodes' pool, for any request that a node has signed.
+    pub(super) fn node_permit(&self) -> Option<Permit> {
         take(&self.own.nodes, &self.all.nodes)
     }
 
-    /// The place for what is asked for; none if there is none left.
-    pub(super) fn place_for(&self, path: &str) -> Option<Place> {
+    /// A permit from the pool that serves `path`; `None` if that pool is exhausted.
+    pub(super) fn permit_for(&self, path: &str) -> Option<Permit> {
         let (own, all) = (&self.own, &self.all);
         match path {
             "/api/v1/events" => take(&own.pages, &all.pages),
@@ -95,12 +96,12 @@ impl Visitor {
     }
 }
 
-fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Place> {
+fn take(own: &Arc<Semaphore>, all: &Arc<Semaphore>) -> Option<Permit> {
     let own = Arc::clone(own).try_acquire_owned().ok()?;
     Some((own, Arc::clone(all).try_acquire_owned().ok()?))
 }
 
-/// Whether other computers of the station ask for this: to copy music, and to hand theirs over.
+/// Whether this is a path that other nodes use to copy music or to hand theirs over.
 pub(super) fn is_for_nodes(path: &str) -> bool {
     let is_frames = path.starts_with("/tracks/") && !path.ends_with(".opus");
     is_frames
@@ -123,22 +124,22 @@ mod tests {
             people: 2,
             ..Limits::default()
         };
-        let mut places = Places::new(limits);
+        let mut limiter = ConnectionLimiter::new(limits);
         let [a, b, c] = [1, 2, 3].map(|last| IpAddr::from([192, 0, 2, last]));
         let (page, frames) = ("/api/v1/events", "/tracks/00?from=7");
-        let visitors: Vec<Visitor> = (0..6).map_while(|_| places.enter(a)).collect();
-        assert!(visitors.len() == 6 && places.enter(a).is_none());
-        let of_a: Vec<Place> = (visitors.iter())
-            .filter_map(|visitor| visitor.place_for(page))
+        let visitors: Vec<Admission> = (0..6).map_while(|_| limiter.admit(a)).collect();
+        assert!(visitors.len() == 6 && limiter.admit(a).is_none());
+        let of_a: Vec<Permit> = (visitors.iter())
+            .filter_map(|visitor| visitor.permit_for(page))
             .collect();
         assert_eq!(of_a.len(), 2);
-        let (from_b, from_c) = (places.enter(b).unwrap(), places.enter(c).unwrap());
-        let of_b = [from_b.place_for(page), from_b.place_for(page)];
-        assert!(of_b.iter().all(Option::is_some) && from_c.place_for(page).is_none());
-        let others = [frames, "/api/v1/next"].map(|path| from_c.place_for(path));
+        let (from_b, from_c) = (limiter.admit(b).unwrap(), limiter.admit(c).unwrap());
+        let of_b = [from_b.permit_for(page), from_b.permit_for(page)];
+        assert!(of_b.iter().all(Option::is_some) && from_c.permit_for(page).is_none());
+        let others = [frames, "/api/v1/next"].map(|path| from_c.permit_for(path));
         assert!(others.iter().all(Option::is_some), "they have their own");
         drop((visitors, of_a));
-        assert!(from_c.place_for(page).is_some() && places.enter(a).is_some());
+        assert!(from_c.permit_for(page).is_some() && limiter.admit(a).is_some());
     }
 
     #[test]

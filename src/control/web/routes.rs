@@ -21,7 +21,7 @@ use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
-/// The longest reason of axum's that is passed on.
+/// The longest error message from axum that is passed on.
 const MAX_REASON_BYTES: usize = 1_024;
 
 /// The routes, for one client.
@@ -94,7 +94,7 @@ pub(super) fn router(client: Client) -> Router {
             Arc::clone(&client.shared),
             guard::guard,
         ))
-        .layer(middleware::map_response(say_why_in_json))
+        .layer(middleware::map_response(errors_as_json))
         .with_state(client)
 }
 
@@ -108,12 +108,12 @@ struct Limit {
 }
 
 #[derive(serde::Deserialize)]
-struct Whom {
+struct DismissQuery {
     name: Option<String>,
 }
 
-async fn dismiss(client: State<Client>, Query(whom): Query<Whom>) -> Response {
-    ask(client, RequestKind::Dismiss(whom.name)).await
+async fn dismiss(client: State<Client>, Query(query): Query<DismissQuery>) -> Response {
+    ask(client, RequestKind::Dismiss(query.name)).await
 }
 
 /// Released command-line clients look for the first three words of this message.
@@ -124,9 +124,10 @@ async fn no_such_path() -> Response {
     )
 }
 
-/// axum has refusals of its own, in plain text.
-async fn say_why_in_json(response: Response) -> Response {
-    let (status, headers) = (response.status(), response.headers());
+/// Converts axum's own plain-text error responses to JSON.
+async fn errors_as_json(response: Response) -> Response {
+    let status = response.status();
+    let headers = response.headers();
     let is_error = status.is_client_error() || status.is_server_error();
     let is_json = headers
         .get(header::CONTENT_TYPE)
@@ -134,9 +135,9 @@ async fn say_why_in_json(response: Response) -> Response {
     if !is_error || is_json {
         return response;
     }
-    let said = axum::body::to_bytes(response.into_body(), MAX_REASON_BYTES).await;
-    let said = said.unwrap_or_default();
-    refused(status.as_u16(), &String::from_utf8_lossy(&said))
+    let message = axum::body::to_bytes(response.into_body(), MAX_REASON_BYTES).await;
+    let message = message.unwrap_or_default();
+    refused(status.as_u16(), &String::from_utf8_lossy(&message))
 }
 
 async fn propose(State(client): State<Client>, format: ProposalFormat, body: Body) -> Response {
@@ -191,7 +192,7 @@ async fn plan(
 struct Piece {
     #[serde(default)]
     from: u64,
-    /// Only what is there now.
+    /// If present, only the frames that exist now are sent, without waiting for more.
     once: Option<String>,
 }
 

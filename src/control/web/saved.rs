@@ -50,7 +50,7 @@ struct Named {
     name: Option<String>,
 }
 
-/// What is needed of `GET /api/v1/queue`.
+/// The fields of `GET /api/v1/queue` that saving a playlist needs.
 #[derive(Deserialize)]
 struct Queue {
     songs: Vec<Queued>,
@@ -69,22 +69,24 @@ pub(super) fn routes() -> Router<Client> {
     Router::new()
         .route(
             "/api/v1/playlists",
-            get(async |client, named, paging| settle(playlists(client, named, paging).await)),
+            get(async |client, named, paging| {
+                into_response(playlists(client, named, paging).await)
+            }),
         )
         .route(
             "/api/v1/radios",
-            get(async |client| settle(radios(client).await)),
+            get(async |client| into_response(radios(client).await)),
         )
         .route(
             "/api/v1/playlists/{command}",
             post(async |client, name, headers, body| {
-                settle(change_playlist(client, name, headers, body).await)
+                into_response(change_playlist(client, name, headers, body).await)
             }),
         )
         .route(
             "/api/v1/radios/{command}",
             post(async |client, name, headers, body| {
-                settle(change_radio(client, name, headers, body).await)
+                into_response(change_radio(client, name, headers, body).await)
             }),
         )
 }
@@ -108,17 +110,23 @@ async fn playlists(
     let catalog = client.shared.node.library.catalog();
     let ids = playlist.songs.iter().copied().map(SongId);
     let mut page = paging.page("songs", ids, |id| {
-        (catalog.song(id)).map_or_else(|| json!({ "id": id, "available": false }), song_json)
+        catalog
+            .song(id)
+            .map_or_else(|| json!({ "id": id, "available": false }), song_json)
     });
     page["name"] = json!(playlist.name);
     Ok(found(&page))
 }
 
 async fn radios(State(client): State<Client>) -> Outcome {
-    let (saved, is_staff) = (saved(&client).await?, is_staff(&client).await);
-    let all = saved.radios.iter().map(|radio| match is_staff {
-        true => json!({ "name": radio.name, "address": radio.address }),
-        false => json!({ "name": radio.name }),
+    let saved = saved(&client).await?;
+    let is_staff = is_staff(&client).await;
+    let all = saved.radios.iter().map(|radio| {
+        if is_staff {
+            json!({ "name": radio.name, "address": radio.address })
+        } else {
+            json!({ "name": radio.name })
+        }
     });
     Ok(found(&json!({ "radios": Value::from_iter(all) })))
 }
@@ -143,8 +151,8 @@ async fn change_playlist(
             details = json!({ "added": songs.len(), "skipped": skipped });
             let catalog = client.shared.node.library.catalog();
             if let Some(first) = songs.first().and_then(|id| catalog.song(*id)) {
-                (details["title"], details["artist"]) =
-                    (json!(first.title()), json!(first.artist()));
+                details["title"] = json!(first.title());
+                details["artist"] = json!(first.artist());
             }
             let songs = songs.into_iter().map(|id| id.0).collect();
             match command.as_str() {
@@ -185,7 +193,8 @@ async fn change_radio(
     let edit = match (command.as_str(), given.address) {
         ("save", Some(address)) => {
             // A private address is saved too, because some node may be allowed to play it.
-            (Reach::default().check(address.trim()))
+            Reach::default()
+                .check(address.trim())
                 .map_err(|error| refused(400, &error.to_string()))?;
             SavedEdit::SaveRadio(name, address)
         }
@@ -208,7 +217,9 @@ async fn arguments(
         [] => Arguments::default(),
         bytes => serde_json::from_slice(bytes).map_err(|error| refused(400, &error.to_string()))?,
     };
-    let name = (given.name.take())
+    let name = given
+        .name
+        .take()
         .ok_or_else(|| refused(400, "give the name of the playlist or radio"))?;
     let number = number(given.id.as_deref()).map_err(|why| refused(400, &why))?;
     Ok((number, name, given))
@@ -305,7 +316,7 @@ fn found(value: &Value) -> Response {
     content(JSON, value.to_string())
 }
 
-fn settle(outcome: Outcome) -> Response {
+fn into_response(outcome: Outcome) -> Response {
     outcome.unwrap_or_else(|refusal| *refusal)
 }
 

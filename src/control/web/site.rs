@@ -26,7 +26,7 @@ const COMMANDS: &str = "tune, volume, rename, delay, channel, remove, remove-sta
 struct Arguments {
     id: Option<String>,
     room: Option<String>,
-    /// Empty for the unnamed one.
+    /// The station's name; empty for the unnamed one.
     station: Option<String>,
     off: bool,
     all: bool,
@@ -100,7 +100,7 @@ pub(super) async fn station_command(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    // The other node takes this one for a member, so nothing but these commands may get through.
+    // The other node trusts this one as a member, so only these commands may be forwarded.
     if !commands::COMMANDS.split(", ").any(|known| known == name) {
         return refused(
             400,
@@ -120,12 +120,13 @@ async fn forward(
     body: Option<Vec<u8>>,
 ) -> Response {
     let station = station_name(station);
-    (client.content(RequestKind::Site(SiteRequest::Forward {
-        station,
-        path,
-        body,
-    })))
-    .await
+    client
+        .content(RequestKind::Site(SiteRequest::Forward {
+            station,
+            path,
+            body,
+        }))
+        .await
 }
 
 async fn carry_out(client: &Client, id: Option<String>, edit: Result<Edit, String>) -> Response {
@@ -147,7 +148,7 @@ pub(super) async fn is_staff(client: &Client) -> bool {
     )
 }
 
-/// The name of the station that a word of a request means.
+/// Translates a station's name in a request, in which `-` means the unnamed one.
 pub(super) fn station_name(word: String) -> String {
     if word == UNNAMED { String::new() } else { word }
 }
@@ -156,7 +157,10 @@ fn edit(command: &str, mut given: Arguments) -> Result<Edit, String> {
     given.station = given.station.map(station_name);
     let needs = |what: &str| format!("{command} needs {what}");
     let room = || {
-        (given.room.clone()).ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
+        given
+            .room
+            .clone()
+            .ok_or_else(|| needs("a room: a name or an id from GET /api/v1/site"))
     };
     Ok(match command {
         "tune" if given.station.is_some() == given.off => {

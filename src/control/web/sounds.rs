@@ -14,12 +14,12 @@ use super::upload::{Refusal, is_on, name_of, refuse};
 use super::{Answer, Client, RequestKind, refused, respond};
 use crate::control::timetable::request::{MAX_SOUND_FILE_BYTES, TimetableRequest};
 
-/// A small computer encodes a minute of sound in this time, and the node waits for another node's copy.
-const STORED_WITHIN: Duration = Duration::from_secs(60);
+/// The timeout for storing a sound. It allows a small computer to encode a minute of sound, and another node to copy it.
+const STORE_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Wanted {
+struct SoundQuery {
     name: String,
     replace: Option<String>,
 }
@@ -32,12 +32,12 @@ pub(super) fn routes() -> Router<Client> {
 
 async fn upload(
     State(client): State<Client>,
-    Query(wanted): Query<Wanted>,
+    Query(query): Query<SoundQuery>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let mut pieces = body.into_data_stream();
-    match store(&client, &wanted, &headers, &mut pieces).await {
+    match store(&client, &query, &headers, &mut pieces).await {
         Ok(answer) => respond(answer).await,
         Err(refusal) => refuse(refusal, &headers, pieces).await,
     }
@@ -45,24 +45,25 @@ async fn upload(
 
 async fn store(
     client: &Client,
-    wanted: &Wanted,
+    query: &SoundQuery,
     headers: &HeaderMap,
     pieces: &mut BodyDataStream,
 ) -> Result<Answer, Refusal> {
-    let name = name_of(&wanted.name);
+    let name = name_of(&query.name);
     if name.is_empty() {
         return Err((400, "give the sound a name, as in ?name=bell.mp3".into()));
     }
     let may_add = RequestKind::Timetable(TimetableRequest::MayAddSound);
-    let (file, _among_uploads) =
-        (client.spool(may_add, MAX_SOUND_FILE_BYTES as u64, headers, pieces)).await?;
+    let (file, _permit) = client
+        .spool(may_add, MAX_SOUND_FILE_BYTES as u64, headers, pieces)
+        .await?;
     let kind = RequestKind::Timetable(TimetableRequest::AddSound {
         file: Box::new(file),
         name,
-        replaces: is_on(wanted.replace.as_deref()),
+        replaces: is_on(query.replace.as_deref()),
     });
     let node = client.shared.node.for_client(client.has_key);
-    Ok(node.ask(kind, client.from, STORED_WITHIN).await)
+    Ok(node.ask(kind, client.from, STORE_TIMEOUT).await)
 }
 
 async fn copy(State(client): State<Client>, Path(id): Path<String>) -> Response {

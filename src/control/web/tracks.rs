@@ -7,13 +7,14 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use axum::response::Response;
 
-use super::{Answer, BLOCKS, Client, GROW, RequestKind, content, failed, refused};
+use super::{Answer, BLOCKS, Client, POLL_INTERVAL, RequestKind, content, failed, refused};
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
 
 impl Client {
-    /// A track as a file. It is put together here: an hour of music would keep the node from its deadlines.
+    /// Streams a track as an Ogg Opus file. The file is assembled on this thread, because an hour of music would make the node miss its
+    /// deadlines.
     pub(super) async fn file(self, track: TrackId) -> Response {
         let (title, artist, parts) = match self.ask(RequestKind::File(track)).await {
             Answer::File {
@@ -25,19 +26,20 @@ impl Client {
             _ => return refused(500, "internal error: expected a file"),
         };
         let frames = parts.iter().map(|(_, part)| part.end - part.start).sum();
-        let begun = (self, parts, OggOpus::new(&title, &artist, frames));
+        let initial = (self, parts, OggOpus::new(&title, &artist, frames));
         let pieces = futures_util::stream::try_unfold(
-            begun,
+            initial,
             move |(client, mut parts, mut file)| async move {
                 let Some((track, part)) = parts.first_mut() else {
                     return Ok(None);
                 };
-                let (track, from, is_exact) = (*track, part.start, true);
+                let track = *track;
+                let from = part.start;
                 let Answer::Frames { bytes, .. } = client
                     .ask(RequestKind::Frames {
                         track,
                         from,
-                        is_exact,
+                        is_exact: true,
                     })
                     .await
                 else {
@@ -61,7 +63,7 @@ impl Client {
         content("audio/ogg", Body::from_stream(pieces))
     }
 
-    /// Frames as they are there, or as they come.
+    /// Sends a track's frames: with `once` only those that exist now, and otherwise also the rest as the track grows.
     pub(super) async fn frames(self, track: TrackId, from: u64, once: bool) -> Response {
         let (first, next, complete) = match self
             .ask(RequestKind::Frames {
@@ -85,13 +87,13 @@ impl Client {
         if once || complete {
             return content(BLOCKS, first);
         }
-        let begun = Next::Piece(self, first, next);
-        let pieces = futures_util::stream::unfold(begun, move |state| async move {
+        let initial = Next::Piece(self, first, next);
+        let pieces = futures_util::stream::unfold(initial, move |state| async move {
             match state {
                 Next::Piece(client, piece, next) => {
                     Some((Ok(Bytes::from(piece)), client.next_piece(track, next).await))
                 }
-                // Broken off, not ended: half a track must not look like a whole one.
+                // Abort the response instead of ending it, so that half a track does not look like a whole one.
                 Next::Stalled => Some((Err(std::io::ErrorKind::TimedOut), Next::Complete)),
                 Next::Complete => None,
             }
@@ -118,8 +120,8 @@ impl Client {
                 Answer::Frames {
                     complete: false, ..
                 } if waited < self.shared.limits.idle => {
-                    tokio::time::sleep(GROW).await;
-                    waited += GROW;
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                    waited += POLL_INTERVAL;
                 }
                 Answer::Frames { complete: true, .. } => return Next::Complete,
                 _ => return Next::Stalled,
@@ -130,10 +132,10 @@ impl Client {
 
 /// What comes after a piece of a growing track.
 enum Next {
-    /// Another one, and the frame after it.
+    /// Another piece, and the index of the frame after it.
     Piece(Client, Vec<u8>, u64),
-    /// Nothing: it is all there.
+    /// The whole track has been sent.
     Complete,
-    /// Nothing, though there should be more.
+    /// The track is incomplete, but no more frames have arrived.
     Stalled,
 }

@@ -25,25 +25,25 @@ use lanradio_core::station::queue::{self, EntryId};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
 
-/// Bytes that are written at once.
+/// The number of bytes that are buffered for one disk write.
 const PIECE_BYTES: usize = 256 << 10;
-/// The longest name that is kept: a title, if the song has none.
+/// The longest name that is kept. It serves as the title of a song that has none.
 const MAX_NAME_BYTES: usize = 256;
-/// How long a song may take to arrive.
-const ARRIVES_WITHIN: Duration = Duration::from_secs(3_600);
-/// How long a file is read on that is not taken, and how many bytes of it.
-const READS_ON: Duration = Duration::from_secs(2);
-const READS_ON_BYTES: usize = 64 << 20;
-/// By which a page says that it is no form.
-const NO_FORM: &str = "x-lanradio";
+/// The timeout for receiving a whole file.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
+/// How long, and for how many bytes, a refused upload is drained.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+const DRAIN_BYTES: usize = 64 << 20;
+/// The header with which a client shows that the request does not come from a plain HTML form.
+const NOT_A_FORM_HEADER: &str = "x-lanradio";
 
-/// Why a song is not taken: the HTTP status, and what to do.
+/// Why an upload is refused: the HTTP status, and a message with the remedy.
 pub(super) type Refusal = (u16, String);
 
-/// What stands behind the path.
+/// The query parameters of an upload.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Wanted {
+pub(super) struct UploadQuery {
     name: String,
     next: Option<String>,
     before: Option<String>,
@@ -55,73 +55,73 @@ pub(super) struct Wanted {
 pub(super) async fn upload(
     State(client): State<Client>,
     name: Option<Path<String>>,
-    Query(wanted): Query<Wanted>,
+    Query(query): Query<UploadQuery>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let name = name.map_or_else(|| wanted.name.clone(), |Path(name)| name);
+    let name = name.map_or_else(|| query.name.clone(), |Path(name)| name);
     let mut pieces = body.into_data_stream();
-    let told = match place_of(&wanted) {
+    let progress = match place_of(&query) {
         Ok(place) => {
             client
-                .take(&name, (place, None), &headers, &mut pieces)
+                .accept_upload(&name, place, None, &headers, &mut pieces)
                 .await
         }
         Err(refusal) => Err(refusal),
     };
-    match told {
-        Ok(told) => answer(told).await,
+    match progress {
+        Ok(progress) => stream_progress(progress).await,
         Err(refusal) => refuse(refusal, &headers, pieces).await,
     }
 }
 
-/// `POST /api/v1/announce`, or `PUT`: answered as soon as the station has it, or the chosen rooms have.
+/// `POST /api/v1/announce`, or `PUT`. Responds as soon as the station or the chosen rooms have the announcement.
 pub(super) async fn announce(
     State(client): State<Client>,
-    Query(wanted): Query<Wanted>,
+    Query(query): Query<UploadQuery>,
     Query(parameters): Query<Vec<(String, String)>>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
     let place = Place::Over {
-        chimes: is_on(wanted.chime.as_deref()),
+        chimes: is_on(query.chime.as_deref()),
     };
     let mut pieces = body.into_data_stream();
-    let told = match address_of(&wanted, parameters) {
+    let progress = match address_of(&query, parameters) {
         Ok(address) => {
             client
-                .take("the announcement", (place, address), &headers, &mut pieces)
+                .accept_upload("the announcement", place, address, &headers, &mut pieces)
                 .await
         }
         Err(refusal) => Err(refusal),
     };
-    match told {
-        Ok(mut told) => match told.recv().await {
+    match progress {
+        Ok(mut progress) => match progress.recv().await {
             Some(Progress::Failed { error }) => refused(422, &error),
-            Some(taken) => content(JSON, serde_json::to_string(&taken).unwrap_or_default()),
+            Some(accepted) => content(JSON, serde_json::to_string(&accepted).unwrap_or_default()),
             None => refused(503, "the announcement was not played; try again"),
         },
         Err(refusal) => refuse(refusal, &headers, pieces).await,
     }
 }
 
-/// Answers with a refusal, after reading what the client still sends.
+/// Responds with a refusal, after draining what the client is still sending.
 pub(super) async fn refuse(
     (status, why): Refusal,
     headers: &HeaderMap,
     mut pieces: BodyDataStream,
 ) -> Response {
-    // Who asks first sends nothing then.
+    // A client that sent `Expect` waits for permission, and sends no body after a refusal.
     if !headers.contains_key(header::EXPECT) {
-        let _all_or_not = tokio::time::timeout(READS_ON, read_on(&mut pieces)).await;
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, drain(&mut pieces)).await;
     }
     refused(status, &why)
 }
 
-/// Reads on a little: a browser reads no answer before it has sent all of a file.
-async fn read_on(pieces: &mut BodyDataStream) {
+/// Discards up to `DRAIN_BYTES` of the body, because a browser reads no response until it has sent the whole file.
+async fn drain(pieces: &mut BodyDataStream) {
     let mut length = 0;
-    while length < READS_ON_BYTES
+    while length < DRAIN_BYTES
         && let Some(Ok(piece)) = pieces.next().await
     {
         length += piece.len();
@@ -135,12 +135,12 @@ pub(super) fn is_on(value: Option<&str>) -> bool {
 
 /// The chosen rooms; `None` for an announcement in the stream. `room` may be repeated, so it is read from all `parameters`.
 fn address_of(
-    wanted: &Wanted,
+    query: &UploadQuery,
     parameters: Vec<(String, String)>,
 ) -> Result<Option<Address>, Refusal> {
     let rooms = parameters.into_iter().filter(|(key, _)| key == "room");
     let rooms: Vec<String> = rooms.map(|(_, name)| name).collect();
-    match (rooms.is_empty(), is_on(wanted.everywhere.as_deref())) {
+    match (rooms.is_empty(), is_on(query.everywhere.as_deref())) {
         (true, false) => Ok(None),
         (true, true) => Ok(Some(Address::Everywhere)),
         (false, false) => Ok(Some(Address::Rooms(rooms))),
@@ -148,9 +148,9 @@ fn address_of(
     }
 }
 
-fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
-    let before = wanted.before.as_deref().map(track_id);
-    match (&wanted.next, before) {
+fn place_of(query: &UploadQuery) -> Result<Place, Refusal> {
+    let before = query.before.as_deref().map(track_id);
+    match (&query.next, before) {
         (None, None) => Ok(Place::Queue(queue::Place::End)),
         (Some(_), None) => Ok(Place::Queue(queue::Place::Next)),
         (None, Some(Some(song))) => Ok(Place::Queue(queue::Place::Before(EntryId(song.0)))),
@@ -162,18 +162,19 @@ fn place_of(wanted: &Wanted) -> Result<Place, Refusal> {
     }
 }
 
-/// What is left of a name that may be a path, or the work of a joker.
+/// Reduces an untrusted name, which may be a path, to a printable file name of limited length.
 pub(super) fn name_of(name: &str) -> String {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     clip(sanitize(last).trim(), MAX_NAME_BYTES).to_owned()
 }
 
 impl Client {
-    /// Takes a song, and hands it to the node.
-    async fn take(
+    /// Receives a song or an announcement, and hands it to the node. Returns the receiver of its progress.
+    async fn accept_upload(
         &self,
         name: &str,
-        (place, address): (Place, Option<Address>),
+        place: Place,
+        address: Option<Address>,
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
     ) -> Result<Receiver<Progress>, Refusal> {
@@ -181,15 +182,15 @@ impl Client {
             Place::Over { .. } => RequestKind::MayAnnounce,
             _ => RequestKind::MayUpload,
         };
-        let (file, among_uploads) = self.spool(may_upload, u64::MAX, headers, pieces).await?;
-        let (upload, told) = Upload::new(file, (name_of(name), place), among_uploads);
+        let (file, permit) = self.spool(may_upload, u64::MAX, headers, pieces).await?;
+        let (upload, progress) = Upload::new(file, (name_of(name), place), permit);
         let kind = match address {
             Some(address) => RequestKind::Clip(upload.into(), address),
             None => RequestKind::Upload(upload.into()),
         };
         match self.ask(kind).await {
             Answer::Refused(error) => Err((error.http_status(), error.to_string())),
-            _ => Ok(told),
+            _ => Ok(progress),
         }
     }
 
@@ -201,13 +202,13 @@ impl Client {
         headers: &HeaderMap,
         pieces: &mut BodyDataStream,
     ) -> Result<(Spool, OwnedSemaphorePermit), Refusal> {
-        if is_form(headers) && !headers.contains_key(NO_FORM) {
+        if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
             let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
             return Err((415, why.into()));
         }
         let may_upload = self.ask(may_upload).await;
         let uploads = Arc::clone(&self.shared.uploads);
-        let Ok(among_uploads) = uploads.try_acquire_owned() else {
+        let Ok(permit) = uploads.try_acquire_owned() else {
             let why = "too many uploads are in progress; try again when one has finished";
             return Err((503, why.into()));
         };
@@ -220,22 +221,23 @@ impl Client {
             file_bytes: self.shared.limits.file_bytes.min(max_bytes),
             ..self.shared.limits
         };
-        let file = tokio::time::timeout(ARRIVES_WITHIN, receive(pieces, length, limits)).await;
+        let file = tokio::time::timeout(UPLOAD_TIMEOUT, receive(pieces, length, limits)).await;
         let file =
             file.unwrap_or_else(|_| Err((408, "the upload took too long; try again".into())))?;
-        Ok((file, among_uploads))
+        Ok((file, permit))
     }
 }
 
-/// Writes a body to a file as it comes.
+/// Writes a body to a file as it arrives.
 async fn receive(
     pieces: &mut BodyDataStream,
     length: Option<u64>,
     limits: Limits,
 ) -> Result<Spool, Refusal> {
-    let most = limits.file_bytes;
-    let mut spool = off_thread(move || Spool::new(length, most)).await?;
-    let (mut waiting, mut is_empty) = (Vec::new(), true);
+    let max_bytes = limits.file_bytes;
+    let mut spool = off_thread(move || Spool::new(length, max_bytes)).await?;
+    let mut buffer = Vec::new();
+    let mut is_empty = true;
     loop {
         let piece = tokio::time::timeout(limits.idle, pieces.next()).await;
         let piece = match piece {
@@ -253,9 +255,9 @@ async fn receive(
         };
         let is_over = piece.is_empty();
         is_empty &= is_over;
-        waiting.extend_from_slice(&piece);
-        if is_over || waiting.len() >= PIECE_BYTES {
-            let bytes = std::mem::take(&mut waiting);
+        buffer.extend_from_slice(&piece);
+        if is_over || buffer.len() >= PIECE_BYTES {
+            let bytes = std::mem::take(&mut buffer);
             spool = off_thread(move || spool.write(&bytes).map(|()| spool)).await?;
         }
         match (is_over, is_empty) {
@@ -266,7 +268,7 @@ async fn receive(
     }
 }
 
-/// Does what may wait for a disk, and waits for it without keeping others waiting.
+/// Runs disk I/O on a blocking thread, so that it does not stall other clients.
 async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SpoolError> + Send + 'static,
 ) -> Result<T, Refusal> {
@@ -282,20 +284,20 @@ async fn off_thread<T: Send + 'static>(
     })
 }
 
-/// What becomes of the song, line by line; if nothing does, an error.
-async fn answer(mut told: Receiver<Progress>) -> Response {
-    let first = match told.recv().await {
+/// Streams the upload's progress as one JSON object per line. An upload that fails at once gets an error status instead.
+async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
+    let first = match progress.recv().await {
         Some(Progress::Failed { error }) => return refused(422, &error),
         None => return refused(503, "the song was not added; try again"),
         first => first,
     };
-    let lines = stream::unfold((first, told), |(first, mut told)| async {
-        let word = match first {
-            Some(word) => word,
-            None => told.recv().await?,
+    let lines = stream::unfold((first, progress), |(first, mut progress)| async {
+        let update = match first {
+            Some(update) => update,
+            None => progress.recv().await?,
         };
-        let line = serde_json::to_string(&word).unwrap_or_default() + "\n";
-        Some((Ok::<_, Infallible>(Bytes::from(line)), (None, told)))
+        let line = serde_json::to_string(&update).unwrap_or_default() + "\n";
+        Some((Ok::<_, Infallible>(Bytes::from(line)), (None, progress)))
     });
     content("application/x-ndjson", Body::from_stream(lines))
 }
@@ -322,10 +324,10 @@ mod tests {
     fn a_song_has_one_place() {
         let some = |text: &str| Some(text.to_owned());
         let place = |next, before| {
-            place_of(&Wanted {
+            place_of(&UploadQuery {
                 next,
                 before,
-                ..Wanted::default()
+                ..UploadQuery::default()
             })
         };
         let song = "ab".repeat(16);

@@ -6,32 +6,32 @@ use super::Ack;
 use super::tag::Tag;
 use lanradio_wire::FRAME;
 
-/// Songs of the queue.
+/// A selection of songs in the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Songs {
-    /// At these positions, counted from 0; those after the end are none.
+    /// The songs at these zero-based positions. Positions past the end are ignored.
     At(Range<usize>),
-    /// The one that the server has given this number.
+    /// The song with this id, which the server has assigned.
     Id(u32),
 }
 
 impl Songs {
-    /// All of them.
+    /// The whole queue.
     pub const ALL: Songs = Songs::At(0..usize::MAX);
 }
 
-/// Where songs are put.
+/// The destination of added or moved songs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// At this position, counted from 0 without the songs that are put there.
+    /// An absolute, zero-based position in the queue without those songs.
     At(usize),
-    /// So many songs after the one that follows the playing one.
+    /// `+N`: after the current song, with this many songs in between.
     After(usize),
-    /// So many songs before the playing one.
+    /// `-N`: before the current song, with this many songs in between.
     Before(usize),
 }
 
-/// The words after a command, of which as many are taken as it needs.
+/// The arguments of a command that have not been consumed yet.
 #[derive(Debug)]
 pub(super) struct Arguments<'a>(pub(super) &'a [String]);
 
@@ -49,16 +49,16 @@ impl<'a> Arguments<'a> {
         Ok(first)
     }
 
-    /// What stands behind this word, if these two are the last ones.
+    /// If the last two words are `name` and a value, removes both and returns the value.
     pub(super) fn last_after(&mut self, name: &str) -> Option<&'a str> {
         let [rest @ .., before, last] = self.0 else {
             return None;
         };
-        let is_it = before == name;
-        if is_it {
+        let is_match = before == name;
+        if is_match {
             self.0 = rest;
         }
-        is_it.then_some(last)
+        is_match.then_some(last)
     }
 
     /// The next word as a number.
@@ -66,7 +66,7 @@ impl<'a> Arguments<'a> {
         number(self.word()?)
     }
 
-    /// 0 or 1.
+    /// The next word as a boolean: 0 or 1.
     pub(super) fn switch(&mut self) -> Result<bool, Ack> {
         match self.word()? {
             "0" => Ok(false),
@@ -90,35 +90,36 @@ impl<'a> Arguments<'a> {
         Ok(Songs::At(at..at + 1))
     }
 
-    /// A song by its number.
+    /// A song id.
     pub(super) fn id(&mut self) -> Result<Songs, Ack> {
         self.number().map(Songs::Id)
     }
 
-    /// A position, or several: `START:END`, where END is one after the last, or is missing if there is none.
+    /// A position, or a range `START:END`. `END` is exclusive, and is left out for an open range.
     pub(super) fn range(&mut self) -> Result<Songs, Ack> {
         range(self.word()?).map(Songs::At)
     }
 
-    /// The same; all, if no word is left.
+    /// A position or a range; the whole queue if no word is left.
     pub(super) fn range_or_all(&mut self) -> Result<Songs, Ack> {
-        match self.is_empty() {
-            true => Ok(Songs::ALL),
-            false => self.range(),
+        if self.is_empty() {
+            Ok(Songs::ALL)
+        } else {
+            self.range()
         }
     }
 
-    /// The next word, and what stands before it if that is `+` or `-`.
+    /// The next word, split into its sign (`+` or `-`), if any, and the rest.
     pub(super) fn signed(&mut self) -> Result<(Option<char>, &'a str), Ack> {
         self.word().map(signed)
     }
 
-    /// A position to put something at, or one that is counted from the song that plays.
+    /// A destination: an absolute position, or one relative to the current song.
     pub(super) fn place(&mut self) -> Result<Place, Ack> {
         place(self.word()?)
     }
 
-    /// What `read` takes, unless no word is left.
+    /// Parses an optional argument with `read`. Returns `None` if no word is left.
     pub(super) fn optional<T>(
         &mut self,
         read: impl FnOnce(&mut Self) -> Result<T, Ack>,
@@ -136,14 +137,14 @@ impl<'a> Arguments<'a> {
         time(self.word()?)
     }
 
-    /// Nobody needs the rest.
+    /// Discards the remaining words.
     pub(super) fn skip(&mut self) {
         self.0 = &[];
     }
 
     /// The name of a tag.
     pub(super) fn tag(&mut self) -> Result<Tag, Ack> {
-        Tag::called(self.word()?)
+        Tag::by_name(self.word()?)
     }
 }
 
@@ -163,7 +164,7 @@ pub(super) fn place(word: &str) -> Result<Place, Ack> {
     })
 }
 
-/// Whole, and neither below 0 nor more than 31 bits have.
+/// Parses a non-negative integer that fits into 31 bits.
 pub(super) fn number(word: &str) -> Result<u32, Ack> {
     let is_plain = word.bytes().all(|byte| byte.is_ascii_digit());
     let number = word.parse().ok().filter(|_| is_plain);
@@ -171,11 +172,11 @@ pub(super) fn number(word: &str) -> Result<u32, Ack> {
     number.ok_or_else(|| Ack::argument(format!("{word} is not a non-negative integer")))
 }
 
-/// A position, or several: see [`Arguments::range`].
+/// Parses a position or a range; see [`Arguments::range`].
 pub(super) fn range(word: &str) -> Result<Range<usize>, Ack> {
     let of = |word: &str| number(word).map(|number| number as usize);
     let range = match word.split_once(':') {
-        // As clients from before there were ranges say it.
+        // Clients that predate ranges send -1 for the whole queue.
         None if word == "-1" => 0..usize::MAX,
         None => {
             let at = of(word)?;
@@ -184,18 +185,19 @@ pub(super) fn range(word: &str) -> Result<Range<usize>, Ack> {
         Some((from, "")) => of(from)?..usize::MAX,
         Some((from, until)) => of(from)?..of(until)?,
     };
-    match range.start <= range.end {
-        true => Ok(range),
-        false => Err(Ack::argument(format!(
+    if range.start <= range.end {
+        Ok(range)
+    } else {
+        Err(Ack::argument(format!(
             "the range {word} ends before it begins"
-        ))),
+        )))
     }
 }
 
-/// The longest time that is believed: a year.
+/// The longest time that is accepted: a year.
 const MAX_SECONDS: f64 = 366.0 * 24.0 * 3_600.0;
 
-/// A time in seconds, as frames.
+/// Parses a time in seconds, and converts it to frames.
 pub(super) fn time(word: &str) -> Result<u64, Ack> {
     let seconds = word.parse::<f64>().ok();
     let seconds = seconds.filter(|seconds| (0.0..=MAX_SECONDS).contains(seconds));

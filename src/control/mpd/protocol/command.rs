@@ -1,4 +1,4 @@
-//! MPD commands, once they are parsed.
+//! Parsed MPD commands.
 
 use std::ops::Range;
 
@@ -9,92 +9,92 @@ use super::tag::Tag;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::VolumeChange;
 
-/// What a client wants.
+/// A client's command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// These lines, whatever plays.
+    /// Responds with these fixed lines.
     Say(&'static str),
-    /// The names of the commands that this client may use, or of the others.
+    /// `commands` and `notcommands`: lists the commands that this client may or may not use.
     Commands {
-        /// Which of the two.
+        /// True for `commands`, false for `notcommands`.
         are_allowed: bool,
     },
-    /// Lists or chooses the tags that responses to this client have.
+    /// Lists or selects the tags that responses to this client include.
     TagTypes(TagTypes),
-    /// It knows this password.
+    /// Authenticates with this password.
     Password(String),
-    /// The end of the connection.
+    /// Closes the connection.
     Close,
-    /// What plays, and how.
+    /// Reports the player's state.
     Status,
-    /// The song that plays.
+    /// Reports the current song.
     CurrentSong,
-    /// Songs of the queue.
+    /// Lists songs of the queue.
     Queue(Songs),
-    /// The position and the URI of each song of the queue.
+    /// Lists the position and the URI of each song of the queue.
     QueueFiles,
-    /// The songs of the queue that have changed since a version of the queue.
+    /// Lists the songs that have changed since a version of the queue.
     Changes {
-        /// Which version.
+        /// The version that the client has.
         since: u32,
-        /// Among which songs.
+        /// The songs to consider.
         within: Songs,
-        /// What they are is not asked for, only where they stand.
+        /// Lists only positions and ids, without tags.
         brief: bool,
     },
-    /// Songs of the queue that are looked for.
+    /// Searches the queue.
     Find(Query),
     /// Reads the library.
     Lookup(Lookup),
-    /// Has every computer check its folders.
+    /// Makes every computer rescan its folders.
     Update,
     /// Adds songs to the queue or to a saved playlist.
     Add(Add),
     /// Reads or changes the saved playlists.
     Stored(Stored),
-    /// A part of a song's picture.
+    /// Fetches a part of a song's picture.
     Picture {
         /// The song's file.
         file: String,
-        /// From which byte on.
+        /// The offset of the part, in bytes.
         from: usize,
-        /// A song without a picture is an error, and nobody asks what kind of picture it is.
+        /// The command is `albumart` instead of `readpicture`: a missing picture is an error, and the response has no media type.
         is_old: bool,
     },
-    /// So many bytes of a picture come at a time.
+    /// `binarylimit`: sets the size of a picture's parts, in bytes.
     PictureBytes(usize),
-    /// How loud it is.
+    /// Reports the volume.
     Volume,
-    /// The rooms.
+    /// Lists the rooms as outputs.
     Outputs,
-    /// Another queue.
+    /// Changes the queue or the playback.
     Order(Order),
-    /// Another volume in all rooms together.
+    /// Changes the volume of all rooms together.
     Turn(VolumeChange),
-    /// A room that is heard, or is silent; none: whichever it is not.
+    /// Unmutes (`true`), mutes (`false`) or toggles (`None`) the room with this output id.
     Switch(u32, Option<bool>),
 }
 
-/// What is to be done with the queue.
+/// A command that changes the queue or the playback.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// What needs no song to be named.
+    /// A change that names no song.
     Plain(Change),
     /// Resume, or start the queue that was built after a `clear`.
     Start,
-    /// Play this song, from one of its frames on.
+    /// Play this song from the given frame.
     Seek(Songs, u64),
-    /// Play this song from its beginning, also in a pause.
+    /// Play this song from its beginning, even if playback is paused.
     Play(Songs),
-    /// Take songs out.
+    /// Remove songs.
     Remove(Songs),
-    /// Give songs another place.
+    /// Move songs.
     Move(Songs, Place),
-    /// Let two songs change places.
+    /// Swap two songs.
     Swap(Songs, Songs),
-    /// Begin the queue again after its end, or do not.
+    /// Turn repeating the queue on or off.
     Repeat(bool),
-    /// Repeat only the song that plays, or all.
+    /// Repeat only the current song (`true`), or the whole queue.
     Single(bool),
 }
 
@@ -139,22 +139,22 @@ pub enum Lookup {
 pub enum Listing {
     /// `lsinfo`: its own songs and folders, with tags.
     Info,
-    /// `listfiles`: their names.
+    /// `listfiles`: the names of its own songs and folders.
     Names,
     /// `listall`: the URIs of everything in and below it.
     All,
-    /// `listallinfo`: the same with tags.
+    /// `listallinfo`: everything in and below it, with tags.
     AllInfo,
 }
 
 /// A command that adds songs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Add {
-    /// What it adds.
+    /// The songs to add.
     pub source: Source,
-    /// The saved playlist that it adds to; none for the queue.
+    /// The saved playlist to add to; `None` for the queue.
     pub playlist: Option<String>,
-    /// Where; none for the end.
+    /// Where to insert the songs; `None` for the end.
     pub place: Option<Place>,
 }
 
@@ -171,22 +171,22 @@ pub enum Source {
     Playlist(String, Range<usize>),
 }
 
-/// A command about saved playlists. The first text is the playlist's name.
+/// A command about saved playlists. The first field is the playlist's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Stored {
-    /// Lists their names.
+    /// Lists the names of all playlists.
     Names,
-    /// Lists the URIs of its songs.
+    /// Lists the URIs of a playlist's songs.
     Files(String),
-    /// Lists its songs with their tags.
+    /// Lists a playlist's songs with their tags.
     Songs(String),
     /// Saves the queue under this name.
     Save(String),
-    /// Deletes it.
+    /// Deletes a playlist.
     Delete(String),
-    /// Gives it another name.
+    /// Renames a playlist.
     Rename(String, String),
-    /// Removes all its songs.
+    /// Removes all songs from a playlist.
     Clear(String),
     /// Removes the songs at these positions.
     Remove(String, Range<usize>),

@@ -5,54 +5,54 @@
 
 use thiserror::Error;
 
-/// Bytes of a line.
+/// The longest line.
 const MAX_LINE_BYTES: usize = 64 << 10;
-/// Bytes of a list of commands, with what it takes to hold them.
+/// The largest command list, including `LINE_COST` for each line.
 const MAX_LIST_BYTES: usize = 2 << 20;
-/// What a line in a list costs beyond its text.
+/// The memory that a line in a list takes in addition to its text.
 const LINE_COST: usize = size_of::<String>();
 
-/// What the server is to do next.
+/// The next thing that the client asks of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Do these commands, one after the other, up to the first that fails.
+    /// Run these commands in order, up to the first that fails.
     Commands {
-        /// As they were sent.
+        /// The unparsed command lines.
         lines: Vec<String>,
-        /// Whether each is answered with `list_OK`.
+        /// Whether each response ends with `list_OK`.
         tells_each: bool,
     },
-    /// Say what has changed, as soon as something has. What it was asked about is in the line.
+    /// `idle`: report changes as soon as there are any. Holds the whole line, which names the subsystems.
     Wait(String),
-    /// It no longer waits.
+    /// `noidle`: stop waiting for changes.
     WaitNoMore,
 }
 
-/// Why a connection is closed.
+/// A violation of the protocol, which closes the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum Rudeness {
-    /// All commands begin with a small letter.
+pub enum ProtocolError {
+    /// A line does not begin with a lower-case letter, as all commands do.
     #[error("this is not the MPD protocol")]
     OtherProtocol,
-    /// It would fill the memory.
+    /// A line exceeds the limit that bounds a connection's memory.
     #[error("a line exceeds {MAX_LINE_BYTES} bytes")]
     LongLine,
-    /// So would this.
+    /// A command list exceeds the limit that bounds a connection's memory.
     #[error("a command list exceeds {MAX_LIST_BYTES} bytes")]
     LongList,
-    /// Only `noidle` can be said then.
+    /// An idle client may send only `noidle`.
     #[error("the client sent a command other than noidle while idle")]
     WhileWaiting,
-    /// Nothing can be waited for in a list.
+    /// A command list may contain neither `idle` nor `noidle`.
     #[error("the client sent idle or noidle inside a command list")]
     WaitInList,
 }
 
-/// What a client has said and nobody has done yet.
+/// The framing state of a connection: its unparsed input, its open command list, and whether it is idle.
 #[derive(Debug, Default)]
 pub struct Conversation {
     unread: Vec<u8>,
-    /// In so many of these no line ends.
+    /// The length of the prefix of `unread` that is known to contain no newline.
     searched: usize,
     list: Option<List>,
     is_waiting: bool,
@@ -66,40 +66,40 @@ struct List {
 }
 
 impl Conversation {
-    /// More bytes have come. Ask [`Conversation::poll`] afterwards, until it has nothing.
+    /// Buffers received bytes. Afterwards, call [`Conversation::poll`] until it returns `None`.
     pub fn handle_bytes(&mut self, bytes: &[u8]) {
         self.unread.extend_from_slice(bytes);
     }
 
-    /// The client has been told what it was waiting for.
+    /// Ends the client's `idle`. Call it once the response has been sent.
     pub fn end_wait(&mut self) {
         self.is_waiting = false;
     }
 
-    /// What is to be done next.
+    /// Returns the next turn, or `None` if more input is needed.
     ///
     /// # Errors
-    /// If the connection is to be closed.
-    pub fn poll(&mut self) -> Result<Option<Turn>, Rudeness> {
-        while let Some(line) = self.line()? {
-            if let Some(turn) = self.hear(line)? {
+    /// If the client has violated the protocol. The connection must then be closed.
+    pub fn poll(&mut self) -> Result<Option<Turn>, ProtocolError> {
+        while let Some(line) = self.next_line()? {
+            if let Some(turn) = self.handle_line(line)? {
                 return Ok(Some(turn));
             }
         }
         Ok(None)
     }
 
-    fn line(&mut self) -> Result<Option<String>, Rudeness> {
+    fn next_line(&mut self) -> Result<Option<String>, ProtocolError> {
         match self.unread.first() {
             Some(b'a'..=b'z') => {}
-            Some(_) => return Err(Rudeness::OtherProtocol),
+            Some(_) => return Err(ProtocolError::OtherProtocol),
             None => return Ok(None),
         }
         let mut new = self.unread[self.searched..].iter();
         let end = new.position(|byte| *byte == b'\n');
         let end = end.map(|end| self.searched + end);
         if end.unwrap_or(self.unread.len()) > MAX_LINE_BYTES {
-            return Err(Rudeness::LongLine);
+            return Err(ProtocolError::LongLine);
         }
         self.searched = end.map_or(self.unread.len(), |_| 0);
         let Some(end) = end else { return Ok(None) };
@@ -109,21 +109,21 @@ impl Conversation {
         Ok(Some(line))
     }
 
-    fn hear(&mut self, line: String) -> Result<Option<Turn>, Rudeness> {
+    fn handle_line(&mut self, line: String) -> Result<Option<Turn>, ProtocolError> {
         let waits = line == "idle" || line.starts_with("idle ");
         if line == "noidle" {
-            // What it was waiting for may have been on its way to it: then it has its answer.
+            // `noidle` may have crossed the response to `idle` on the wire. It then needs no response of its own.
             let was_waiting = std::mem::take(&mut self.is_waiting);
             return match self.list {
-                Some(_) => Err(Rudeness::WaitInList),
+                Some(_) => Err(ProtocolError::WaitInList),
                 None => Ok(was_waiting.then_some(Turn::WaitNoMore)),
             };
         }
         if self.is_waiting {
-            return Err(Rudeness::WhileWaiting);
+            return Err(ProtocolError::WhileWaiting);
         }
         match &mut self.list {
-            Some(_) if waits => Err(Rudeness::WaitInList),
+            Some(_) if waits => Err(ProtocolError::WaitInList),
             Some(list) if line == "command_list_end" => {
                 let List {
                     lines, tells_each, ..
@@ -134,9 +134,10 @@ impl Conversation {
             Some(list) => {
                 list.bytes += line.len() + LINE_COST;
                 list.lines.push(line);
-                match list.bytes > MAX_LIST_BYTES {
-                    true => Err(Rudeness::LongList),
-                    false => Ok(None),
+                if list.bytes > MAX_LIST_BYTES {
+                    Err(ProtocolError::LongList)
+                } else {
+                    Ok(None)
                 }
             }
             None if waits => {
@@ -163,7 +164,7 @@ mod tests {
     use super::*;
 
     /// All that comes of these bytes, however they are cut.
-    fn hear(bytes: &[u8]) -> Result<Vec<Turn>, Rudeness> {
+    fn hear(bytes: &[u8]) -> Result<Vec<Turn>, ProtocolError> {
         let cut = |size: usize| {
             let (mut conversation, mut turns) = (Conversation::default(), Vec::new());
             for piece in bytes.chunks(size) {
@@ -219,15 +220,15 @@ mod tests {
         let long = [&[b'a'; MAX_LINE_BYTES + 1][..], b"\n"].concat();
         let many = [&b"command_list_begin\n"[..], &b"ping\n".repeat(80_000)].concat();
         for (said, rudeness) in [
-            (&b"GET / HTTP/1.1\r\n"[..], Rudeness::OtherProtocol),
-            (b"P", Rudeness::OtherProtocol),
-            (b"ping\n\n", Rudeness::OtherProtocol),
-            (b"\xff", Rudeness::OtherProtocol),
-            (b"idle\nstatus\n", Rudeness::WhileWaiting),
-            (b"command_list_begin\nidle\n", Rudeness::WaitInList),
-            (b"command_list_begin\nnoidle\n", Rudeness::WaitInList),
-            (&long, Rudeness::LongLine),
-            (&many, Rudeness::LongList),
+            (&b"GET / HTTP/1.1\r\n"[..], ProtocolError::OtherProtocol),
+            (b"P", ProtocolError::OtherProtocol),
+            (b"ping\n\n", ProtocolError::OtherProtocol),
+            (b"\xff", ProtocolError::OtherProtocol),
+            (b"idle\nstatus\n", ProtocolError::WhileWaiting),
+            (b"command_list_begin\nidle\n", ProtocolError::WaitInList),
+            (b"command_list_begin\nnoidle\n", ProtocolError::WaitInList),
+            (&long, ProtocolError::LongLine),
+            (&many, ProtocolError::LongList),
         ] {
             assert_eq!(hear(said), Err(rudeness));
         }

@@ -13,13 +13,13 @@ use super::tag::Tag;
 use super::{Ack, take_quoted};
 use lanradio_catalog::fold;
 
-/// Brackets in brackets, which need a place on the stack.
+/// The deepest nesting of brackets, which bounds the parser's recursion.
 const MAX_DEPTH: usize = 16;
 
 /// The most comparisons in one expression. Each one is made for every song of the library.
 const MAX_COMPARISONS: usize = 64;
 
-/// What a tag is compared with in an expression, and whether it is to be so.
+/// The operators of an expression. Each has its comparison, and `false` if the result is negated.
 const OPERATORS: [(&str, Likeness, bool); 10] = [
     ("==", Likeness::Equal, true),
     ("!=", Likeness::Equal, false),
@@ -34,9 +34,10 @@ const OPERATORS: [(&str, Likeness, bool); 10] = [
 ];
 
 impl Filter {
-    /// Reads all words that are left. A search ignores case and accents, and its pairs match a part of a tag.
+    /// Parses all remaining words. A search ignores case and accents, and its pairs match a part of a tag.
     pub(super) fn read(words: &mut Arguments<'_>, is_search: bool) -> Result<Filter, Ack> {
-        let (mut filters, mut comparisons) = (Vec::new(), 0);
+        let mut filters = Vec::new();
+        let mut comparisons = 0;
         while !words.is_empty() {
             let word = words.word()?;
             if word.starts_with('(') {
@@ -73,7 +74,7 @@ fn comparison(
         "base" => return Ok(Filter::Base(value.trim_matches('/').to_owned())),
         "modified-since" | "added-since" => return time(&value).map(Filter::ModifiedSince),
         "any" => None,
-        _ => Some(Tag::called(name)?),
+        _ => Some(Tag::by_name(name)?),
     };
     let value = if is_folded { fold(&value) } else { value };
     Ok(Filter::Text {
@@ -100,10 +101,12 @@ fn time(text: &str) -> Result<i64, Ack> {
     })
 }
 
-/// The text that a regular expression matches, and where. Clients use these for "starts with", so only anchors and escapes are supported.
+/// Reduces a regular expression to a literal text and the way to compare it. Clients use these for "starts with", so only anchors and
+/// escapes are supported.
 fn literal(pattern: &str) -> Result<(String, Likeness), Ack> {
     let rest = pattern.strip_prefix('^');
-    let (mut text, mut is_at_end) = (String::new(), false);
+    let mut text = String::new();
+    let mut is_at_end = false;
     let mut characters = rest.unwrap_or(pattern).chars();
     while let Some(character) = characters.next() {
         let literal = match character {
@@ -129,7 +132,7 @@ fn literal(pattern: &str) -> Result<(String, Likeness), Ack> {
     Ok((text, likeness))
 }
 
-/// What is left of an expression.
+/// The parser of one expression, with the input that remains.
 struct Expression<'a> {
     rest: &'a str,
     is_search: bool,
@@ -142,7 +145,7 @@ impl<'a> Expression<'a> {
         Ack::argument(format!("{what} is expected in the filter before '{rest}'"))
     }
 
-    /// Takes this, and the blanks after it.
+    /// Consumes `text` and the white space after it. Returns `false` if the input does not begin with `text`.
     fn take(&mut self, text: &str) -> bool {
         let after = self.rest.strip_prefix(text);
         if let Some(after) = after {
@@ -151,10 +154,11 @@ impl<'a> Expression<'a> {
         after.is_some()
     }
 
-    fn need(&mut self, text: &str) -> Result<(), Ack> {
-        match self.take(text) {
-            true => Ok(()),
-            false => Err(self.expected(text)),
+    fn require(&mut self, text: &str) -> Result<(), Ack> {
+        if self.take(text) {
+            Ok(())
+        } else {
+            Err(self.expected(text))
         }
     }
 
@@ -169,7 +173,7 @@ impl<'a> Expression<'a> {
         if depth == MAX_DEPTH {
             return Err(Ack::argument("the filter has too many nested brackets"));
         }
-        self.need("(")?;
+        self.require("(")?;
         let filter = if self.take("!") {
             Filter::Not(Box::new(self.filter(depth + 1)?))
         } else if self.rest.starts_with('(') {
@@ -181,7 +185,7 @@ impl<'a> Expression<'a> {
         } else {
             self.comparison()?
         };
-        self.need(")")?;
+        self.require(")")?;
         Ok(filter)
     }
 
@@ -200,10 +204,10 @@ impl<'a> Expression<'a> {
             Some((plain, "ci")) => (plain, true),
             _ => (&*operator, self.is_search),
         };
-        // The folder and the time need no operator.
+        // `base` and `modified-since` take no operator.
         let known = OPERATORS.iter().find(|(known, ..)| *known == plain);
-        let (likeness, is_so) = match known {
-            Some((_, likeness, is_so)) => (*likeness, *is_so),
+        let (likeness, is_positive) = match known {
+            Some((_, likeness, is_positive)) => (*likeness, *is_positive),
             None if plain.is_empty() => (Likeness::Equal, true),
             None => return Err(self.expected("==, !=, contains or starts_with")),
         };
@@ -218,9 +222,10 @@ impl<'a> Expression<'a> {
             _ => (value, likeness),
         };
         let filter = comparison(name, value, likeness, is_folded)?;
-        Ok(match is_so {
-            true => filter,
-            false => Filter::Not(Box::new(filter)),
+        Ok(if is_positive {
+            filter
+        } else {
+            Filter::Not(Box::new(filter))
         })
     }
 }

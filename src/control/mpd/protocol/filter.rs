@@ -6,17 +6,17 @@ use lanradio_catalog::fold;
 /// A condition on songs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Filter {
-    /// All of these hold. Without any, it matches every song.
+    /// All of these filters match. An empty list matches every song.
     All(Vec<Filter>),
-    /// This one does not hold.
+    /// This filter does not match.
     Not(Box<Filter>),
     /// The song has this URI, or is in or below this folder.
     Base(String),
-    /// Its file was changed at or after this time, in seconds since 1970.
+    /// The song's file was modified at or after this time, in seconds since 1970.
     ModifiedSince(i64),
     /// A tag matches a text.
     Text {
-        /// None for any tag but the URI.
+        /// The tag to compare; `None` for any tag except the URI.
         tag: Option<Tag>,
         /// The text, which is already folded if `is_folded` is set.
         value: String,
@@ -30,13 +30,13 @@ pub enum Filter {
 /// How a tag is compared with a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Likeness {
-    /// It is the text.
+    /// The tag equals the text.
     Equal,
-    /// It contains the text.
+    /// The tag contains the text.
     Contains,
-    /// It begins with the text.
+    /// The tag begins with the text.
     Begins,
-    /// It ends with the text.
+    /// The tag ends with the text.
     Ends,
 }
 

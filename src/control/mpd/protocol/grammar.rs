@@ -12,10 +12,10 @@ use super::{Ack, AckCode, words};
 use lanradio_wire::command::Change;
 use lanradio_wire::room::VolumeChange;
 
-/// How the words after a command are read.
-type Reader = fn(&mut Arguments<'_>) -> Result<Command, Ack>;
+/// A parser for the arguments of one command.
+type Parser = fn(&mut Arguments<'_>) -> Result<Command, Ack>;
 
-const COMMANDS: &[(&str, Reader)] = &[
+const COMMANDS: &[(&str, Parser)] = &[
     ("add", |words| add(Source::Uri(words.text()?), words)),
     ("addid", |words| add(Source::One(words.text()?), words)),
     ("albumart", |words| picture(words, true)),
@@ -43,8 +43,8 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("listall", |words| folder(words, Listing::All)),
     ("listallinfo", |words| folder(words, Listing::AllInfo)),
     ("listfiles", |words| folder(words, Listing::Names)),
-    ("listmounts", |_| say("mount: \n")),
-    ("listpartitions", |_| say("partition: default\n")),
+    ("listmounts", |_| fixed_response("mount: \n")),
+    ("listpartitions", |_| fixed_response("partition: default\n")),
     ("listplaylist", |words| stored(Stored::Files(words.text()?))),
     ("listplaylistinfo", |words| {
         stored(Stored::Songs(words.text()?))
@@ -67,10 +67,14 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("password", |words| {
         Ok(Command::Password(words.word()?.into()))
     }),
-    ("pause", |words| match words.is_empty() {
-        true => plain(Change::Toggle),
-        false if words.switch()? => plain(Change::Pause),
-        false => order(Order::Start),
+    ("pause", |words| {
+        if words.is_empty() {
+            plain(Change::Toggle)
+        } else if words.switch()? {
+            plain(Change::Pause)
+        } else {
+            order(Order::Start)
+        }
     }),
     ("ping", |_| NOTHING),
     ("play", |words| play(words, |words| words.position())),
@@ -86,9 +90,12 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("playlistfind", |words| {
         Ok(Command::Find(Query::read(words, false)?))
     }),
-    ("playlistid", |words| match words.is_empty() {
-        true => Ok(Command::Queue(Songs::ALL)),
-        false => Ok(Command::Queue(words.id()?)),
+    ("playlistid", |words| {
+        if words.is_empty() {
+            Ok(Command::Queue(Songs::ALL))
+        } else {
+            Ok(Command::Queue(words.id()?))
+        }
     }),
     ("playlistinfo", |words| {
         Ok(Command::Queue(words.range_or_all()?))
@@ -106,10 +113,13 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("plchanges", |words| changes(words, false)),
     ("plchangesposid", |words| changes(words, true)),
     ("previous", |_| plain(Change::Previous)),
-    ("random", |words| match words.switch()? {
-        // Who presses this button wants the songs mixed. It does not stay pressed.
-        true => plain(Change::Shuffle),
-        false => NOTHING,
+    ("random", |words| {
+        // There is no random mode. Turning it on shuffles the queue once.
+        if words.switch()? {
+            plain(Change::Shuffle)
+        } else {
+            NOTHING
+        }
     }),
     ("readcomments", |words| words.word().and(NOTHING)),
     ("readpicture", |words| picture(words, false)),
@@ -117,7 +127,9 @@ const COMMANDS: &[(&str, Reader)] = &[
         stored(Stored::Rename(words.text()?, words.text()?))
     }),
     ("repeat", |words| order(Order::Repeat(words.switch()?))),
-    ("replay_gain_status", |_| say("replay_gain_mode: off\n")),
+    ("replay_gain_status", |_| {
+        fixed_response("replay_gain_mode: off\n")
+    }),
     ("rescan", update),
     ("rm", |words| stored(Stored::Delete(words.text()?))),
     ("save", |words| stored(Stored::Save(words.text()?))),
@@ -139,11 +151,12 @@ const COMMANDS: &[(&str, Reader)] = &[
         turn(percent(words.word()?).map(VolumeChange::To))
     }),
     ("shuffle", |words| {
-        match words.range_or_all()? == Songs::ALL {
-            true => plain(Change::Shuffle),
-            false => Err(Ack::argument(
+        if words.range_or_all()? == Songs::ALL {
+            plain(Change::Shuffle)
+        } else {
+            Err(Ack::argument(
                 "shuffle always applies to all upcoming songs: leave out the range",
-            )),
+            ))
         }
     }),
     ("single", |words| order(Order::Single(words.single_mode()?))),
@@ -160,7 +173,7 @@ const COMMANDS: &[(&str, Reader)] = &[
     ("toggleoutput", |words| switch(words, None)),
     ("update", update),
     ("urlhandlers", |_| {
-        say("handler: http://\nhandler: https://\n")
+        fixed_response("handler: http://\nhandler: https://\n")
     }),
     ("volume", |words| {
         let (sign, number) = words.signed()?;
@@ -173,7 +186,7 @@ const COMMANDS: &[(&str, Reader)] = &[
     }),
 ];
 
-/// What clients switch off when they connect, and cannot switch on: which word means off, and why.
+/// Unsupported features that clients turn off when they connect: the command, its argument for off, and the error for any other argument.
 const ALWAYS_OFF: [(&str, &str, &str); 3] = [
     (
         "consume",
@@ -191,7 +204,7 @@ const ALWAYS_OFF: [(&str, &str, &str); 3] = [
 const NOTHING: Result<Command, Ack> = Ok(Command::Say(""));
 
 impl Command {
-    /// Reads a line; also answers the name of the command, if there is one that is called so.
+    /// Parses a line. Also returns the command's name, which is empty if the command is unknown.
     pub fn read(line: &str) -> (&'static str, Result<Command, Ack>) {
         let words = match words(line) {
             Ok(words) => words,
@@ -201,9 +214,10 @@ impl Command {
             return ("", NOTHING);
         };
         if let Some((known, off, why)) = ALWAYS_OFF.iter().find(|(known, ..)| known == name) {
-            return match words == [*off] {
-                true => (known, NOTHING),
-                false => (known, Err(Ack::argument(*why))),
+            return if words == [*off] {
+                (known, NOTHING)
+            } else {
+                (known, Err(Ack::argument(*why)))
             };
         }
         let Some((known, read)) = COMMANDS.iter().find(|(known, _)| known == name) else {
@@ -212,19 +226,20 @@ impl Command {
         };
         let mut words = Arguments(words);
         let command = read(&mut words);
-        match command.is_ok() && !words.is_empty() {
-            true => (known, Err(Ack::argument("too many arguments"))),
-            false => (known, command),
+        if command.is_ok() && !words.is_empty() {
+            (known, Err(Ack::argument("too many arguments")))
+        } else {
+            (known, command)
         }
     }
 
-    /// The names of all commands that do something.
+    /// The names of all supported commands.
     pub fn names() -> impl Iterator<Item = &'static str> {
         COMMANDS.iter().map(|(name, _)| *name)
     }
 }
 
-fn say(lines: &'static str) -> Result<Command, Ack> {
+fn fixed_response(lines: &'static str) -> Result<Command, Ack> {
     Ok(Command::Say(lines))
 }
 
@@ -281,7 +296,8 @@ fn add_found(
 }
 
 fn add_to_playlist(words: &mut Arguments<'_>) -> Result<Command, Ack> {
-    let (playlist, source) = (Some(words.text()?), Source::Uri(words.text()?));
+    let playlist = Some(words.text()?);
+    let source = Source::Uri(words.text()?);
     let place = words
         .optional(Arguments::number)?
         .map(|at| Place::At(at as usize));
@@ -313,7 +329,7 @@ fn picture(words: &mut Arguments<'_>, is_old: bool) -> Result<Command, Ack> {
     })
 }
 
-/// Plays a song that is named by `song`, or goes on.
+/// `play` and `playid`: plays the song that `song` parses, or resumes if there is no argument.
 fn play(
     words: &mut Arguments<'_>,
     song: fn(&mut Arguments<'_>) -> Result<Songs, Ack>,
@@ -352,7 +368,7 @@ fn folder(words: &mut Arguments<'_>, listing: Listing) -> Result<Command, Ack> {
 fn values(words: &mut Arguments<'_>) -> Result<Command, Ack> {
     let mut tags = vec![words.tag()?];
     while let Some(name) = words.last_after("group") {
-        let group = Tag::called(name)?;
+        let group = Tag::by_name(name)?;
         if tags.contains(&group) {
             return Err(Ack::argument(format!("the tag {name} is named twice")));
         }
@@ -372,7 +388,7 @@ fn values(words: &mut Arguments<'_>) -> Result<Command, Ack> {
 }
 
 fn count(words: &mut Arguments<'_>) -> Result<Command, Ack> {
-    let by = words.last_after("group").map(Tag::called).transpose()?;
+    let by = words.last_after("group").map(Tag::by_name).transpose()?;
     let filter = Filter::read(words, false)?;
     look_up(Lookup::Count { filter, by })
 }
@@ -389,11 +405,11 @@ fn partition(words: &mut Arguments<'_>) -> Result<Command, Ack> {
 
 fn tag_types(words: &mut Arguments<'_>) -> Result<Command, Ack> {
     let subcommand = words.optional(Arguments::word)?;
-    // A newer client may name tags that no song has here.
+    // Ignore unknown tags, which a newer client may name.
     let named = words
         .0
         .iter()
-        .filter_map(|name| Tag::called(name).ok())
+        .filter_map(|name| Tag::by_name(name).ok())
         .collect();
     words.skip();
     Ok(Command::TagTypes(match subcommand {
@@ -410,7 +426,7 @@ fn tag_types(words: &mut Arguments<'_>) -> Result<Command, Ack> {
     }))
 }
 
-/// The loudest that clients know is 100.
+/// Parses a volume. MPD's scale ends at 100.
 fn percent(word: &str) -> Result<u16, Ack> {
     let percent = number(word)?;
     let percent = u16::try_from(percent)

@@ -8,12 +8,12 @@ use super::arguments::{Arguments, range};
 use super::filter::Filter;
 use super::tag::{Field, Tag, Tagged};
 
-/// Some of the songs, in an order.
+/// A selection of songs, and their order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Query {
     /// Selects the songs.
     pub filter: Filter,
-    /// None keeps their order.
+    /// The sort order; `None` keeps the songs' order.
     pub sort: Option<Sort>,
     /// The positions to keep after sorting.
     pub window: Range<usize>,
@@ -22,13 +22,13 @@ pub struct Query {
 /// The order of a query's songs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sort {
-    /// None for the modification time.
+    /// The tag to sort by; `None` for the modification time.
     tag: Option<Tag>,
     is_descending: bool,
 }
 
 impl Query {
-    /// Reads what follows `find` or `search`.
+    /// Parses the arguments of `find` or `search`.
     pub(super) fn read(words: &mut Arguments<'_>, is_search: bool) -> Result<Query, Ack> {
         let window = words.last_after("window").map(range).transpose()?;
         let sort = words.last_after("sort").map(Sort::read).transpose()?;
@@ -53,9 +53,10 @@ impl Query {
                     Some(tag) => (None, Some(tag.of(song))),
                 }
             };
-            match sort.is_descending {
-                true => order.sort_by_cached_key(|at| Reverse(key(at))),
-                false => order.sort_by_cached_key(key),
+            if sort.is_descending {
+                order.sort_by_cached_key(|at| Reverse(key(at)))
+            } else {
+                order.sort_by_cached_key(key)
             }
         }
         order.truncate(self.window.end);
@@ -70,7 +71,7 @@ impl Sort {
             .iter()
             .any(|time| time.eq_ignore_ascii_case(name));
         Ok(Sort {
-            tag: (!is_time).then(|| Tag::called(name)).transpose()?,
+            tag: (!is_time).then(|| Tag::by_name(name)).transpose()?,
             is_descending: name != word,
         })
     }

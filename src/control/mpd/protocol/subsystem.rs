@@ -2,16 +2,16 @@
 
 use super::{Ack, words};
 
-/// What changes here.
+/// A part of the server's state whose changes `idle` reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subsystem {
-    /// What plays, whether it is paused, and where it is.
+    /// The current song, the pause state and the position.
     Player,
     /// The queue.
     Playlist,
-    /// How loud it is.
+    /// The volume.
     Mixer,
-    /// Whether songs are repeated.
+    /// The repeat mode.
     Options,
     /// The rooms.
     Output,
@@ -26,8 +26,8 @@ pub enum Subsystem {
 /// How often each [`Subsystem`] has changed.
 pub type Changes = [u32; Subsystem::ALL.len()];
 
-/// What there is at MPD, and never changes here.
-const STILL: [&str; 6] = [
+/// MPD's other subsystems. Clients may wait for them, but they never change here.
+const UNCHANGING: [&str; 6] = [
     "partition",
     "sticker",
     "subscription",
@@ -37,7 +37,7 @@ const STILL: [&str; 6] = [
 ];
 
 impl Subsystem {
-    /// All of them.
+    /// All subsystems, in the order of their indices in `Changes`.
     pub const ALL: [Subsystem; 8] = [
         Subsystem::Player,
         Subsystem::Playlist,
@@ -49,7 +49,7 @@ impl Subsystem {
         Subsystem::StoredPlaylist,
     ];
 
-    /// As clients call it.
+    /// The subsystem's name in the protocol.
     pub fn name(self) -> &'static str {
         match self {
             Subsystem::Player => "player",
@@ -63,26 +63,28 @@ impl Subsystem {
         }
     }
 
-    /// What is waited for by `idle`, with names or without.
+    /// Parses an `idle` line into the subsystems to wait for. A line without names means all of them.
     ///
     /// # Errors
-    /// If nothing is called so.
+    /// If a name is unknown.
     pub fn awaited(line: &str) -> Result<Vec<Subsystem>, Ack> {
         let names = words(line)?.split_off(1);
-        let called = |name: &String| {
+        let by_name = |name: &String| {
             let mut all = Subsystem::ALL.into_iter();
             let found = all.find(|subsystem| subsystem.name() == name);
-            match found.is_some() || STILL.contains(&name.as_str()) {
-                true => Ok(found),
-                false => Err(Ack::argument(format!("unknown subsystem {name}"))),
+            if found.is_some() || UNCHANGING.contains(&name.as_str()) {
+                Ok(found)
+            } else {
+                Err(Ack::argument(format!("unknown subsystem {name}")))
             }
         };
-        match names.is_empty() {
-            true => Ok(Subsystem::ALL.to_vec()),
-            false => names
+        if names.is_empty() {
+            Ok(Subsystem::ALL.to_vec())
+        } else {
+            names
                 .iter()
-                .filter_map(|name| called(name).transpose())
-                .collect(),
+                .filter_map(|name| by_name(name).transpose())
+                .collect()
         }
     }
 }

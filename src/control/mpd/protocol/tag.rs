@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::Ack;
 
-/// A text that a song may have.
+/// A text field of a song.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "they are named after MPD's tags")]
 pub enum Field {
@@ -25,7 +25,7 @@ pub trait Tagged {
     /// The text of a field; empty if the song has none.
     fn field(&self, field: Field) -> Cow<'_, str>;
 
-    /// When its file was changed, in seconds since 1970.
+    /// The modification time of the song's file, in seconds since 1970.
     fn modified_s(&self) -> Option<i64>;
 }
 
@@ -107,8 +107,8 @@ impl Tag {
         SUPPORTED.into_iter()
     }
 
-    /// The tag of this name, in any case.
-    pub(super) fn called(name: &str) -> Result<Tag, Ack> {
+    /// Looks up a tag by its name, ignoring case.
+    pub(super) fn by_name(name: &str) -> Result<Tag, Ack> {
         let name = if name.eq_ignore_ascii_case("filename") {
             "file"
         } else {

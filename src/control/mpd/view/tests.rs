@@ -176,9 +176,9 @@ fn output_ids_are_row_numbers_as_rooms_come_and_go() {
 
 #[test]
 fn numbers_of_what_left_long_ago_are_forgotten() {
-    let mut numbers = Numbers::from(i32::MAX as u32);
+    let mut numbers = Numbers::starting_at(i32::MAX as u32);
     assert_eq!(numbers.of([7, 8].into_iter()), [i32::MAX as u32, 0]);
-    numbers.of(0..REMEMBERED + 1);
+    numbers.of(0..MAX_REMEMBERED + 1);
     numbers.of(0..10);
     assert_eq!(numbers.known.len(), 10);
 }

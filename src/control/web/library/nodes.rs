@@ -10,13 +10,13 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{get, post};
 
-use super::{Held, READS_WITHIN, start_rescan};
+use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
 use crate::control::web::{BLOCKS, Client, JSON, content, refused};
 use crate::library::service::SiteLibrary;
 use crate::library::service::serving::{self, Piece};
 use lanradio_catalog::{SongId, VolumeId};
 
-/// The library, for a client that is a node of the site.
+/// Extracts the library, and refuses the request unless the client is a node of the site.
 struct ForMember(SiteLibrary);
 
 pub(super) fn routes() -> Router<Client> {
@@ -42,21 +42,23 @@ impl FromRequestParts<Client> for ForMember {
     type Rejection = Response;
 
     async fn from_request_parts(parts: &mut Parts, client: &Client) -> Result<ForMember, Response> {
-        let Held(library) = Held::from_request_parts(parts, client).await?;
+        let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, client).await?;
         let why = "only the site's computers can use this path; see GET /api/v1/library";
-        match client.has_key || library.is_member(client.from.ip()) {
-            true => Ok(ForMember(library)),
-            false => Err(refused(403, why)),
+        if client.has_key || library.is_member(client.from.ip()) {
+            Ok(ForMember(library))
+        } else {
+            Err(refused(403, why))
         }
     }
 }
 
-/// A newcomer may ask before its beacon has arrived. Manifests and volumes say no more than the routes for people do.
-async fn manifest(Held(library): Held) -> Response {
+/// Open to all clients, because a new node may ask before its beacon has arrived. Manifests and volumes reveal no more than the public
+/// routes do.
+async fn manifest(LocalLibrary(library): LocalLibrary) -> Response {
     content(JSON, library.snapshot().manifest.0.clone())
 }
 
-async fn volume(Held(library): Held, Path(id): Path<VolumeId>) -> Response {
+async fn volume(LocalLibrary(library): LocalLibrary, Path(id): Path<VolumeId>) -> Response {
     serve(library, BLOCKS, move |library| {
         let bytes = library
             .snapshot()
@@ -107,7 +109,7 @@ async fn serve(
     kind: &'static str,
     read: impl FnOnce(&SiteLibrary) -> io::Result<Vec<u8>> + Send + 'static,
 ) -> Response {
-    match tokio::time::timeout(READS_WITHIN, library.serve(read)).await {
+    match tokio::time::timeout(READ_TIMEOUT, library.serve(read)).await {
         Ok(Some(Ok(bytes))) => content(kind, bytes),
         Ok(Some(Err(error))) => refused(404, &error.to_string()),
         Ok(None) | Err(_) => refused(503, "the disk did not respond in time; try again"),

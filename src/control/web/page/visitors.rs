@@ -11,23 +11,24 @@ use axum::response::Response;
 use crate::control::news::Rooms;
 use crate::control::request::{Answer, RequestKind};
 use crate::control::web::Client;
-use crate::control::web::door::{NONCE, Pass};
+use crate::control::web::door::{Access, NONCE};
 
 /// Lets the page read the timestamps from which it estimates the station's clock.
 const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-origin");
 
-/// Gets the response from `answer`. A visitor's request is handled like one from this node's own page, and the visitor may read the response.
+/// Gets the response from `answer`. A cross-origin request with this node's id is handled like one from its own page, and may read the
+/// response.
 pub(in crate::control::web) async fn serve(
     client: &Client,
-    pass: Pass,
+    access: Access,
     mut request: Request<Body>,
     answer: impl AsyncFnOnce(Request<Body>) -> Response,
 ) -> Response {
     let mut parameters = request.uri().query().unwrap_or_default().split('&');
-    let is_visitor = match (parameters.find_map(|one| one.strip_prefix("node=")), pass) {
-        (None, _) | (_, Pass::Refused) => false,
+    let is_visitor = match (parameters.find_map(|one| one.strip_prefix("node=")), access) {
+        (None, _) | (_, Access::Refused) => false,
         // A request without the key must not reach the node's thread, and a nonce is no secret.
-        (Some(_), Pass::Public) => request.uri().path() == NONCE,
+        (Some(_), Access::Public) => request.uri().path() == NONCE,
         (Some(id), _) => is_own_id(client, id).await,
     };
     let origin = is_visitor.then(|| request.headers_mut().remove(header::ORIGIN));
@@ -48,5 +49,7 @@ async fn is_own_id(client: &Client, id: &str) -> bool {
     let Ok(Rooms { rooms }) = serde_json::from_slice(&bytes) else {
         return false;
     };
-    (rooms.iter()).any(|room| room.is_here && room.id.to_string() == id)
+    rooms
+        .iter()
+        .any(|room| room.is_here && room.id.to_string() == id)
 }

@@ -102,7 +102,7 @@ async fn carry_out(
     Ok(client.content(RequestKind::Timetable(request)).await)
 }
 
-/// Holds an edit against the timetable as it is before it, and returns the warnings.
+/// Checks an edit against the current timetable, and returns the warnings.
 async fn review(
     client: &Client,
     edit: &Edit,
@@ -112,7 +112,9 @@ async fn review(
         // Only an import may introduce a day type. Here, an unknown one is a typo.
         Edit::AddRules { rules, .. } => {
             let (table, _) = work::table(client).await?;
-            (rules.iter()).try_for_each(|rule| table.check_day_type(rule))?;
+            rules
+                .iter()
+                .try_for_each(|rule| table.check_day_type(rule))?;
             Ok(Vec::from_iter(unadopted_zone(&table, client_zone)))
         }
         Edit::RemoveRules(ids) | Edit::EnableRules(ids, false) => {

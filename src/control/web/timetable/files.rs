@@ -18,8 +18,8 @@ use lanradio_media::text::as_text;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_timetable::{DayType, Edit, SpecialDay, ics};
 
-/// The header by which a page says that it is no form.
-const NO_FORM: &str = "x-lanradio";
+/// The header with which a client shows that the request does not come from a plain HTML form.
+const NOT_A_FORM_HEADER: &str = "x-lanradio";
 
 /// The query of a request, in which a name may be repeated.
 struct Parameters(Vec<(String, String)>);
@@ -97,7 +97,10 @@ async fn assign_days(
     let mut read = off_thread(move || ics::read(&file, as_text, &day_type, today)).await??;
     // Somebody may have corrected these days since the last import.
     let has_other_type = |new: &mut SpecialDay| {
-        (table.calendar.special.iter())
+        table
+            .calendar
+            .special
+            .iter()
             .any(|old| old.days == new.days && old.day_type != new.day_type)
     };
     let kept = Vec::from_iter(read.days.extract_if(.., has_other_type));
@@ -106,7 +109,7 @@ async fn assign_days(
     work::edit(client, given.get("id"), edit, read.warnings).await
 }
 
-/// Reads a file of up to `limit_bytes` that staff has sent, and no plain form can have.
+/// Reads a file of up to `limit_bytes`. Refuses clients that are not staff, and requests that a plain HTML form could have sent.
 async fn receive(
     client: &Client,
     headers: &HeaderMap,
@@ -114,12 +117,12 @@ async fn receive(
     limit_bytes: usize,
 ) -> Result<Vec<u8>, Response> {
     let file = tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await;
-    if is_form(headers) && !headers.contains_key(NO_FORM) {
+    if is_form(headers) && !headers.contains_key(NOT_A_FORM_HEADER) {
         let why = "form uploads are not accepted: send the file as the request body, as curl -T does, or add the header X-Lanradio: 1";
         return Err(refused(415, why));
     }
     match file {
-        // The node checks the edit too. This spares it the parsing of a guest's file.
+        // The node checks the edit too, but refusing here avoids parsing a guest's file.
         Ok(Ok(_)) if !is_staff(client).await => Err(refused(
             403,
             "only staff can change the timetable; do this on a computer that sends or listens",
@@ -142,7 +145,9 @@ async fn receive(
 impl Parameters {
     fn all(&self, name: &str) -> impl Iterator<Item = &str> {
         let named = self.0.iter().filter(move |(key, _)| key == name);
-        (named.map(|(_, value)| value.as_str())).filter(|value| !value.is_empty())
+        named
+            .map(|(_, value)| value.as_str())
+            .filter(|value| !value.is_empty())
     }
 
     fn get(&self, name: &str) -> Option<&str> {
@@ -151,6 +156,8 @@ impl Parameters {
 
     /// Whether a switch is present, and not set to a word for off.
     fn is_on(&self, name: &str) -> bool {
-        (self.0.iter()).any(|(key, value)| key == name && is_on(Some(value)))
+        self.0
+            .iter()
+            .any(|(key, value)| key == name && is_on(Some(value)))
     }
 }

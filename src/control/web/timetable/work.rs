@@ -1,4 +1,4 @@
-//! What the timetable's routes share: requests to the node, and work that is too slow for the server's thread.
+//! Helpers for the timetable's routes: requests to the node, and work that is too slow for the server's thread.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use crate::control::timetable::situation::{Confirmed, zone_of};
 use crate::control::timetable::warnings;
 use lanradio_timetable::{Edit, Rule, Timetable};
 
-/// The threads that work for clients at a time. Other requests wait for their turn.
+/// Limits the blocking threads that work for clients at a time. Further requests wait.
 static WORKERS: Semaphore = Semaphore::const_new(2);
 
-/// Which warnings an edit can deserve.
+/// The kind of an edit, which determines the warnings that apply to it.
 pub(super) enum Concern {
     Rules,
     Days(Option<lanradio_timetable::DayType>),
@@ -31,7 +31,7 @@ pub(super) enum Concern {
     Nothing,
 }
 
-/// Asks the node.
+/// Sends a request to the node, and turns a refusal into an error.
 pub(super) async fn ask(
     client: &Client,
     request: TimetableRequest,
@@ -52,7 +52,7 @@ pub(super) async fn table_at(
     }
 }
 
-/// The same with today's date.
+/// The timetable, and today's date if the time is trusted.
 pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
     let (table, now) = table_at(client).await?;
     let today = now.map(|now| zone_of(&table).to_datetime(now).date());
@@ -66,7 +66,8 @@ pub(super) async fn edit(
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Response, RequestError> {
-    let (number, concern) = (number(id).map_err(invalid)?, Concern::of(&edit));
+    let number = number(id).map_err(invalid)?;
+    let concern = Concern::of(&edit);
     let edit = Box::new(edit);
     let Answer::Confirmed(confirmed) = ask(client, TimetableRequest::Edit { number, edit }).await?
     else {
@@ -78,22 +79,25 @@ pub(super) async fn edit(
         done.warnings.splice(..0, notes);
         done
     };
-    match is_quick {
+    if is_quick {
         // The alarm's answer must not wait behind other clients.
-        true => Ok(json(&answer())),
-        false => json_off_thread(answer).await,
+        Ok(json(&answer()))
+    } else {
+        json_off_thread(answer).await
     }
 }
 
+/// Runs `work` on a blocking thread, as soon as `WORKERS` has a permit.
 pub(super) async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RequestError> {
-    let turn = WORKERS.acquire().await;
+    let permit = WORKERS.acquire().await;
     let done = tokio::task::spawn_blocking(move || {
-        let _turn = turn;
+        let _permit = permit;
         work()
     });
-    (done.await).map_err(|_| RequestError::Internal("a thread has failed"))
+    done.await
+        .map_err(|_| RequestError::Internal("a thread has failed"))
 }
 
 pub(super) async fn json_off_thread<T: Serialize>(
@@ -118,8 +122,10 @@ impl Concern {
 }
 
 fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
-    let (edited, situation) = (&confirmed.edited, &confirmed.situation);
-    let (table, ids) = (&situation.table, BTreeSet::from_iter(&edited.rules));
+    let edited = &confirmed.edited;
+    let situation = &confirmed.situation;
+    let table = &situation.table;
+    let ids = BTreeSet::from_iter(&edited.rules);
     let is_edited = |rule: &Rule| ids.contains(&rule.id);
     let rules: Vec<_> = table.rules.iter().filter(|rule| is_edited(rule)).collect();
     let mut done = Done {
@@ -154,7 +160,9 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
                 .extend([never, unstored, open].into_iter().flatten());
         }
         Concern::Days(day_type) => {
-            let silent = (day_type.as_ref()).and_then(|name| warnings::of_day_type(table, name));
+            let silent = day_type
+                .as_ref()
+                .and_then(|name| warnings::of_day_type(table, name));
             done.warnings.extend(silent.into_iter().chain(unstored));
         }
         Concern::Alarm => done.warnings.extend(warnings::of_alarm(&situation.view)),
