@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lanradio_wire::time::Instant;
 
-/// A token bucket that holds a second's worth, stored as the time at which it is full again.
+/// A token bucket that holds one second's worth of tokens, stored as the time at which it will be full again.
 #[derive(Debug, Default)]
 pub(crate) struct Bucket(Instant);
 

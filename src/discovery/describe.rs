@@ -16,17 +16,17 @@ use lanradio_wire::sdp::Description;
 
 /// How long a station has to answer.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_millis(300);
-/// When the question is asked again, in case it was lost.
-const AGAIN: Duration = Duration::from_millis(100);
-/// Where multicast works, the regular heartbeats make more tries needless. Unicast is repeated until the end.
+/// The interval at which the query is repeated, in case it was lost.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+/// Queries sent by multicast. Where multicast works, the regular heartbeats make more unnecessary. Unicast is repeated until the timeout.
 const MULTICAST_TRIES: u32 = 2;
 
-/// Twice a frame index.
+/// The low bits of a version, which hold twice a frame index.
 const FRAME_BITS: u32 = 41;
-/// So that players can keep the version in 63 bits.
+/// The largest term counter in a version, so that players can store the version in 63 bits.
 const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
 
-/// The description of the station, or of the group if no station answers.
+/// Returns the description of the station, or of the group if no station answers.
 ///
 /// # Errors
 /// If the interface or the sockets cannot be used.
@@ -34,10 +34,10 @@ pub fn run(config: &CommonConfig, console: &mut dyn Console) -> Result<String, A
     of(config, &Target::default(), console)
 }
 
-/// The same of a station that may have a name or a passphrase.
+/// Like `run`, for a station that may have a name or a passphrase.
 ///
 /// # Errors
-/// As above.
+/// If the interface or the sockets cannot be used.
 pub fn of(
     config: &CommonConfig,
     target: &Target,
@@ -65,10 +65,10 @@ pub fn of(
     Ok(description.edition(version).to_string())
 }
 
-/// Who is on air: the leader's heartbeat, and where it came from.
+/// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`.
 pub(crate) fn ask(
     session: &mut Session,
-    patience: Duration,
+    timeout: Duration,
     console: &mut dyn Console,
 ) -> Option<(Heartbeat, SocketAddr)> {
     let hello = Hello {
@@ -79,17 +79,20 @@ pub(crate) fn ask(
         standing: TakeoverReadiness::default(),
         held_to: None,
     };
-    let begun = session.clock.now();
-    let (mut again, mut tries, end) = (begun, 0, begun + patience);
-    // What has waited here since the last question may be of a leader that is gone.
-    session.sockets.wait(&session.waiter, Some(begun));
+    let start = session.clock.now();
+    let end = start + timeout;
+    let mut retry_at = start;
+    let mut tries = 0;
+    // Discard datagrams that have queued since the last query, because they may come from a leader that is gone.
+    session.sockets.wait(&session.waiter, Some(start));
     session.drain(|_| {});
     let mut answer = None;
     while answer.is_none() && session.clock.now() < end && !session.signals.stop_asked() {
-        if session.clock.now() >= again {
-            (again, tries) = (session.clock.now() + AGAIN, tries + 1);
+        if session.clock.now() >= retry_at {
+            retry_at = session.clock.now() + RETRY_INTERVAL;
+            tries += 1;
             if tries == MULTICAST_TRIES {
-                session.send_notice(&Notice::Query); // perhaps another station is meant
+                session.send_notice(&Notice::Query); // the user may mean another station
             }
             if tries > MULTICAST_TRIES {
                 session.greet_leaders(&hello);
@@ -100,7 +103,9 @@ pub(crate) fn ask(
                 ));
             }
         }
-        session.sockets.wait(&session.waiter, Some(again.min(end)));
+        session
+            .sockets
+            .wait(&session.waiter, Some(retry_at.min(end)));
         session.drain(|datagram| {
             if let Ok(datagram) = datagram
                 && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
@@ -124,9 +129,9 @@ fn name_of(beat: &Heartbeat) -> String {
     sanitize(&name)
 }
 
-/// Rises whenever the description of a station changes, and stays while it does not: what changes in it is the leader, and what plays.
+/// The description's version. It increases whenever the leader or the playing track changes, and is constant otherwise.
 fn version_of(beat: &Heartbeat) -> u64 {
-    // While nothing plays the next frame stands still; it may become the first one of a track.
+    // While nothing plays, the next frame is constant. It may become a track's first frame, so the low bit tells the two cases apart.
     let since = match &beat.tracks[0] {
         Some(track) => track.first.0 * 2 + 1,
         None => beat.next.0 * 2,

@@ -45,7 +45,7 @@ struct Link {
 }
 
 impl Responder {
-    /// Starts a responder on the interface that has `address`, beside the system's own.
+    /// Starts a responder on the interface that has `address`, alongside the system's own responder.
     ///
     /// # Errors
     /// If the port cannot be shared, or the group cannot be joined.
@@ -104,7 +104,8 @@ async fn respond(
     mut offers: watch::Receiver<Offered>,
     goodbyes: &watch::Sender<Option<Vec<u8>>>,
 ) {
-    let (clock, mut buffer) = (Clock::new(), [0; MAX_DATAGRAM]);
+    let clock = Clock::new();
+    let mut buffer = [0; MAX_DATAGRAM];
     let seed = random::seed().unwrap_or_default();
     let mut responder = responder::Responder::new(link.own.ip(), seed);
     loop {
@@ -134,9 +135,10 @@ async fn respond(
 }
 
 impl Link {
-    /// Sends through a socket that is closed at once. One that stayed on the port would take unicast away from the system's responder.
+    /// Sends through a temporary socket. A socket that stayed bound to the port would take unicast away from the system's responder.
     fn send(&self, to: SocketAddr, packet: &[u8]) {
-        let _lost_like_any_datagram = setup::udp(self.own).and_then(|socket| {
+        // A failed send is treated like any lost datagram.
+        let _ = setup::udp(self.own).and_then(|socket| {
             bind_to_group(&socket, scoped(self.own, &self.interface))?;
             setup::send_on(&socket, self.own.ip(), &self.interface, HOP_LIMIT)?;
             socket.send_to(packet, &scoped(to, &self.interface).into())

@@ -13,16 +13,17 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::search::is_remote_host;
 
-/// The most peers of one command. One peer that is running is enough to find the station.
+/// The maximum number of peers for one command. One running peer is enough to find the station.
 pub(crate) const MAX_PEERS: usize = 16;
-/// Addresses that are tried for one name, such as a computer's Ethernet and Wi-Fi addresses.
+/// The maximum number of addresses tried for one name, such as a computer's Ethernet and Wi-Fi addresses.
 const MAX_ADDRESSES: usize = 2;
 /// How long a command waits for the first lookups, so that a sender asks its peers before it founds a second station.
 const FIRST_LOOKUP: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 const REFRESH_AFTER: Duration = Duration::from_secs(60);
 
-/// The peers of this process. They belong with `CommonConfig`, but programs build that struct by its fields, so it cannot grow.
+/// The peers of this process. They belong in `CommonConfig`, but other programs build that struct with a literal, so it cannot gain a
+/// field.
 static CONFIGURED: OnceLock<Vec<String>> = OnceLock::new();
 
 /// Sets the peers for every command of this process. Only the first call counts.
@@ -69,7 +70,7 @@ impl Peers {
         Ok(peers)
     }
 
-    /// The addresses that are known by now.
+    /// The addresses that have been resolved so far.
     pub(crate) fn addresses(&mut self) -> Vec<IpAddr> {
         for peer in &mut self.0 {
             if let Ok(lookup) = peer.lookups.try_recv() {
@@ -90,7 +91,8 @@ impl Peer {
     fn start(host: &str, group: IpAddr) -> Result<Peer, ThreadError> {
         let (results, lookups) = bounded(1);
         if host.parse::<IpAddr>().is_ok() {
-            let _has_room = results.send(look_up(host, group));
+            // The channel is new, so it has room.
+            let _ = results.send(look_up(host, group));
         } else {
             let host = host.to_owned();
             thread::spawn("peer", move || keep_looking_up(&host, group, &results))?;
@@ -135,7 +137,9 @@ fn look_up(host: &str, group: IpAddr) -> Lookup {
         format!("the name does not resolve ({error}); check the spelling, or give the computer's IP address")
     })?;
     let found: Vec<IpAddr> = found.map(|address| address.ip()).collect();
-    let mut usable: Vec<IpAddr> = (found.iter().copied())
+    let mut usable: Vec<IpAddr> = found
+        .iter()
+        .copied()
         .filter(|address| address.is_ipv4() == group.is_ipv4() && is_remote_host(*address))
         .collect();
     usable.truncate(MAX_ADDRESSES);

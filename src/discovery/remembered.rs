@@ -17,12 +17,12 @@ use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::search::is_remote_host;
 
-/// Computers per network. Any one of them that is running leads to the station.
+/// The maximum number of computers per network. Any one of them that is running is enough to find the station.
 const MAX_HOSTS: usize = 16;
 /// A computer that has not been seen for this many days is forgotten.
 const KEEP_DAYS: u64 = 30;
 const SECONDS_PER_DAY: u64 = 86_400;
-/// A full file is a quarter as long.
+/// The maximum size that is read. A file with `MAX_HOSTS` entries is a quarter of this.
 const MAX_BYTES: u64 = 4_096;
 /// How long a command waits for the file at its start.
 const READ_TIMEOUT: Duration = Duration::from_millis(100);
@@ -36,7 +36,7 @@ type Seen = BTreeMap<IpAddr, u64>;
 #[derive(Debug)]
 pub(crate) struct Remembered {
     seen: Seen,
-    /// What the file holds; `None` until it has been read.
+    /// The contents of the file, or `None` until it has been read.
     saved: Option<Seen>,
     loaded: Receiver<Seen>,
     saves: Sender<Seen>,
@@ -47,10 +47,12 @@ impl Remembered {
     pub(crate) fn of((network, mask): (IpAddr, IpAddr)) -> Remembered {
         let sum = blake3::hash(format!("{network}/{mask}").as_bytes()).to_hex();
         let name = format!("peers-{}.json", &sum[..16]);
-        let ((load, loaded), (saves, to_save)) = (bounded(1), bounded::<Seen>(1));
+        let (load, loaded) = bounded(1);
+        let (saves, to_save) = bounded::<Seen>(1);
         let work = move || {
             let path = state_folder().map(|folder| folder.join(name));
-            let _session_has_ended = load.send(path.as_deref().and_then(read).unwrap_or_default());
+            // This fails only if the session has already ended.
+            let _ = load.send(path.as_deref().and_then(read).unwrap_or_default());
             let Some(path) = path else { return };
             for seen in to_save {
                 if let Err(error) = write(&path, &seen) {
@@ -75,12 +77,13 @@ impl Remembered {
         self.load(READ_TIMEOUT);
     }
 
-    /// The computers, as far as the file has been read.
+    /// The remembered computers. The list is empty until the file has been read.
     pub(crate) fn hosts(&self) -> Vec<IpAddr> {
         self.seen.keys().copied().collect()
     }
 
-    /// Notes the other computers of this node's station. The file is written only if it changes, which a steady station does once a day.
+    /// Records the other computers of this node's station. The file is written only if it changes, which is once a day for a stable
+    /// station.
     pub(crate) fn update(&mut self, members: &BTreeSet<IpAddr>, wall_seconds: u64) {
         self.load(Duration::ZERO);
         let Some(saved) = &mut self.saved else { return };
@@ -94,11 +97,14 @@ impl Remembered {
         if self.saved.is_none()
             && let Ok(seen) = self.loaded.recv_timeout(timeout)
         {
-            (self.saved, self.seen) = (Some(seen.clone()), seen);
+            self.saved = Some(seen.clone());
+            self.seen = seen;
         }
     }
 }
 
+/// Adds today's members to `seen`, drops expired entries, and keeps the best `MAX_HOSTS`.
+///
 /// Members come first, then the most recently seen. A known member keeps its place, so a large station does not rewrite the file.
 fn merged(seen: &Seen, members: &BTreeSet<IpAddr>, today: u64) -> Seen {
     let mut all = seen.clone();

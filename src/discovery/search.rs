@@ -17,34 +17,35 @@ use lanradio_wire::control::Hello;
 use lanradio_wire::search::{Here, MAX_REFERRED, SearchMessage, is_remote_host};
 use lanradio_wire::time::Instant;
 
-/// Leaders that are known. Beyond that, the one that has been silent longest is forgotten.
+/// The maximum number of known leaders. Beyond that, the one that has been silent longest is forgotten.
 const MAX_LEADERS: usize = 64;
 /// A leader is forgotten when three of its announcements are missing.
 const FORGET_AFTER: Duration = Duration::from_secs(16);
-/// Leaders that get a copy of one hello. A group rarely has more than one.
+/// The maximum number of leaders that get a copy of one hello. A group rarely has more than one.
 const MAX_GREETED: usize = 4;
 /// For this long, a hello is also sent to leaders that are found after it.
-const HELLO_LASTS: Duration = Duration::from_secs(1);
-/// Leaders that are queried on referral, for each round of queries.
+const HELLO_LIFETIME: Duration = Duration::from_secs(1);
+/// The maximum number of referred leaders that are queried in one round.
 const MAX_FOLLOWED: usize = 16;
 /// Queries that are closer together than this count as one round.
 const SAME_ROUND: Duration = Duration::from_millis(20);
 
-// A datagram to an absent computer waits in the kernel for 3 s, in the send buffer that the music needs. These limits per second keep
-// room for the music, whoever is absent and whatever source addresses are forged.
+// A datagram to an absent computer waits in the kernel for 3 s, in the send buffer that the audio needs. These limits keep room for the
+// audio, however many computers are absent and whatever source addresses are forged.
 const ANSWERS_PER_SECOND: u32 = 32;
 const BROADCASTS_PER_SECOND: u32 = 10;
 const PEER_ROUNDS_PER_SECOND: u32 = 4;
 const REMEMBERED_ROUNDS_PER_SECOND: u32 = 2;
 
-/// A new leader repeats its broadcast and asks its peers at this interval, so that two founders meet while one can still yield.
-const YOUNG_EVERY: Duration = Duration::from_millis(250);
-const YOUNG_REPEATS: u8 = 3;
+/// A new leader repeats its broadcast and queries its peers at this interval, so that two founders meet while one can still yield.
+const NEW_LEADER_INTERVAL: Duration = Duration::from_millis(250);
+const NEW_LEADER_REPEATS: u8 = 3;
 /// A waiting node broadcasts a query every this many ticks.
 const WAITING_TICKS: u64 = 2;
-/// That interval is added once more for every so many computers of its site, which limits the traffic of an idle building.
-const CROWD: u64 = 3;
-/// Ticks between the repetitions that are least urgent.
+/// A waiting node's interval grows by `WAITING_TICKS` for every this many computers of its site, which limits the traffic of an idle
+/// building.
+const NODES_PER_SLOT: u64 = 3;
+/// The interval, in ticks, of the least urgent queries and announcements.
 const SLOW_TICKS: u64 = 5;
 
 /// What the node is doing, as far as it matters to the search. The driver derives it from the node on every turn.
@@ -84,16 +85,16 @@ pub(crate) enum Transmit {
     Hello(SocketAddr, Hello),
 }
 
-/// The computers that are addressed one by one.
+/// The computers that are addressed by unicast.
 #[derive(Debug, Default)]
 pub(crate) struct Hosts {
     /// This computer.
     pub(crate) own: Option<IpAddr>,
-    /// From `--peer`.
+    /// The computers named by `--peer`.
     pub(crate) peers: Vec<IpAddr>,
-    /// From earlier stations on this network.
+    /// The computers of earlier stations on this network.
     pub(crate) remembered: Vec<IpAddr>,
-    /// In this node's station, so they need not be searched for.
+    /// The computers in this node's station, which need not be searched for.
     pub(crate) members: BTreeSet<IpAddr>,
     /// While this node waits for a station: the other computers of its site that it hears by multicast or broadcast.
     pub(crate) waiting_with: BTreeSet<IpAddr>,
@@ -113,7 +114,7 @@ pub(crate) struct Search {
     followed: Vec<SocketAddr>,
     asked_at: Option<Instant>,
     /// When a new leader repeats its broadcast next, and how many repeats are left.
-    young: Option<(Instant, u8)>,
+    new_leader_repeats: Option<(Instant, u8)>,
     ticks: u64,
     limits: Limits,
     transmits: VecDeque<Transmit>,
@@ -124,7 +125,7 @@ pub(crate) struct Search {
 struct Leader {
     here: Here,
     heard_at: Instant,
-    /// [`Search::poll_contact`] has not returned the last announcement yet.
+    /// True until [`Search::poll_contact`] has returned the leader's latest announcement.
     is_news: bool,
 }
 
@@ -149,7 +150,7 @@ impl Search {
             hello: None,
             followed: Vec::new(),
             asked_at: None,
-            young: None,
+            new_leader_repeats: None,
             ticks: 0,
             limits: Limits::default(),
             transmits: VecDeque::new(),
@@ -157,32 +158,36 @@ impl Search {
         }
     }
 
-    /// The node has tuned to another group.
+    /// Call this when the node has tuned to another group.
     pub(crate) fn set_group(&mut self, group: SocketAddr) {
-        (self.group, self.hello) = (group, None);
+        self.group = group;
+        self.hello = None;
     }
 
-    /// A node that started without a network has got one. It searches there at once, and a leader announces itself as if it were new.
+    /// Call this when a node that started without a network gets one. It searches at once, and a leader announces itself as if it were new.
     pub(crate) fn handle_network(&mut self, now: Instant) {
         self.set_activity(Activity::Waiting, now);
         self.ask(now);
     }
 
-    /// Call this on every turn. A leader turns at least once per heartbeat, so the search needs no deadline of its own.
+    /// Call this on every turn of the event loop. A leader's loop turns at least once per heartbeat, so the search needs no timer of its
+    /// own.
     pub(crate) fn set_activity(&mut self, activity: Activity, now: Instant) {
         let before = std::mem::replace(&mut self.activity, activity);
         match (before, activity) {
             (Activity::Leading { here: old, .. }, Activity::Leading { here, .. })
                 if old == here =>
             {
-                if let Some((_, left)) = self.young.take_if(|(at, _)| now >= *at) {
-                    self.young = (left > 1).then_some((now + YOUNG_EVERY, left - 1));
+                if let Some((_, left)) = self.new_leader_repeats.take_if(|(at, _)| now >= *at) {
+                    self.new_leader_repeats =
+                        (left > 1).then_some((now + NEW_LEADER_INTERVAL, left - 1));
                     self.announcements.push_back(Destination::Broadcast);
                     self.query(false, false, now);
                 }
             }
             (_, Activity::Leading { .. }) => {
-                (self.young, self.hello) = (Some((now + YOUNG_EVERY, YOUNG_REPEATS)), None);
+                self.new_leader_repeats = Some((now + NEW_LEADER_INTERVAL, NEW_LEADER_REPEATS));
+                self.hello = None;
                 self.announce(true, true);
             }
             _ => self.announcements.clear(),
@@ -202,7 +207,7 @@ impl Search {
         self.send_query(Destination::Broadcast, true);
     }
 
-    /// This node has sent a hello without a station to its group. The group's leaders get a copy by unicast.
+    /// Call this when the node has sent its group a hello without a station. The group's leaders get a copy by unicast.
     pub(crate) fn handle_own_hello(&mut self, hello: &Hello, now: Instant) {
         self.ask(now);
         self.hello = Some((hello.clone(), now, Vec::new()));
@@ -213,7 +218,7 @@ impl Search {
         }
     }
 
-    /// A datagram of the search has arrived.
+    /// Handles a received search message.
     pub(crate) fn handle_message(
         &mut self,
         from: SocketAddr,
@@ -229,12 +234,16 @@ impl Search {
             SearchMessage::Here(here) => self.note_leader(from, here, now),
             SearchMessage::Referral {
                 token, ref leaders, ..
-            } if token == self.token => leaders.iter().for_each(|at| self.follow(*at)),
+            } if token == self.token => {
+                for leader in leaders {
+                    self.follow_referral(*leader);
+                }
+            }
             SearchMessage::Referral { .. } => {}
         }
     }
 
-    /// The station of the leader at this address is over.
+    /// Forgets the leader at this address, because its station has ended.
     pub(crate) fn forget_leader(&mut self, at: SocketAddr) {
         self.leaders.remove(&at);
     }
@@ -268,7 +277,7 @@ impl Search {
         self.transmits.pop_front()
     }
 
-    /// The next place to which this leader sends its announcement and its listing.
+    /// The next destination for this leader's announcement and listing.
     pub(crate) fn poll_announcement(&mut self) -> Option<(Destination, Here)> {
         match self.activity {
             Activity::Leading { here, .. } => Some((self.announcements.pop_front()?, here)),
@@ -276,7 +285,7 @@ impl Search {
         }
     }
 
-    /// The next leader that has announced a station on this node's group. Leaders on other groups wait until the node tunes there.
+    /// The next leader that has announced a station on this node's group. Leaders on other groups are returned once the node tunes there.
     pub(crate) fn poll_contact(&mut self) -> Option<(SocketAddr, StationId)> {
         let mut leaders = self.leaders.iter_mut();
         let (at, leader) =
@@ -285,7 +294,7 @@ impl Search {
         Some((*at, leader.here.station))
     }
 
-    /// The leaders that have lately announced a station on this node's group.
+    /// The leaders that have recently announced a station on this node's group.
     pub(crate) fn leaders_of_group(&self) -> impl Iterator<Item = (SocketAddr, Here)> {
         let all = self.leaders.iter().map(|(at, leader)| (*at, leader.here));
         all.filter(|(_, here)| here.group == self.group)
@@ -293,11 +302,11 @@ impl Search {
 
     /// Whether a waiting node broadcasts a query in this tick.
     fn is_broadcast_due(&self, now: Instant) -> bool {
-        let crowd = 1 + self.hosts.waiting_with.len() as u64 / CROWD;
-        let interval = WAITING_TICKS * crowd;
+        let slots = 1 + self.hosts.waiting_with.len() as u64 / NODES_PER_SLOT;
+        let interval = WAITING_TICKS * slots;
         // Rooms start together after a power cut, and must not all broadcast in the same second.
-        let own_tick = WAITING_TICKS * (self.token % crowd);
-        // The node's periodic hellos come with a broadcast too, however large the site is.
+        let own_tick = WAITING_TICKS * (self.token % slots);
+        // The node's periodic hellos also trigger a broadcast, however large the site is. Skip this one if that happened recently.
         let pause = Duration::from_secs(interval - WAITING_TICKS);
         let has_asked = self.asked_at.is_some_and(|at| now.since(at) < pause);
         // A node that has just started may not have heard an announcement yet, and must find its leader before it resumes a station.
@@ -321,19 +330,19 @@ impl Search {
         }
     }
 
-    fn announce(&mut self, broadcasts: bool, tells_remembered: bool) {
+    fn announce(&mut self, broadcasts: bool, to_remembered: bool) {
         if broadcasts {
             self.announcements.push_back(Destination::Broadcast);
             // Another node on this computer may receive its unicast queries, and must be able to refer them here.
             self.announcements
                 .extend(self.hosts.own.map(Destination::Host));
         }
-        let hosts = self.hosts.outsiders(true, tells_remembered);
+        let hosts = self.hosts.outsiders(true, to_remembered);
         self.announcements
             .extend(hosts.into_iter().map(Destination::Host));
     }
 
-    /// Answers a query; `token` is that of one that wants a referral.
+    /// Answers a query. `token` is the query's token if it asks for a referral.
     fn answer(&mut self, asker: SocketAddr, token: Option<u64>, now: Instant) {
         let leads = matches!(self.activity, Activity::Leading { .. });
         if self.activity == Activity::Command || !leads && token.is_none() {
@@ -361,7 +370,7 @@ impl Search {
         }
     }
 
-    /// This node's own leader first, then leaders on this computer, then the most recently heard.
+    /// The leaders to refer `asker` to: this node's own leader first, then leaders on this computer, then the most recently heard.
     fn referrals(&self, asker: SocketAddr) -> Vec<SocketAddr> {
         let followed = match self.activity {
             Activity::Following(leader) => leader,
@@ -378,7 +387,7 @@ impl Search {
         all.filter(|at| *at != asker).take(MAX_REFERRED).collect()
     }
 
-    fn follow(&mut self, leader: SocketAddr) {
+    fn follow_referral(&mut self, leader: SocketAddr) {
         if self.followed.len() < MAX_FOLLOWED && !self.followed.contains(&leader) {
             self.followed.push(leader);
             self.send_query(Destination::Node(leader), false);
@@ -392,7 +401,7 @@ impl Search {
             is_news: true,
         };
         if !self.leaders.contains_key(&from) && self.leaders.len() >= MAX_LEADERS {
-            let oldest = self.leaders.iter().min_by_key(|(_, one)| one.heard_at);
+            let oldest = self.leaders.iter().min_by_key(|(_, known)| known.heard_at);
             let oldest = oldest.map(|(at, _)| *at);
             self.leaders.retain(|at, _| Some(*at) != oldest);
         }
@@ -404,7 +413,7 @@ impl Search {
 
     fn greet(&mut self, leader: SocketAddr, now: Instant) {
         if let Some((hello, sent_at, greeted)) = &mut self.hello
-            && now.since(*sent_at) < HELLO_LASTS
+            && now.since(*sent_at) < HELLO_LIFETIME
             && greeted.len() < MAX_GREETED
             && !greeted.contains(&leader)
         {
@@ -434,7 +443,8 @@ impl Hosts {
         all.copied().collect()
     }
 
-    /// The chosen kinds of computers, without those in this node's station, and without remembered ones that the group reaches.
+    /// The peers, the remembered computers or both. Members of this node's station are left out, and so are remembered computers that
+    /// multicast or broadcast reaches.
     fn outsiders(&self, peers: bool, remembered: bool) -> BTreeSet<IpAddr> {
         let peers = self.peers.iter().filter(|_| peers);
         let all = peers.chain(

@@ -13,7 +13,7 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::directory::Listing;
 
-/// The list, for people or as JSON. It is what the stations say of themselves: no key is needed, and none is checked.
+/// Returns the list, as a table or as JSON. It shows what the stations report about themselves: no key is needed, and none is checked.
 ///
 /// # Errors
 /// If the interface or the sockets cannot be used.
@@ -33,7 +33,7 @@ pub fn run(
         },
     );
     let mut stations: Vec<Station> = session.directory.on_air().map(Station::of).collect();
-    // A leader of the first release lists nothing.
+    // A leader of the first release sends no listing, so its entry is built from its heartbeat.
     if let Some(beat) = heard.filter(|beat| {
         session
             .directory
@@ -59,10 +59,12 @@ pub fn run(
         stations.push(station);
     }
     stations.sort_by_key(|station| station.name.as_deref().map(str::to_lowercase));
-    Ok(match as_json {
-        true => format!("{}\n", json!({ "stations": stations })),
-        false if stations.is_empty() => format!("nothing is on air on {}\n", session.interface()),
-        false => table(&stations),
+    Ok(if as_json {
+        format!("{}\n", json!({ "stations": stations }))
+    } else if stations.is_empty() {
+        format!("nothing is on air on {}\n", session.interface())
+    } else {
+        table(&stations)
     })
 }
 

@@ -17,12 +17,12 @@ use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{interface, system, thread};
 
-/// What may wait for the other side: ten seconds. More is dropped, as a network would.
-const WAITING: usize = 600;
+/// The capacity of the channel to the other side: ten seconds. Further messages are dropped, as a network would drop them.
+const CHANNEL_MESSAGES: usize = 600;
 
-/// What one side tells the other.
+/// A message from one side of the bridge to the other.
 enum BridgeMessage {
-    /// It has its network, and is woken by this.
+    /// The sending side has its network, and this waker wakes it.
     Ready(Waker),
     Crossing(Crossing),
     Notice(Notice),
@@ -32,7 +32,7 @@ enum BridgeMessage {
 /// Runs until Ctrl-C, between the interface of `config` and the `other` one. On a computer with two networks, neither has to be named.
 ///
 /// # Errors
-/// If it is not clear which two are meant, or one of them cannot be used.
+/// If it is unclear which two interfaces are meant, or one of them cannot be used.
 pub fn run(
     config: &CommonConfig,
     other: Option<&str>,
@@ -50,23 +50,25 @@ pub fn run(
         events: None,
         ..first.clone()
     };
-    let ((to_first, at_first), (to_second, at_second), its_target) =
-        (bounded(WAITING), bounded(WAITING), target.clone());
+    let (to_first, at_first) = bounded(CHANNEL_MESSAGES);
+    let (to_second, at_second) = bounded(CHANNEL_MESSAGES);
+    let second_target = target.clone();
     thread::spawn("bridge", move || {
-        if let Err(error) = side(
+        if let Err(error) = run_side(
             &second,
-            &its_target,
+            &second_target,
             &[],
             &to_first,
             &at_second,
             &mut Forwarder(&to_first),
         ) {
-            let _first_has_ended = to_first.send(BridgeMessage::Failed(error));
+            // This fails only if the first side has already ended.
+            let _ = to_first.send(BridgeMessage::Failed(error));
         }
     })?;
     // Only the first side asks the peers. Otherwise both sides could join the same station.
     system::awake(|| {
-        side(
+        run_side(
             &first,
             target,
             peers::configured(),
@@ -79,7 +81,7 @@ pub fn run(
 
 fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
     let group = config.group.ip();
-    // One that is not there yet is waited for.
+    // An interface that does not exist yet keeps the name as given, and the bridge waits for it.
     let name = |wanted: &str| {
         interface::choose(group, Some(wanted))
             .map_or(wanted.to_owned(), |choice| choice.interface.name)
@@ -95,15 +97,15 @@ fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], A
         names.extend(
             interface::list()?
                 .into_iter()
-                .filter(|one| one.why_skipped(group).is_none())
-                .map(|one| one.name),
+                .filter(|candidate| candidate.why_skipped(group).is_none())
+                .map(|candidate| candidate.name),
         );
     }
     names.dedup();
     names.try_into().map_err(|_| AppError::Refused("a bridge needs exactly two networks; name them, as in --interface eth0 --to wlan0 (lanradio devices lists the interfaces)".into()))
 }
 
-fn side(
+fn run_side(
     config: &CommonConfig,
     target: &Target,
     peers: &[String],
@@ -114,7 +116,8 @@ fn side(
     let Some(session) = Session::await_network(config, target, peers, None, console)? else {
         return Ok(());
     };
-    let (clock, waker) = (session.clock, session.waiter.waker());
+    let clock = session.clock;
+    let waker = session.waiter.waker();
     let node = NodeConfig::passing_on(false);
     let role = Role::Bridge(Box::new(BridgeSide::new(clock.now())));
     let mut driver = Driver::start(
@@ -124,7 +127,8 @@ fn side(
         Sources::for_uploads(Encoding::default()),
         console,
     )?;
-    let _other_has_ended = to_other.send(BridgeMessage::Ready(waker));
+    // This fails only if the other side has already ended.
+    let _ = to_other.send(BridgeMessage::Ready(waker));
     let mut other: Option<Waker> = None;
     while !driver.participant.is_done() {
         driver.sleep();
@@ -143,7 +147,8 @@ fn side(
         driver.turn();
         for crossing in driver.crossings.drain(..) {
             if let Some(other) = &other {
-                let _dropped_if_full = to_other.try_send(BridgeMessage::Crossing(crossing));
+                // A full channel drops the message.
+                let _ = to_other.try_send(BridgeMessage::Crossing(crossing));
                 other.wake();
             }
         }
@@ -151,12 +156,12 @@ fn side(
     driver.finish()
 }
 
-/// The second side's console, which forwards its lines to the first side.
+/// The second side's console, which forwards its lines to the first side. Lines are dropped if the channel is full.
 struct Forwarder<'a>(&'a Sender<BridgeMessage>);
 
 impl Console for Forwarder<'_> {
     fn note(&mut self, text: &str) {
-        let _dropped_if_full = self
+        let _ = self
             .0
             .try_send(BridgeMessage::Notice(Notice::Note(text.into())));
     }
@@ -164,7 +169,7 @@ impl Console for Forwarder<'_> {
     fn detail(&mut self, _: &str) {}
 
     fn warn(&mut self, text: &str) {
-        let _dropped_if_full = self
+        let _ = self
             .0
             .try_send(BridgeMessage::Notice(Notice::Warning(text.into())));
     }

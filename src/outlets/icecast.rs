@@ -19,20 +19,20 @@ use super::on_air::OggStream;
 use crate::control::request::NodeHandle;
 use lanradio_sys::system::sockets::give_up_after;
 
-/// How long a server may take to answer, or to take a page.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// How soon it is tried again.
-const RETRY: Duration = Duration::from_secs(1);
-/// Bytes of the head of an answer.
+/// How long a server may take to respond, or to accept an Ogg page.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(10);
+/// The delay before the next connection attempt.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The maximum size of a response's status line and headers.
 const MAX_HEAD_BYTES: usize = 8_192;
 
-/// Where the station goes. It is shown without its password.
+/// A mount point on an Icecast server. `Display` and `Debug` omit the password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Mount {
     user: String,
-    /// That of the server's sources.
+    /// The server's source password.
     pub password: Option<String>,
-    /// With the port.
+    /// The host and the port.
     host: String,
     path: String,
 }
@@ -41,14 +41,14 @@ impl FromStr for Mount {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Mount, String> {
-        let read = || {
+        let parse = || {
             let rest = text.strip_prefix("icecast://")?;
-            let (login, place) = rest.rsplit_once('@').unwrap_or(("source", rest));
+            let (login, location) = rest.rsplit_once('@').unwrap_or(("source", rest));
             let (user, password) = login
                 .split_once(':')
                 .map_or((login, None), |(user, password)| (user, Some(password)));
-            let plain = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
-            let uri: Uri = format!("http://{place}").parse().ok()?;
+            let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+            let uri: Uri = format!("http://{location}").parse().ok()?;
             let host = uri
                 .host()
                 .filter(|host| !host.is_empty() && uri.path().len() > 1)?;
@@ -58,13 +58,13 @@ impl FromStr for Mount {
                 uri.port_u16()?
             };
             Some(Mount {
-                user: plain(user),
-                password: password.map(plain),
+                user: decode(user),
+                password: password.map(decode),
                 host: format!("{host}:{port}"),
                 path: uri.path().to_owned(),
             })
         };
-        read().ok_or_else(|| "use the form icecast://USER@HOST:PORT/MOUNT, such as icecast://source@radio.example:8000/school.opus".into())
+        parse().ok_or_else(|| "use the form icecast://USER@HOST:PORT/MOUNT, such as icecast://source@radio.example:8000/school.opus".into())
     }
 }
 
@@ -80,43 +80,43 @@ impl fmt::Debug for Mount {
     }
 }
 
-/// How a relay does.
+/// The state of a relay's connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum State {
-    /// The server takes the station.
+    /// The server has accepted the stream.
     Connected,
-    /// User or password are wrong.
+    /// The user or the password is wrong.
     Unauthorized,
-    /// They are right, and the mount has a source already, or the server too many.
+    /// The login is correct, but the mount already has a source, or the server has too many.
     Taken,
-    /// Anything else.
+    /// Any other failure, with its message.
     Failed(String),
 }
 
 impl Mount {
-    /// As it is read, with its password.
+    /// The full URL including the password, in the form that `from_str` parses.
     pub fn in_full(&self) -> String {
         let [user, password] = [&self.user, self.password.as_deref().unwrap_or_default()]
             .map(|text| utf8_percent_encode(text, NON_ALPHANUMERIC));
         format!("icecast://{user}:{password}@{self}")
     }
 
-    /// Sends what `node` hears for ever, and tells of each connection.
-    pub async fn relay(self, node: NodeHandle, tell: impl Fn(State)) {
+    /// Streams what `node` hears, reconnecting for ever. Calls `report` when a connection is accepted, and when it fails or ends.
+    pub async fn relay(self, node: NodeHandle, report: impl Fn(State)) {
         loop {
-            tell(
-                self.send(&node, &tell)
+            report(
+                self.send(&node, &report)
                     .await
                     .unwrap_or_else(|error| State::Failed(error.to_string())),
             );
-            sleep(RETRY).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 
-    async fn send(&self, node: &NodeHandle, tell: impl Fn(State)) -> io::Result<State> {
-        let (mut server, status) = timeout(PATIENCE, self.connect()).await??;
+    async fn send(&self, node: &NodeHandle, report: impl Fn(State)) -> io::Result<State> {
+        let (mut server, status) = timeout(SERVER_TIMEOUT, self.connect()).await??;
         match status {
-            Some(100 | 200) => tell(State::Connected),
+            Some(100 | 200) => report(State::Connected),
             Some(401) => return Ok(State::Unauthorized),
             Some(403 | 409) => return Ok(State::Taken),
             _ => {
@@ -127,7 +127,7 @@ impl Mount {
         }
         let mut stream = OggStream::new(node.clone(), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
         while let Some(pages) = stream.next_pages().await {
-            timeout(PATIENCE, server.write_all(&pages)).await??;
+            timeout(SERVER_TIMEOUT, server.write_all(&pages)).await??;
         }
         Ok(State::Failed(
             "this computer stopped supplying audio".into(),
@@ -142,7 +142,7 @@ impl Mount {
             path,
         } = self;
         let mut server = TcpStream::connect(host).await?;
-        give_up_after(&socket2::SockRef::from(&server), PATIENCE);
+        give_up_after(&socket2::SockRef::from(&server), SERVER_TIMEOUT);
         let login = BASE64_STANDARD.encode(format!(
             "{user}:{}",
             password.as_deref().unwrap_or_default()

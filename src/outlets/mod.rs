@@ -1,4 +1,4 @@
-//! Ways out of the local network: the HTTP stream, Icecast, and the bridge to a second subnet.
+//! Outlets that carry a station beyond the local network: the HTTP stream, Icecast, and the bridge to a second subnet.
 
 pub mod bridge;
 pub mod icecast;

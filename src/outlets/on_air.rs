@@ -14,10 +14,10 @@ use lanradio_sys::random;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, Slot, StationId};
 
-/// 20 ms of stereo in which CELT's silence flag is set.
+/// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
 pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
-/// How often a page is made.
-const PAGE: Duration = Duration::from_millis(100);
+/// The interval between Ogg pages.
+const PAGE_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the node may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -61,18 +61,19 @@ impl OggStream {
                     title,
                     ..
                 }) => {
-                    (self.next, self.filled_to) =
-                        (Some((station, Slot(first.0 + packets.len() as u64))), now);
+                    self.next = Some((station, Slot(first.0 + packets.len() as u64)));
+                    self.filled_to = now;
                     self.chain.push(title, packets)
                 }
                 None => {
                     let frames = now.since(self.filled_to).div_duration_f64(FRAME) as u32;
-                    (self.next, self.filled_to) = (None, self.filled_to + FRAME * frames);
+                    self.next = None;
+                    self.filled_to += FRAME * frames;
                     self.chain
                         .push(None, vec![SILENT_PACKET.to_vec(); frames.min(250) as usize])
                 }
             };
-            tokio::time::sleep(PAGE).await;
+            tokio::time::sleep(PAGE_INTERVAL).await;
             if !pages.is_empty() {
                 return Some(pages);
             }

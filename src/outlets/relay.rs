@@ -14,13 +14,13 @@ pub use crate::outlets::icecast::Mount;
 use crate::sources::encoder::Encoding;
 use lanradio_sys::{system, terminal};
 
-/// Where the password is, unless the address or a file has it.
-const VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
+/// The environment variable that holds the password, unless the address or a file supplies it.
+const PASSWORD_VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
 
-/// Runs until Ctrl-C, which ends the relay for the standbys, too; after any other end, one of them goes on.
+/// Runs until Ctrl-C, which also ends the relay on the standbys. If this process ends in any other way, a standby takes over.
 ///
 /// # Errors
-/// If it cannot begin, has no password, or the server refuses that.
+/// If the node cannot start, there is no password, or the server rejects the password.
 pub fn run(
     config: &CommonConfig,
     target: &Target,
@@ -69,14 +69,14 @@ fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
             .unwrap_or_default()
             .to_owned());
     }
-    match std::env::var(VARIABLE) {
+    match std::env::var(PASSWORD_VARIABLE) {
         Ok(password) if !password.is_empty() => Ok(password),
         _ if terminal::stdin_is_terminal() => {
             rpassword::prompt_password(format!("Password for {mount}: "))
                 .map_err(|error| error.to_string())
         }
         _ => Err(format!(
-            "{mount} needs a password; use --password-file or set {VARIABLE}"
+            "{mount} needs a password; use --password-file or set {PASSWORD_VARIABLE}"
         )),
     }
 }

@@ -6,11 +6,11 @@ use std::time::Duration;
 use lanradio_core::station::random::Random;
 use lanradio_wire::time::Instant;
 
-/// The time after each probe. The first probe waits for a random part of it, because computers may start together.
+/// The wait after each probe. The first probe is delayed by a random part of it, because computers may start together.
 const INTERVAL_MS: u64 = 250;
 /// The number of probes that the RFC asks for.
 const PROBES: u8 = 3;
-/// A node of the release b316df9 answers only once a second, even to a probe. A round for a disputed name must outlast that second.
+/// A node of release b316df9 answers only once a second, even to a probe. A round for a disputed name must outlast that second.
 const DISPUTE_PROBES: u8 = 5;
 /// The loser of a tie-break waits until the winner has finished probing.
 const DEFERRAL: Duration = Duration::from_secs(1);
@@ -80,7 +80,10 @@ impl Prober {
         }
         self.conflicts.push_back(now);
         let is_burst = self.conflicts.len() == MAX_CONFLICTS
-            && (self.conflicts.iter()).all(|&at| now.since(at) <= CONFLICT_WINDOW);
+            && self
+                .conflicts
+                .iter()
+                .all(|&at| now.since(at) <= CONFLICT_WINDOW);
         if is_burst || now < self.backoff_until {
             self.backoff_until = now + CONFLICT_WINDOW;
         }
@@ -103,7 +106,7 @@ impl Prober {
         Some(Step::Probe)
     }
 
-    /// A restart never shortens the current round, or a wait that it has been given.
+    /// Starts a new round. It never has fewer probes than the current round, and never starts before that round's next step.
     fn restart(&mut self, probes: u8, wait: Duration, now: Instant) {
         let wait = if now < self.backoff_until {
             BACKOFF

@@ -17,7 +17,7 @@ use lanradio_core::station::random::Random;
 use lanradio_wire::mdns::{Message, Offer, PORT, Query, Records, Response, Service, UniqueName};
 use lanradio_wire::time::Instant;
 
-/// The least time between two multicast responses (section 6), and the time between the two announcements of a change (section 8.3).
+/// The minimum time between two multicast responses (section 6), and the time between the two announcements of a change (section 8.3).
 const RESPONSE_GAP: Duration = Duration::from_secs(1);
 /// A probe is answered sooner, because the prober waits for only 750 ms.
 const PROBE_RESPONSE_GAP: Duration = Duration::from_millis(250);
@@ -25,7 +25,7 @@ const PROBE_RESPONSE_GAP: Duration = Duration::from_millis(250);
 const SHARED_DELAY_MS: std::ops::RangeInclusive<u64> = 20..=120;
 /// The limit for responses to plain resolvers. It allows bursts, because they ask for A and AAAA at the same time.
 const PLAIN_PER_SECOND: u32 = 50;
-/// This many sent packets are remembered. They come back to us, and would look like a conflict if the records have changed since.
+/// The number of sent packets that are remembered. They loop back to us, and would look like a conflict if the records have changed since.
 const ECHOES: usize = 4;
 
 /// A packet to send.
@@ -92,7 +92,8 @@ impl Responder {
         if instance != self.offer.instance {
             self.offer.conflicts = 0;
         }
-        (self.offer.instance, self.offer.services) = (instance, services);
+        self.offer.instance = instance;
+        self.offer.services = services;
         self.update_records(now);
     }
 
@@ -176,7 +177,7 @@ impl Responder {
             self.prober.count_conflict(now);
         }
         if !disputed.is_empty() {
-            // A released node announces without probing, and would otherwise take the name from the node that had it first.
+            // A node of an earlier release announces without probing, and would otherwise take the name from the node that had it first.
             if response.yields_to(&self.established) {
                 self.respond(&[], now);
             }
@@ -204,9 +205,10 @@ impl Responder {
         self.update_records(now);
     }
 
-    /// Follows a change of the offer or of a name: withdraws what is gone, announces what has changed, and probes for what is new.
+    /// Applies a change of the offer or of a name: withdraws removed records, announces changed ones, and probes for new names.
     fn update_records(&mut self, now: Instant) {
-        let (established, tentative) = (self.established.clone(), self.tentative.clone());
+        let established = self.established.clone();
+        let tentative = self.tentative.clone();
         self.divide_records(|name| has_name(&established, name));
         if let Some(goodbye) = established.goodbye(&self.established) {
             self.multicast(goodbye);
@@ -214,7 +216,11 @@ impl Responder {
         if self.established != established.filter(|name| has_name(&self.established, name)) {
             self.announce(now);
         }
-        if (self.tentative.names()).any(|name| !has_name(&tentative, name)) {
+        if self
+            .tentative
+            .names()
+            .any(|name| !has_name(&tentative, name))
+        {
             self.prober.start(now);
         }
     }
@@ -230,7 +236,7 @@ impl Responder {
         self.schedule(now, RESPONSE_GAP).repeats = true;
     }
 
-    /// Makes sure of a response at `at`, or as soon as `gap` has passed since the last one.
+    /// Schedules a response for `at`, but no sooner than `gap` after the last one. An earlier pending response keeps its time.
     fn schedule(&mut self, at: Instant, gap: Duration) -> &mut Pending {
         let at = self.responded_at.map_or(at, |last| at.max(last + gap));
         let pending = self.pending.get_or_insert(Pending {
@@ -255,5 +261,5 @@ impl Responder {
 }
 
 fn has_name(records: &Records, name: &UniqueName) -> bool {
-    records.names().any(|one| one == name)
+    records.names().any(|other| other == name)
 }
