@@ -21,9 +21,9 @@ use sound_server::Sink;
 pub use sound_server::{SINK, sources};
 
 /// The capacity of the channel. When it is full, the source waits in its own buffer.
-const PIECES: usize = 16;
-/// How soon a device that has gone is tried again.
-const RETRY: Duration = Duration::from_secs(1);
+const CHANNEL_MESSAGES: usize = 16;
+/// The delay before a failed device is opened again.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The source of live sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,9 +46,9 @@ impl Input {
 pub enum Captured {
     /// Samples follow, at this rate in Hz.
     Opened(u32),
-    /// Stereo pairs, and when they came.
+    /// Interleaved stereo samples, and their time of arrival.
     Samples(Vec<f32>, Instant),
-    /// Raw PCM from a pipe was muted because it is not in the stated format, or is heard again.
+    /// Raw PCM from a pipe was muted because it is not in the stated format, or has been unmuted.
     Format(Notice),
     /// The writer has closed the pipe, or its file has ended. More may follow after another `Opened`.
     Closed,
@@ -64,20 +64,20 @@ pub struct Capture {
 }
 
 /// The thread's end of the channel. Each method returns false once the receiver is gone.
-pub(crate) struct Teller(Sender<Captured>);
+pub(crate) struct CaptureSender(Sender<Captured>);
 
-impl Teller {
-    pub(crate) fn tell(&self, captured: Captured) -> bool {
+impl CaptureSender {
+    pub(crate) fn send(&self, captured: Captured) -> bool {
         self.0.send(captured).is_ok()
     }
 
     pub(crate) fn samples(&self, samples: Vec<f32>) -> bool {
-        self.tell(Captured::Samples(samples, Clock::new().now()))
+        self.send(Captured::Samples(samples, Clock::new().now()))
     }
 }
 
 impl Capture {
-    /// Begins to read. If this program `plays` on the default device, an input that would hear that is refused.
+    /// Starts capturing. If this program `plays` on the default device, an input that would capture that output is refused.
     ///
     /// # Errors
     /// If the input cannot be opened. The message includes a remedy.
@@ -88,10 +88,11 @@ impl Capture {
     /// Like [`Capture::start`], with the `format` of raw PCM in a pipe.
     ///
     /// # Errors
-    /// As above.
+    /// If the input cannot be opened. The message includes a remedy.
     pub fn start_as(input: &Input, format: SampleFormat, plays: bool) -> Result<Capture, String> {
-        let (to, captured) = bounded(PIECES);
-        let (to, mut sink) = (Teller(to), None);
+        let (to, captured) = bounded(CHANNEL_MESSAGES);
+        let to = CaptureSender(to);
+        let mut sink = None;
         match input.clone() {
             Input::Pipe(path, rate) => pipe::start(&path, rate, format, to)?,
             Input::Device(name) => {
@@ -107,13 +108,13 @@ impl Capture {
                 if source.is_none() {
                     input::check(&choice).map_err(|error| format!("--input: {error}"))?;
                 }
-                let record = move |to: &Teller| match &source {
+                let record = move |to: &CaptureSender| match &source {
                     Some(source) => sound_server::record(source, to),
                     None => input::record(&choice, to).map_err(|error| error.to_string()),
                 };
                 thread::spawn("input", move || {
-                    while record(&to).is_err_and(|why| to.tell(Captured::Failed(why))) {
-                        thread::rest(RETRY);
+                    while record(&to).is_err_and(|why| to.send(Captured::Failed(why))) {
+                        thread::rest(RETRY_DELAY);
                     }
                 })
                 .map_err(|error| error.to_string())?;
@@ -128,8 +129,13 @@ impl Capture {
     /// A capture whose messages come from a test.
     #[cfg(test)]
     pub(crate) fn fake() -> (Capture, Sender<Captured>) {
-        let (to, captured) = bounded(PIECES);
-        let _sink = None;
-        (Capture { captured, _sink }, to)
+        let (to, captured) = bounded(CHANNEL_MESSAGES);
+        (
+            Capture {
+                captured,
+                _sink: None,
+            },
+            to,
+        )
     }
 }

@@ -27,11 +27,11 @@ const SUDDEN_STEP: f32 = 0.05;
 const SUDDEN_FACTOR: f32 = 4.0;
 /// Decay of the largest recent step per window: it halves in about a second.
 const STEP_DECAY: f32 = 0.994;
-/// Wrong windows that must agree on a guess before it is reported.
+/// The number of wrong windows that must agree on a guess before it is reported.
 const VOTES: u32 = 8;
-/// The same for `s24-32le` (about a second), which looks like the quiet start of a song in `s32le`.
+/// The number of votes for `s24-32le` (about a second). It is higher because that format looks like the quiet start of a song in `s32le`.
 const VOTES_FOR_S24_IN_32: u32 = 256;
-/// Right windows in a row that end the muting. Each relapse doubles the number, so that borderline input does not flap.
+/// The number of consecutive right windows that end the muting. Each relapse doubles it, so that borderline input does not flap.
 const RECOVERY_WINDOWS: u32 = 16;
 const MAX_RECOVERY_WINDOWS: u32 = 512;
 /// After this many windows without muting, earlier relapses are forgotten.
@@ -59,10 +59,10 @@ pub struct FormatGuard {
     recovery_windows: u32,
     /// Windows since the input was last muted.
     passed_windows: u32,
-    /// Some window was in the stated format.
+    /// True once any window has been in the stated format.
     was_right: bool,
-    /// Likely offsets of a true pair in misaligned input: as before the last pause, and as at the start of the last piece. Statistics
-    /// find the start of a sample, but cannot tell left from right.
+    /// Two likely offsets of a true pair in misaligned input: the alignment before the last pause, and the start of the last piece.
+    /// Statistics find the start of a sample, but cannot tell left from right.
     likely_shifts: [usize; 2],
     notice: Option<Notice>,
 }
@@ -111,8 +111,10 @@ impl FormatGuard {
     /// Takes the next bytes, in pieces of any size, and returns the stereo pairs to play.
     pub fn handle_bytes(&mut self, bytes: &[u8]) -> Vec<f32> {
         self.likely_shifts[1] = self.partial.len();
-        let (bytes, pair_bytes) = ([&self.partial, bytes].concat(), self.format.pair_bytes());
-        let (mut at, mut out) = (0, Vec::new());
+        let bytes = [&self.partial, bytes].concat();
+        let pair_bytes = self.format.pair_bytes();
+        let mut at = 0;
+        let mut out = Vec::new();
         while let Some(pair) = bytes.get(at..at + pair_bytes) {
             at += pair_bytes;
             let is_sudden = self.steps.is_sudden(self.format.decode(pair));
@@ -134,14 +136,14 @@ impl FormatGuard {
         out
     }
 
-    /// Takes a pause in the input. The next bytes may come from another writer, so an incomplete pair is dropped.
+    /// Handles a pause in the input. The next bytes may come from another writer, so an incomplete pair is dropped.
     pub fn handle_pause(&mut self) {
         let pair_bytes = self.format.pair_bytes();
         self.likely_shifts[0] = (pair_bytes - self.partial.len()) % pair_bytes;
         self.partial.clear();
     }
 
-    /// Takes the end of the input, and returns the pairs that were held back.
+    /// Handles the end of the input, and returns the pairs that were held back.
     pub fn handle_end(&mut self) -> Vec<f32> {
         let mut out = Vec::new();
         if let State::Muted(muted) = &mut self.state {
@@ -151,12 +153,12 @@ impl FormatGuard {
         out
     }
 
-    /// The latest change, once.
+    /// Takes the latest change, if it has not been polled yet.
     pub fn poll_notice(&mut self) -> Option<Notice> {
         self.notice.take()
     }
 
-    /// Returns how many bytes at the end of the window must be read again, because the input was realigned.
+    /// Judges the window and updates the state. Returns how many bytes at its end must be read again, because the input was realigned.
     fn judge_window(&mut self, out: &mut Vec<f32>) -> usize {
         let may_grow = self.window.len() < MAX_WINDOW_BYTES;
         let verdict = detect::judge(&self.window, self.format, may_grow);
@@ -167,7 +169,8 @@ impl FormatGuard {
             self.window.truncate(self.window.len() - unread);
             self.window.drain(..shift);
             self.passed_bytes = self.passed_bytes.min(self.window.len());
-            (self.state, self.likely_shifts) = (State::Passing, [0; 2]);
+            self.state = State::Passing;
+            self.likely_shifts = [0; 2];
             self.close_window(out);
             // The steps of the misaligned samples would hide the start of real noise.
             self.steps.largest_recent = 0.0;
@@ -214,9 +217,14 @@ impl FormatGuard {
         if !self.was_right || is_reported {
             return None;
         }
-        let (format, size) = (self.format, self.format.sample_bytes());
+        let format = self.format;
+        let size = self.format.sample_bytes();
         let shifted = |shift| &self.window[shift..][..self.window.len() - format.pair_bytes()];
-        let peak = |shift| (format.decode(shifted(shift))).fold(0.0, |peak, x| x.abs().max(peak));
+        let peak = |shift| {
+            format
+                .decode(shifted(shift))
+                .fold(0.0, |peak, x| x.abs().max(peak))
+        };
         // A shift that moves padding into the top byte also looks right, but is far quieter.
         let offset = (1..size)
             .filter(|shift| detect::judge(shifted(*shift), format, false) == Verdict::Right)
@@ -232,7 +240,7 @@ impl FormatGuard {
     /// Outputs the rest of the window, as sound or as silence, and starts the next window.
     fn close_window(&mut self, out: &mut Vec<f32>) {
         if let State::Muted(muted) = &self.state {
-            // The silence lasts as long as the input really does, so that the writer keeps its own pace.
+            // The silence matches the true duration of the input, so that the writer keeps its own pace.
             let format = match muted.leader() {
                 Some((Guess::Format(format), _)) => format,
                 _ => self.format,

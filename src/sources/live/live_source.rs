@@ -1,6 +1,6 @@
 //! The live input of `send`, between its capturing thread and the station.
 //!
-//! [`Sessions`] decides which samples are played. This module passes them on, asks the node for air time, and reports problems.
+//! [`Sessions`] decides which samples are played. This module forwards them, asks the node for air time, and reports problems.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use lanradio_core::station::node::Node;
 use lanradio_media::live::pace::Pacing;
 use lanradio_wire::time::Instant;
 
-/// What people see in place of a song.
+/// The title that is shown while live sound plays.
 const TITLE: &str = "Live";
 /// A user who asks for a shorter buffer than this cares more about the delay than about the first second of sound.
 const SHORT_BUFFER: Duration = Duration::from_millis(200);
@@ -31,7 +31,7 @@ pub(crate) struct LiveSource {
     capture: Option<Capture>,
     /// `None` once nothing more will be sent.
     sessions: Option<Sessions>,
-    /// The input has delivered samples at some time.
+    /// True once the input has delivered samples.
     has_opened: bool,
     /// The failure that was last reported, until the input works again.
     failure: Option<String>,
@@ -83,9 +83,10 @@ impl LiveSource {
         self.sessions.is_some()
     }
 
-    /// Closes the input for good.
+    /// Closes the input permanently.
     pub(crate) fn end(&mut self, member: &mut Member, now: Instant) {
-        (self.capture, self.sessions) = (None, None);
+        self.capture = None;
+        self.sessions = None;
         member.engine.node.set_live(None, now);
     }
 
@@ -125,7 +126,8 @@ impl LiveSource {
                 }
             }
         }
-        let (node, playing) = (&mut member.engine.node, &mut member.mixer.get_mut().live);
+        let node = &mut member.engine.node;
+        let playing = &mut member.mixer.get_mut().live;
         let became_idle = sessions.handle_timeout(playing, air_of(node), now);
         let wants_air = sessions.wants_air(playing);
         let is_live = wants_air && (node.has_live() || sessions.is_ready(playing, now));
@@ -169,7 +171,7 @@ impl LiveSource {
             }
             Captured::Failed(why) => {
                 sessions.handle_closed(playing);
-                // A device is retried every second, and fails in different ways as it goes.
+                // A device is retried every second, and its error changes as it disappears, so only its first failure is reported.
                 let is_device = matches!(self.input, Input::Device(_));
                 let before = self.failure.replace(why.clone());
                 if before.is_none_or(|before| !is_device && before != why) {
@@ -184,7 +186,8 @@ impl LiveSource {
 }
 
 fn air_of(node: &Node) -> Air {
-    let (timeline, position) = (&node.plan().timeline, node.play_position());
+    let timeline = &node.plan().timeline;
+    let position = node.play_position();
     let continues = timeline.is_live() && timeline.spans_from(position).nth(1).is_none();
     match node.term() {
         None if timeline.is_live() => Air::Rival,

@@ -13,8 +13,8 @@ use lanradio_wire::time::Instant;
 
 /// The peak of digital silence (-78 dBFS). librespot and shairport-sync add dither of one or two steps of 16 bits.
 const SILENT: f32 = 4.0 / 32_768.0;
-/// Discarded input is read in real time, so that a writer without a clock does not race through its playlist. It may be this far ahead,
-/// because shairport-sync begins with a burst of silence.
+/// Discarded input is read in real time, so that a writer without a clock does not race through its playlist. Reading may run this far
+/// ahead, because shairport-sync begins with a burst of silence.
 const DISCARD_AHEAD: Duration = Duration::from_secs(2);
 /// The rest of a finished session waits this long for another node's live sound to give way. A handover takes about a second.
 const MAX_WAIT: Duration = Duration::from_secs(3);
@@ -42,7 +42,7 @@ pub(super) struct Sessions {
     next: Option<LiveBuffer>,
     /// The last time that sound arrived, or was waiting to be played.
     sounded_at: Instant,
-    /// When the discarded samples would have been played to their end.
+    /// The time at which the discarded samples would have finished playing.
     discarded_until: Instant,
 }
 
@@ -84,14 +84,16 @@ impl Sessions {
     /// Whether more input should be read. Otherwise the writer has to wait.
     pub(super) fn has_room(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
         match self.state {
-            State::Open { .. } => {
-                (self.next.as_ref().or(playing.as_ref())).is_some_and(|open| open.pace.has_room())
-            }
+            State::Open { .. } => self
+                .next
+                .as_ref()
+                .or(playing.as_ref())
+                .is_some_and(|open| open.pace.has_room()),
             _ => self.next.is_none() && self.discarded_until < now + DISCARD_AHEAD,
         }
     }
 
-    /// A writer begins, with samples at `rate` Hz.
+    /// Handles a new writer, whose samples are at `rate` Hz.
     pub(super) fn handle_opened(&mut self, rate: u32) {
         self.rate = rate;
     }
@@ -127,12 +129,16 @@ impl Sessions {
         match &mut self.state {
             State::Quiet => {}
             State::Open { silence } if has_sound => {
-                (*silence, self.sounded_at) = (Duration::ZERO, now);
+                *silence = Duration::ZERO;
+                self.sounded_at = now;
             }
             State::Skipped {
                 silence,
                 sounded_at,
-            } if has_sound => (*silence, *sounded_at) = (Duration::ZERO, now),
+            } if has_sound => {
+                *silence = Duration::ZERO;
+                *sounded_at = now;
+            }
             State::Open { silence } | State::Skipped { silence, .. } => *silence += length,
         }
         match self.open_buffer(playing) {
@@ -142,20 +148,23 @@ impl Sessions {
         Ok(())
     }
 
-    /// The writer has ended. What a pipe has delivered is still played.
+    /// Handles the end of the writer. Samples that a pipe has already delivered are still played.
     pub(super) fn handle_closed(&mut self, playing: &mut Option<LiveBuffer>) {
         match (self.pacing, self.open_buffer(playing)) {
             (Pacing::Device, Some(buffer)) => buffer.clear(),
             (_, Some(buffer)) => buffer.pace.handle_end(),
             (_, None) => {}
         }
-        (self.state, self.discarded_until) = (State::Quiet, Instant::default());
+        self.state = State::Quiet;
+        self.discarded_until = Instant::default();
     }
 
     /// Ends the session that is on air. A session that waits behind it is still played.
     pub(super) fn handle_skip(&mut self, playing: &mut Option<LiveBuffer>, now: Instant) {
         let skips_newest = self.next.is_none() || held(playing).is_zero();
-        playing.iter_mut().for_each(LiveBuffer::clear);
+        if let Some(buffer) = playing {
+            buffer.clear();
+        }
         if skips_newest {
             self.next = None;
             if let State::Open { .. } = self.state {
@@ -193,7 +202,9 @@ impl Sessions {
             return false;
         }
         self.next = None;
-        playing.iter_mut().for_each(LiveBuffer::clear);
+        if let Some(buffer) = playing {
+            buffer.clear();
+        }
         if is_open {
             self.state = State::Quiet;
         }
@@ -207,7 +218,10 @@ impl Sessions {
 
     /// Whether enough is known about the newest session to put it on air.
     pub(super) fn is_ready(&self, playing: &Option<LiveBuffer>, now: Instant) -> bool {
-        (self.next.as_ref().or(playing.as_ref())).is_some_and(|newest| newest.pace.is_ready(now))
+        self.next
+            .as_ref()
+            .or(playing.as_ref())
+            .is_some_and(|newest| newest.pace.is_ready(now))
     }
 
     fn open_buffer<'a>(
@@ -220,5 +234,7 @@ impl Sessions {
 }
 
 fn held(buffer: &Option<LiveBuffer>) -> Duration {
-    (buffer.as_ref()).map_or(Duration::ZERO, |buffer| buffer.pace.held())
+    buffer
+        .as_ref()
+        .map_or(Duration::ZERO, |buffer| buffer.pace.held())
 }

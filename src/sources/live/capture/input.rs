@@ -14,18 +14,19 @@ use crate::output::device::sound::{
     DeviceChoice, Reason, SoundError, Way, chosen, device_error, host, list_devices, quietly,
     refused,
 };
-use crate::sources::live::capture::{Captured, Teller};
+use crate::sources::live::capture::{CaptureSender, Captured};
 use lanradio_sys::thread;
 
-/// How often the ring is emptied. Not in step with a period, so that some samples are stamped as soon as they have come.
-const LOOK: Duration = Duration::from_millis(4);
-/// A device is gone that has given nothing at so many looks: 3 s.
-const GONE_AFTER: u32 = 750;
+/// The interval at which the ring is drained. It is out of step with the device's period, so that some samples are timestamped just after
+/// they arrive.
+const POLL_INTERVAL: Duration = Duration::from_millis(4);
+/// A device counts as gone after this many consecutive polls without samples: 3 s.
+const MAX_EMPTY_POLLS: u32 = 750;
 
-/// All inputs that a person would call so, the default one first.
+/// Lists the inputs that a user would recognise as devices, the default one first.
 ///
 /// # Errors
-/// If the system does not tell.
+/// If the system cannot list its devices.
 pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
     let listed = quietly(|| list_devices(&host()?, Way::In))?;
     Ok(listed
@@ -35,7 +36,7 @@ pub fn list() -> Result<Vec<OutputDevice>, SoundError> {
         .collect())
 }
 
-/// Whether the input is there and might be opened.
+/// Checks that the input exists and has a default configuration, without opening it.
 pub(crate) fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
     quietly(|| {
         let (device, name) = chosen(&host()?, choice, Way::In)?;
@@ -46,8 +47,8 @@ pub(crate) fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
     })
 }
 
-/// Records until nobody listens, or the device is gone.
-pub(crate) fn record(choice: &DeviceChoice, to: &Teller) -> Result<(), SoundError> {
+/// Records until the receiver is dropped, or the device is gone.
+pub(crate) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), SoundError> {
     let ((_stream, mut ring), rate, name) = quietly(|| {
         let (device, name) = chosen(&host()?, choice, Way::In)?;
         let failed = |error| device_error(&name, &error);
@@ -68,13 +69,18 @@ pub(crate) fn record(choice: &DeviceChoice, to: &Teller) -> Result<(), SoundErro
             .map_err(failed)?;
         Ok((started, rate, name))
     })?;
-    let (mut in_vain, mut opened) = (0, Some(Captured::Opened(rate)));
-    while in_vain < GONE_AFTER {
-        thread::rest(LOOK);
+    let mut empty_polls = 0;
+    let mut opened = Some(Captured::Opened(rate));
+    while empty_polls < MAX_EMPTY_POLLS {
+        thread::rest(POLL_INTERVAL);
         let samples: Vec<f32> = ring.pop_iter().flatten().collect();
-        in_vain = if samples.is_empty() { in_vain + 1 } else { 0 };
-        if in_vain == 0
-            && !(opened.take().is_none_or(|opened| to.tell(opened)) && to.samples(samples))
+        empty_polls = if samples.is_empty() {
+            empty_polls + 1
+        } else {
+            0
+        };
+        if empty_polls == 0
+            && !(opened.take().is_none_or(|opened| to.send(opened)) && to.samples(samples))
         {
             return Ok(());
         }
@@ -101,12 +107,12 @@ fn start_as(format: SampleFormat, device: &cpal::Device, config: StreamConfig) -
     }
 }
 
-/// Of more than two channels the first two are taken; one is heard on both sides.
+/// Starts the input stream. Only the first two channels are used, and mono is copied to both sides.
 fn start<T: SizedSample>(device: &cpal::Device, config: StreamConfig) -> Started
 where
     f32: FromSample<T>,
 {
-    let (mut ring, taken) = HeapRb::new(config.sample_rate as usize).split();
+    let (mut ring, consumer) = HeapRb::new(config.sample_rate as usize).split();
     let channels = usize::from(config.channels.max(1));
     let copy = move |samples: &[T], _: &_| {
         ring.push_iter(
@@ -115,8 +121,8 @@ where
                 .map(|frame| [frame[0], frame[1 % channels]].map(f32::from_sample_)),
         );
     };
-    // A dead device reports errors as fast as they are taken.
-    let stream = device.build_input_stream(config, copy, |_| thread::rest(LOOK), None)?;
+    // A dead device reports errors as fast as they are handled, so the error callback sleeps.
+    let stream = device.build_input_stream(config, copy, |_| thread::rest(POLL_INTERVAL), None)?;
     stream.play()?;
-    Ok((stream, taken))
+    Ok((stream, consumer))
 }

@@ -10,7 +10,7 @@ mod tests;
 
 use std::path::Path;
 
-use super::{Captured, Teller};
+use super::{CaptureSender, Captured};
 use crate::sources::ffmpeg;
 use crate::sources::live::format_guard::FormatGuard;
 use crate::sources::live::sample_format::SampleFormat;
@@ -28,14 +28,14 @@ pub(super) fn start(
     path: &Path,
     rate: u32,
     format: SampleFormat,
-    to: Teller,
+    to: CaptureSender,
 ) -> Result<(), String> {
     let reader = Reader::open(path)?;
     let (splitter, streams) = Splitter::new();
     let decode_all = move || {
         streams.iter().all(|stream| match stream {
             Ok(stream) => decode(stream, rate, format, &to),
-            Err(why) => to.tell(Captured::Failed(why)),
+            Err(why) => to.send(Captured::Failed(why)),
         })
     };
     let decoder = thread::spawn("input", decode_all).map_err(|error| error.to_string())?;
@@ -44,8 +44,8 @@ pub(super) fn start(
     Ok(())
 }
 
-/// Decodes a stream to its end. Like the functions below, it returns false if the receiver has left.
-fn decode(mut stream: Stream, rate: u32, format: SampleFormat, to: &Teller) -> bool {
+/// Decodes a stream to its end. Like `decode_raw` and `decode_file`, it returns false if the receiver has been dropped.
+fn decode(mut stream: Stream, rate: u32, format: SampleFormat, to: &CaptureSender) -> bool {
     if !has_header(&mut stream, format) {
         if stream.peek(MIN_RAW_BYTES).len() < MIN_RAW_BYTES {
             return true;
@@ -63,7 +63,7 @@ fn has_header(stream: &mut Stream, format: SampleFormat) -> bool {
     if has_signature(head) {
         return true;
     }
-    // A radio stream begins inside a frame. The search delays the first sound, so it is made only for what would play as noise.
+    // A radio stream begins inside a frame. Searching delays the first sound, so only data that would play as noise is searched.
     let is_noise = head
         .get(..MIN_RAW_BYTES)
         .is_some_and(headers::is_loud_noise);
@@ -83,39 +83,39 @@ fn has_frames_at(stream: &mut Stream, at: usize, format: SampleFormat) -> bool {
 }
 
 /// Decodes raw PCM until it ends, or until a header follows a pause. Input that is not in the stated `format` is muted.
-fn decode_raw(stream: &mut Stream, rate: u32, format: SampleFormat, to: &Teller) -> bool {
+fn decode_raw(stream: &mut Stream, rate: u32, format: SampleFormat, to: &CaptureSender) -> bool {
     let mut guard = FormatGuard::new(format);
     let forward = |samples: Vec<f32>, guard: &mut FormatGuard| {
         guard
             .poll_notice()
-            .is_none_or(|notice| to.tell(Captured::Format(notice)))
+            .is_none_or(|notice| to.send(Captured::Format(notice)))
             && (samples.is_empty() || to.samples(samples))
     };
-    let mut is_wanted = to.tell(Captured::Opened(rate));
+    let mut is_wanted = to.send(Captured::Opened(rate));
     while is_wanted {
         match stream.next_piece() {
             Some(Piece::Bytes(bytes)) => {
                 is_wanted = forward(guard.handle_bytes(&bytes), &mut guard);
             }
             Some(Piece::Pause) if !has_header(stream, format) => guard.handle_pause(),
-            _ => return forward(guard.handle_end(), &mut guard) && to.tell(Captured::Closed),
+            _ => return forward(guard.handle_end(), &mut guard) && to.send(Captured::Closed),
         }
     }
     false
 }
 
-fn decode_file(stream: Stream, to: &Teller) -> bool {
-    let failed = |why: &dyn std::fmt::Display| to.tell(Captured::Failed(format!("--live: {why}")));
+fn decode_file(stream: Stream, to: &CaptureSender) -> bool {
+    let failed = |why: &dyn std::fmt::Display| to.send(Captured::Failed(format!("--live: {why}")));
     let mut source = match ffmpeg::open_stream(Box::new(stream), "stdin") {
         Ok(source) => source,
         Err(error) => return failed(&error),
     };
-    let mut is_wanted = to.tell(Captured::Opened(SAMPLE_RATE));
+    let mut is_wanted = to.send(Captured::Opened(SAMPLE_RATE));
     while is_wanted {
         let mut samples = Vec::new();
         match source.read(&mut samples) {
             // A writer may stop at any time, whatever length its header declares.
-            Ok(0) | Err(SourceError::Truncated { .. }) => return to.tell(Captured::Closed),
+            Ok(0) | Err(SourceError::Truncated { .. }) => return to.send(Captured::Closed),
             Ok(_) => is_wanted = to.samples(samples),
             Err(error) => return failed(&error),
         }

@@ -7,13 +7,13 @@
 use std::io::{BufRead, BufReader, ErrorKind, Read};
 use std::process::{Child, Command, Stdio};
 
-use super::{Captured, Teller};
+use super::{CaptureSender, Captured};
 use crate::output::device::sound;
 use crate::sources::live::sample_format::SampleFormat;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_sys::thread;
 
-/// What the sink is called, and the input that it is.
+/// The name of the null sink, which is also the name of the input that records it.
 pub const SINK: &str = "lanradio";
 const NO_SERVER: &str =
     "this input needs PipeWire or PulseAudio, with pactl and parec (package pulseaudio-utils)";
@@ -29,7 +29,7 @@ fn tool(program: &str, args: &[&str]) -> Command {
     command
 }
 
-/// What `pactl` prints; none if it fails.
+/// Runs `pactl` and returns its output, or `None` if it fails.
 fn pactl(args: &[&str]) -> Option<String> {
     let output = tool("pactl", args)
         .output()
@@ -38,7 +38,7 @@ fn pactl(args: &[&str]) -> Option<String> {
     Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Number and name of all `sinks`, or `sources`.
+/// Lists the index and name of every sink or source. `kind` is `sinks` or `sources`.
 fn list(kind: &str) -> Vec<(String, String)> {
     let row = |line: &str| {
         let mut columns = line.split('\t').map(str::to_owned);
@@ -51,15 +51,15 @@ fn list(kind: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// The names of the sound server's sources; none where there is no server.
+/// The names of the sound server's sources. The list is empty if there is no server.
 pub fn sources() -> Vec<String> {
     list("sources").into_iter().map(|(_, name)| name).collect()
 }
 
-/// The source of the sound server that is called so, if there is one.
+/// Finds the sound server's source with this name, if there is one.
 ///
 /// # Errors
-/// If it is what this program `plays` on.
+/// If this program `plays`, and the source monitors the sink that it plays on.
 pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
     let default = |variable, command| std::env::var(variable).ok().or_else(|| pactl(&[command]));
     let source = if name == sound::DEFAULT && plays {
@@ -67,10 +67,13 @@ pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
     } else {
         Some(name.to_owned())
     };
-    let heard = source
+    let monitored = source
         .as_deref()
         .and_then(|source| source.strip_suffix(".monitor"));
-    if plays && heard.is_some() && heard == default("PULSE_SINK", "get-default-sink").as_deref() {
+    if plays
+        && monitored.is_some()
+        && monitored == default("PULSE_SINK", "get-default-sink").as_deref()
+    {
         return Err(format!(
             "--input {name} would record this computer's own output (--listen) and cause a growing echo; use --input {SINK} to send what other programs play"
         ));
@@ -82,22 +85,20 @@ pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
         .find(|source| source == name))
 }
 
-/// Records a source until nobody listens.
-pub(super) fn record(source: &str, to: &Teller) -> Result<(), String> {
+/// Records a source until the receiver is dropped.
+pub(super) fn record(source: &str, to: &CaptureSender) -> Result<(), String> {
     let gone = || format!("the input {source} is gone");
-    // PipeWire would take the default one in its place.
-    let is_there = if source.strip_suffix(".monitor") == Some(SINK) {
+    // PipeWire would record the default source in place of a missing one.
+    let exists = if source.strip_suffix(".monitor") == Some(SINK) {
         make_sink()
     } else {
-        sources().iter().any(|one| one == source)
+        sources().iter().any(|name| name == source)
     };
-    if !is_there {
+    if !exists {
         return Err(gone());
     }
-    let (device, rate) = (
-        format!("--device={source}"),
-        format!("--rate={SAMPLE_RATE}"),
-    );
+    let device = format!("--device={source}");
+    let rate = format!("--rate={SAMPLE_RATE}");
     let args = [
         &device,
         &rate,
@@ -109,18 +110,21 @@ pub(super) fn record(source: &str, to: &Teller) -> Result<(), String> {
     ];
     let mut parec = Tool(tool("parec", &args).spawn().map_err(|_| NO_SERVER)?);
     let samples = parec.0.stdout.take().ok_or(NO_SERVER)?;
-    // The server moves a recording whose source goes away to another one, which may be a microphone that nobody meant.
-    let (source, mut parec) = (source.to_owned(), Some(parec));
+    // If a source goes away, the server moves the recording to another one, which may be a microphone. So stop `parec` instead.
+    let source = source.to_owned();
+    let mut parec = Some(parec);
     let _watch = watch(move || _ = parec.take_if(|_| !sources().contains(&source)))?;
-    match forward(samples, to) {
-        true => Err(gone()),
-        false => Ok(()),
+    if forward(samples, to) {
+        Err(gone())
+    } else {
+        Ok(())
     }
 }
 
-/// Passes on the output of `parec` until it ends. Returns false if the receiver has left before that.
-fn forward(mut recording: impl Read, to: &Teller) -> bool {
-    let (mut bytes, mut held) = ([0; 4_096], Vec::new());
+/// Forwards the output of `parec` until it ends. Returns false if the receiver is dropped before that.
+fn forward(mut recording: impl Read, to: &CaptureSender) -> bool {
+    let mut bytes = [0; 4_096];
+    let mut held = Vec::new();
     let mut opened = Some(Captured::Opened(SAMPLE_RATE));
     loop {
         match recording.read(&mut bytes) {
@@ -131,22 +135,23 @@ fn forward(mut recording: impl Read, to: &Teller) -> bool {
         let whole = held.len() - held.len() % SampleFormat::S16.pair_bytes();
         let samples = SampleFormat::S16.decode(&held[..whole]).collect();
         held.drain(..whole);
-        if !(opened.take().is_none_or(|opened| to.tell(opened)) && to.samples(samples)) {
+        if !(opened.take().is_none_or(|opened| to.send(opened)) && to.samples(samples)) {
             return false;
         }
     }
 }
 
-/// A program that ends when this is dropped.
+/// A child process that is killed when this is dropped.
 struct Tool(Child);
 
 impl Drop for Tool {
     fn drop(&mut self) {
-        let _gone_already = self.0.kill().and_then(|()| self.0.wait());
+        // The process may have exited already.
+        let _ = self.0.kill().and_then(|()| self.0.wait());
     }
 }
 
-/// Calls `on_removal` whenever a source has gone, and keeps lanradio's own streams off the sink.
+/// Calls `on_removal` whenever a source is removed, and keeps lanradio's own streams off the sink.
 fn watch(mut on_removal: impl FnMut() + Send + 'static) -> Result<Tool, String> {
     let mut events = Tool(
         tool("pactl", &["subscribe"])
@@ -172,7 +177,9 @@ fn watch(mut on_removal: impl FnMut() + Send + 'static) -> Result<Tool, String> 
     Ok(events)
 }
 
-/// To the `usual` sink, the last real one that was the default; any other may be an HDMI socket without a loudspeaker.
+/// Moves lanradio's own streams off the null sink, and mutes those that cannot be moved.
+///
+/// The `usual` sink, the last real one that was the default, is tried first. Any other may be an HDMI socket without a loudspeaker.
 fn move_own_streams(usual: Option<&str>) {
     let (ours, mut others): (Vec<_>, Vec<_>) = list("sinks")
         .into_iter()
@@ -197,7 +204,7 @@ fn move_own_streams(usual: Option<&str>) {
     }
 }
 
-/// Whether the sink is there now. One that a killed sender has left is as good as a new one.
+/// Creates the null sink unless it exists, and returns whether it exists now. A sink left by a killed sender is reused.
 fn make_sink() -> bool {
     let args = [
         "load-module",
@@ -207,12 +214,12 @@ fn make_sink() -> bool {
         "rate=48000",
         "norewinds=1",
     ];
-    // Old servers do not know the last one.
+    // Old servers do not know the last argument.
     list("sinks").iter().any(|(_, name)| name == SINK)
         || pactl(&args).or_else(|| pactl(&args[..5])).is_some()
 }
 
-/// The sink; it goes when this is dropped, and programs are back on the loudspeaker.
+/// The null sink. Dropping this removes it, and programs return to the loudspeaker.
 pub(super) struct Sink;
 
 impl Sink {

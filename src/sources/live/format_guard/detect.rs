@@ -140,7 +140,8 @@ fn explain_noise(
     calmer: &Channel,
     noisier: &Channel,
 ) -> Option<Guess> {
-    let (is_random, is_varied) = (noisier.is_random(), noisier.is_varied());
+    let is_random = noisier.is_random();
+    let is_varied = noisier.is_varied();
     let fit = best_fit(window, stated, |format, error| {
         // Another reading can move a noisy channel into its low bits, which removes the noise without explaining it. Unless the noise
         // looks like low bits, the reading has to fit better than the calmer channel, too.
@@ -175,7 +176,7 @@ fn best_fit(
         others.flat_map(|format| offsets(stated, format).map(move |offset| (format, offset)));
     let fits = readings.filter_map(|(format, offset)| {
         let error = fit_error(&window[offset..], format).filter(|error| qualify(format, *error))?;
-        // s32le also fits all s16le, so s16le gets a head start.
+        // Any s16le input also fits as s32le, so s16le is favoured.
         let head_start = if format == S16 { 2.0 } else { 1.0 };
         Some((
             narrowest(&window[offset..], format),
@@ -186,7 +187,7 @@ fn best_fit(
         .map(|(format, _)| format)
 }
 
-/// `s24-32le` in place of an `s32le` that never uses its top byte.
+/// Returns `s24-32le` for `s32le` input that never uses its top byte, and otherwise `format`.
 fn narrowest(bytes: &[u8], format: SampleFormat) -> SampleFormat {
     let is_narrow = format == S32 && !S24In32.decode(bytes).any(f32::is_nan);
     if is_narrow { S24In32 } else { format }
@@ -232,7 +233,10 @@ fn float_evidence(bytes: &[u8], format: SampleFormat) -> Evidence {
     let count = samples.len();
     // The sign bit is ignored, because -0.0 is silence, too.
     let is_silence = |sample: &[u8]| matches!(sample, [rest @ .., 0 | 0x80] if rest.iter().all(|byte| *byte == 0));
-    let (mut inside, mut outside, mut exponents, mut peaks) = (0, 0, 0_u128, [0.0_f32; 2]);
+    let mut inside = 0;
+    let mut outside = 0;
+    let mut exponents = 0_u128;
+    let mut peaks = [0.0_f32; 2];
     for (sample, value) in samples.zip(format.decode(bytes)) {
         if AUDIO.contains(&value.abs()) {
             inside += 1;
@@ -247,10 +251,12 @@ fn float_evidence(bytes: &[u8], format: SampleFormat) -> Evidence {
         }
     }
     let is_balanced = peaks[0].max(peaks[1]) < 16.0 * peaks[0].min(peaks[1]);
-    match inside >= 32 && inside >= 20 * outside {
-        true if is_balanced && exponents.count_ones() >= 3 => Evidence::Strong,
-        true => Evidence::Weak,
-        false => Evidence::None,
+    if inside < 32 || inside < 20 * outside {
+        Evidence::None
+    } else if is_balanced && exponents.count_ones() >= 3 {
+        Evidence::Strong
+    } else {
+        Evidence::Weak
     }
 }
 
@@ -312,7 +318,7 @@ impl Channel {
             && concentration(samples()) < 0.3
             && (concentration(samples().map(|sample| 2.0 * sample)) < 0.3 || is_one_bit())
             && concentration(bends) < 0.5
-            // So is a mix of a few loud tones, but a longer predictor sees through that.
+            // A mix of a few loud tones is also spread evenly, but a longer predictor can predict it.
             && prediction_error::<9>(&self.samples) > RANDOM / 2.0
     }
 }
@@ -322,14 +328,15 @@ fn concentration(values: impl ExactSizeIterator<Item = f32>) -> f32 {
     let count = values.len() as f32;
     let (sin, cos) = values
         .map(|value| (PI * value).sin_cos())
-        .fold((0.0, 0.0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
+        .fold((0.0, 0.0), |sum, point| (sum.0 + point.0, sum.1 + point.1));
     f32::hypot(sin, cos) / count
 }
 
 /// RMS error of the least-squares fit of each sample to the `N - 1` before it and a constant (the covariance method).
 fn prediction_error<const N: usize>(samples: &[f32]) -> f32 {
     let count = samples.windows(N).len().max(1) as f64;
-    let (mut sums, mut products) = ([0.0; N], [[0.0; N]; N]);
+    let mut sums = [0.0; N];
+    let mut products = [[0.0; N]; N];
     for x in samples.windows(N) {
         for i in 0..N {
             sums[i] += f64::from(x[i]);

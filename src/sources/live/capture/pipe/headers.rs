@@ -9,7 +9,7 @@ use crate::sources::live::sample_format::SampleFormat;
 pub(super) const CHUNK_HEADER_BYTES: usize = 12;
 /// Lengths outside this range are the placeholders of programs that do not know how much they will write.
 const REAL_LENGTHS: std::ops::Range<u32> = 128..0x7F00_0000;
-/// Compressed frames that must follow each other.
+/// The number of consecutive compressed frames that identify a stream.
 const FRAMES: usize = 4;
 /// No frame is longer, so a stream that begins inside one has a header within this distance.
 pub(super) const MAX_FRAME_BYTES: usize = 4_096;
@@ -34,7 +34,10 @@ pub(super) fn may_begin_file(bytes: &[u8]) -> bool {
         b"FORM????AIFC",
     ];
     let matches = |pattern: &&[u8; CHUNK_HEADER_BYTES]| {
-        (pattern.iter().zip(bytes)).all(|(wanted, byte)| *wanted == b'?' || wanted == byte)
+        pattern
+            .iter()
+            .zip(bytes)
+            .all(|(wanted, byte)| *wanted == b'?' || wanted == byte)
     };
     matches!(bytes, [b'R' | b'F', ..]) && PATTERNS.iter().any(matches)
 }
@@ -68,9 +71,10 @@ pub(super) fn has_frames(head: &[u8], format: SampleFormat, has_ended: bool) -> 
             None => return Frames::No,
         }
     }
-    match is_smooth(&head[..at.min(head.len())], format) {
-        true => Frames::No,
-        false => Frames::Yes,
+    if is_smooth(&head[..at.min(head.len())], format) {
+        Frames::No
+    } else {
+        Frames::Yes
     }
 }
 
@@ -104,7 +108,7 @@ fn ac3_frame_bytes(header: &[u8]) -> Option<usize> {
     Some(2 * words).filter(|bytes| *bytes >= MIN_FRAME_BYTES)
 }
 
-/// The length of the frame that starts with these bytes. MP1 is left out: near silence has its sync word.
+/// The length of the frame that starts with these bytes. MP1 is left out, because nearly silent PCM contains its sync word.
 fn frame_bytes(header: &[u8]) -> Option<usize> {
     const MP2_KBPS: [usize; 14] = [
         32, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320, 384,
@@ -119,7 +123,8 @@ fn frame_bytes(header: &[u8]) -> Option<usize> {
     let [a, b, c, d] = [a, b, c, d].map(usize::from);
     let (kbps, samples, rate_divisor) = match kind & 0xFE {
         0xF0 | 0xF8 => {
-            let (rate_index, length) = (a >> 2 & 0x0F, (b & 3) << 11 | c << 3 | d >> 5);
+            let rate_index = a >> 2 & 0x0F;
+            let length = (b & 3) << 11 | c << 3 | d >> 5;
             return (rate_index < 13 && length >= MIN_FRAME_BYTES).then_some(length);
         }
         0xFC => (MP2_KBPS, 1_152, 1),
@@ -140,5 +145,7 @@ fn frame_bytes(header: &[u8]) -> Option<usize> {
 fn is_smooth(bytes: &[u8], format: SampleFormat) -> bool {
     let samples: Vec<f32> = format.decode(bytes).collect();
     let peak = samples.iter().fold(0.0, |peak, x| x.abs().max(peak));
-    (samples.windows(5)).all(|x| (x[0] - 2.0 * x[2] + x[4]).abs() <= peak / 2.0)
+    samples
+        .windows(5)
+        .all(|x| (x[0] - 2.0 * x[2] + x[4]).abs() <= peak / 2.0)
 }

@@ -53,8 +53,10 @@ impl Reader {
 
     /// Reads until the input ends or `is_wanted` returns false. A named pipe never ends.
     pub(super) fn run(mut self, mut to: Splitter, is_wanted: impl Fn() -> bool) {
-        let (clock, mut bytes) = (Clock::new(), [0; PIECE_BYTES]);
-        let (mut busy_at, mut was_empty) = (clock.now(), false);
+        let clock = Clock::new();
+        let mut bytes = [0; PIECE_BYTES];
+        let mut busy_at = clock.now();
+        let mut was_empty = false;
         while is_wanted() {
             if to.is_full() {
                 self.wait_for_room(&mut to);
@@ -67,7 +69,8 @@ impl Reader {
                         to.handle_pause();
                     }
                     to.handle_bytes(&bytes[..count]);
-                    (busy_at, was_empty) = (clock.now(), false);
+                    busy_at = clock.now();
+                    was_empty = false;
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
@@ -113,7 +116,7 @@ impl Reader {
         }
     }
 
-    /// Whether the pipe is empty, and its path names another file by now.
+    /// Whether the pipe is empty, and its path now names another file.
     fn is_abandoned(&self) -> bool {
         let is_replaced = |path| files::is_replaced(&self.file, path);
         self.named.as_deref().is_some_and(is_replaced)
@@ -123,7 +126,10 @@ impl Reader {
     /// Opens the named pipe again. If that fails, waits a moment and returns false.
     fn reopen(&mut self, to: &mut Splitter) -> bool {
         match self.named.as_deref().map(open_pipe) {
-            Some(Ok(file)) => (self.file, self.failed_reopens) = (file, 0),
+            Some(Ok(file)) => {
+                self.file = file;
+                self.failed_reopens = 0;
+            }
             Some(Err(why)) => {
                 self.failed_reopens = self.failed_reopens.saturating_add(1);
                 if self.failed_reopens == REPORT_AFTER {
@@ -137,7 +143,7 @@ impl Reader {
     }
 }
 
-/// Whether another writer may come. None does on standard input, or on what a shell makes of `<(program)`.
+/// Whether `path` can have another writer after the first. Standard input cannot, nor can a shell's `<(program)`.
 pub(in crate::sources::live) fn is_named(path: &Path) -> bool {
     !["-", "/dev/stdin", "/dev/fd", "/proc"]
         .iter()
@@ -154,6 +160,8 @@ fn open_pipe(path: &Path) -> Result<File, String> {
             "--live: {shown} is not a pipe; use PROGRAM | lanradio send --live -, or create a named pipe with mkfifo"
         ));
     }
-    (files::never_waiting().read(true).open(path))
+    files::never_waiting()
+        .read(true)
+        .open(path)
         .map_err(|error| format!("--live: cannot open {shown}: {error}"))
 }

@@ -13,13 +13,13 @@ use super::headers::{self, CHUNK_HEADER_BYTES};
 use lanradio_media::format_hints::has_signature;
 use lanradio_sys::thread;
 
-/// The most bytes that are passed on at a time: 23 ms of CD audio.
+/// The maximum size of one piece: 23 ms of CD audio.
 pub(super) const PIECE_BYTES: usize = 4_096;
 /// Raw input that is shorter than this (1.5 ms of CD audio) is a leftover, such as a tag after a WAV file.
 pub(super) const MIN_RAW_BYTES: usize = 256;
-/// The backlog at which reading stops. Each piece delays the pause button of a writer without a clock.
+/// The backlog at which reading stops. It is small, because each queued piece delays the pause button of a writer that has no clock.
 const MAX_PIECES: usize = 4;
-/// Streams that can wait for the decoder. The reader blocks when there are more.
+/// The number of streams that can wait for the decoder. The reader blocks when there are more.
 const MAX_STREAMS: usize = 8;
 /// The delay after each piece of a stream that could not be decoded, which keeps a fast writer from using a whole core.
 const DISCARD_DELAY: Duration = Duration::from_millis(5);
@@ -43,7 +43,7 @@ pub(super) struct Stream {
 pub(super) struct Splitter {
     streams: Sender<Result<Stream, String>>,
     current: Option<Sender<Piece>>,
-    /// Bytes that the current stream has left, according to its header.
+    /// The bytes remaining in the current stream, according to its header.
     left: Option<usize>,
     /// Bytes that may be the beginning of a header.
     held: Vec<u8>,
@@ -64,7 +64,9 @@ impl Splitter {
 
     /// Whether the decoder is behind, so that the writer should wait.
     pub(super) fn is_full(&self) -> bool {
-        (self.current.as_ref()).is_some_and(|pieces| pieces.len() >= MAX_PIECES)
+        self.current
+            .as_ref()
+            .is_some_and(|pieces| pieces.len() >= MAX_PIECES)
     }
 
     /// Takes the next bytes of the pipe.
@@ -78,16 +80,14 @@ impl Splitter {
                 }
                 self.left = headers::declared_length(&self.held);
             }
-            let (held, end) = (
-                &self.held,
-                self.left.filter(|left| *left <= self.held.len()),
-            );
+            let held = &self.held;
+            let end = self.left.filter(|left| *left <= self.held.len());
             let is_whole = |at: &usize| held.len() - at >= CHUNK_HEADER_BYTES;
             let header = (usize::from(is_new)..end.unwrap_or(held.len())).find(|at| {
                 headers::may_begin_file(&held[*at..]) && (end.is_none() || is_whole(at))
             });
             let ends = end.is_some() || header.as_ref().is_some_and(is_whole);
-            self.pass_on(header.or(end).unwrap_or(held.len()));
+            self.forward(header.or(end).unwrap_or(held.len()));
             if !ends {
                 return;
             }
@@ -97,31 +97,34 @@ impl Splitter {
 
     /// Marks a pause before the next bytes.
     pub(super) fn handle_pause(&mut self) {
-        self.pass_on(self.held.len());
+        self.forward(self.held.len());
         if let Some(pieces) = &self.current {
-            let _abandoned = pieces.send(Piece::Pause);
+            // This fails only if the decoder has abandoned the stream.
+            let _ = pieces.send(Piece::Pause);
         }
     }
 
     /// Ends the current stream, because its writer has closed the pipe.
     pub(super) fn handle_end(&mut self) {
-        self.pass_on(self.held.len());
-        (self.current, self.left) = (None, None);
+        self.forward(self.held.len());
+        self.current = None;
+        self.left = None;
     }
 
     /// Ends the current stream, and reports why the pipe cannot be read.
     pub(super) fn handle_error(&mut self, why: String) {
         self.handle_end();
-        let _nobody_listens = self.streams.send(Err(why));
+        // This fails only if the decoder thread has ended.
+        let _ = self.streams.send(Err(why));
     }
 
     /// Appends the first `count` held bytes to the current stream, which is started if there is none.
-    fn pass_on(&mut self, count: usize) {
+    fn forward(&mut self, count: usize) {
         for bytes in self.held[..count].chunks(PIECE_BYTES) {
             let pieces = self.current.get_or_insert_with(|| {
                 let (sender, pieces) = unbounded();
                 let ahead = VecDeque::new();
-                let _nobody_listens = self.streams.send(Ok(Stream { pieces, ahead }));
+                let _ = self.streams.send(Ok(Stream { pieces, ahead }));
                 sender
             });
             if pieces.send(Piece::Bytes(bytes.to_vec())).is_err() {
@@ -129,7 +132,10 @@ impl Splitter {
             }
         }
         self.held.drain(..count);
-        self.left = (self.left.and_then(|left| left.checked_sub(count))).filter(|left| *left > 0);
+        self.left = self
+            .left
+            .and_then(|left| left.checked_sub(count))
+            .filter(|left| *left > 0);
     }
 }
 

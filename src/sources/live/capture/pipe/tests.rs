@@ -47,7 +47,12 @@ fn read(
     splitter.handle_end();
     let (to, captured) = crossbeam_channel::unbounded();
     for stream in streams.try_iter() {
-        assert!(decode(stream.unwrap(), RATE, format, &Teller(to.clone())));
+        assert!(decode(
+            stream.unwrap(),
+            RATE,
+            format,
+            &CaptureSender(to.clone())
+        ));
     }
     let (mut heard, mut reports) = (Vec::<(u32, Vec<f32>)>::new(), Vec::new());
     for captured in captured.try_iter() {
