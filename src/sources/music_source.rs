@@ -2,16 +2,17 @@
 //!
 //! All songs are queued at once but encoded one by one, shortly before they play, so a playlist can be of any length.
 //!
-//! * `listing`: the command's files go into the queue
-//! * `uploads`: so do songs that arrive by HTTP
-//! * `folders`: a loop follows the changes in its folders
-//! * `requests`: users pick songs and `streams`, or `undo` an edit; `batches`: these go into the queue
-//! * `replacing`: or they take the place of all that it has
-//! * `review`: picks change their owner, go missing and return
-//! * `scheduling`: which song is encoded next, and how fast
-//! * `encoded`: the encoders' packets go into the library
-//! * `radio`: radios are connected only around their turn
-//! * `missing`: files that have gone away are watched until they return
+//! * `listing`: queues the command's files
+//! * `uploads`: queues songs that arrive by HTTP
+//! * `folders`: keeps a loop in step with its folders
+//! * `requests`: handles users' requests to add songs or `streams`, or to `undo` an edit
+//! * `batches`: adds the songs of those requests to the queue
+//! * `replacing`: replaces the whole queue with the songs of a request
+//! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
+//! * `scheduling`: decides which song is encoded next, and how fast
+//! * `encoded`: stores the encoders' packets in the library
+//! * `radio`: connects radios only around their turn
+//! * `missing`: watches files that have gone away until they return
 
 mod batches;
 mod encoded;
@@ -46,12 +47,12 @@ use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
 use listing::Listing;
 use missing::MissingFiles;
-use pace::EasyPace;
+use pace::BackgroundPace;
 pub(crate) use replacing::has_replaced;
 use requests::Requests;
 pub(crate) use requests::Terms;
 use review::Review;
-use scheduling::Working;
+use scheduling::ActiveEncoder;
 use uploads::Uploads;
 
 /// How often an idle source checks whether there is something to encode.
@@ -70,13 +71,13 @@ pub(crate) struct MusicSource {
     missing: MissingFiles,
     /// The songs whose files were missing during the scan, so that their tags are unknown.
     untagged: BTreeSet<EntryId>,
-    /// The picked radios that have played before, and are therefore tried for as long as it takes.
+    /// The picked radios that have played before, and are therefore retried without limit.
     proven_radios: BTreeSet<EntryId>,
-    encoders: Vec<Working>,
+    encoders: Vec<ActiveEncoder>,
     /// Titles of radio streams that are not on air yet.
     titles: Vec<Title>,
-    pace: EasyPace,
-    /// Everything is encoded at once, because the node waits for others to copy it.
+    pace: BackgroundPace,
+    /// True if everything is encoded at full speed, because the node is waiting for others to copy it.
     is_urgent: bool,
     /// Somebody has stopped the command or the station.
     is_stopped: bool,
@@ -86,7 +87,7 @@ pub(crate) struct MusicSource {
     is_open: bool,
     /// How many of the command's files are playable, as far as is known.
     playable: usize,
-    /// How many are not.
+    /// How many of the command's files cannot be played.
     skipped: usize,
 }
 
@@ -106,7 +107,7 @@ impl MusicSource {
             proven_radios: BTreeSet::new(),
             encoders: Vec::new(),
             titles: Vec::new(),
-            pace: EasyPace::default(),
+            pace: BackgroundPace::default(),
             is_urgent: false,
             is_stopped: false,
             is_leaving: false,
@@ -119,9 +120,10 @@ impl MusicSource {
     /// Starts to scan the command's files. They are queued after [`MusicSource::set_place`].
     ///
     /// # Errors
-    /// If the system has no thread for the scan.
+    /// If the scan's thread cannot be started.
     pub(crate) fn list(&mut self, songs: Songs) -> Result<(), AppError> {
-        (self.is_urgent, self.is_open) = (songs.is_new, true);
+        self.is_urgent = songs.is_new;
+        self.is_open = true;
         self.listing = Some(Listing::start(songs, &*self.workers)?);
         Ok(())
     }
@@ -129,7 +131,7 @@ impl MusicSource {
     /// Queues what has been scanned, stores what has been encoded, and starts the next encoding.
     ///
     /// # Errors
-    /// If a thread is needed and the system has none.
+    /// If a worker thread cannot be started.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
         self.review.advance(member, now);
         self.proven_radios
@@ -147,7 +149,8 @@ impl MusicSource {
         self.take_encoded(member, now);
         self.retitle(member);
         self.schedule(member)?;
-        // The station waits for the rest of the list, and briefly for files that may return. A loop never ends, and would fall silent.
+        // The station waits for the rest of the list, and briefly for files that may return. A loop does not wait: it never ends, so
+        // waiting would only silence it.
         let waits = (self.missing.may_return() && !self.is_stopped
             || self.requests.may_fail() && !self.is_leaving)
             && !member.engine.node.plan().queue().is_looped();
@@ -163,19 +166,23 @@ impl MusicSource {
         Ok(())
     }
 
-    /// The user wants to leave. A pipe or a radio stream may never end, so it ends here, and all other songs are encoded at once.
+    /// Prepares the node to leave. A pipe or a radio stream may never end, so it is cut off here. All other songs are encoded at once.
     pub(crate) fn handle_leave(&mut self, member: &mut Member) {
-        (self.is_stopped, self.is_urgent, self.is_leaving) = (true, true, true);
+        self.is_stopped = true;
+        self.is_urgent = true;
+        self.is_leaving = true;
         self.end_stream(member);
     }
 
-    /// Somebody has stopped the station.
+    /// Stops listing songs, because a user has stopped the station.
     pub(crate) fn handle_stop(&mut self) {
         self.is_stopped = true;
-        self.listing.iter_mut().for_each(Listing::end);
+        if let Some(listing) = &mut self.listing {
+            listing.end();
+        }
     }
 
-    /// Says which radios are saved, so that they can be adopted.
+    /// Sets the saved radios, so that this node can adopt them.
     pub(crate) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
         self.review.set_radios(saved, reach);
     }
@@ -185,10 +192,11 @@ impl MusicSource {
         let is_busy = self.is_scanning()
             || self.is_picking()
             || self.review.is_running()
-            || self.encoders.iter().any(|working| !working.is_read);
-        let poll = match is_busy {
-            true => Some(now + FRAME),
-            false => self.is_open.then_some(now + IDLE_POLL),
+            || self.encoders.iter().any(|active| !active.is_read);
+        let poll = if is_busy {
+            Some(now + FRAME)
+        } else {
+            self.is_open.then_some(now + IDLE_POLL)
         };
         poll.into_iter().chain(self.review.poll_timeout()).min()
     }
@@ -213,7 +221,8 @@ impl MusicSource {
         self.missing.len() > 0
     }
 
-    /// A file that was not played is a failure, unless the command was stopped: a service manager would restart what was meant to end.
+    /// Fails if a file was not played. If the command was stopped and anything was playable, it succeeds: otherwise a service manager would
+    /// restart a command that was meant to end.
     pub(crate) fn outcome(&self) -> Result<(), AppError> {
         let missing = self.missing.len();
         let text = match (self.skipped + missing, self.playable) {

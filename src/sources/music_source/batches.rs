@@ -1,7 +1,7 @@
 //! Transfer of long lists into the queue, one proposal at a time.
 //!
-//! A waiting song is only its id in the library, so a list can be as long as the library. Each part is added when the queue shows the one
-//! before it. A short list thus never waits behind a long one, and a list that users clear is not added any further.
+//! A waiting song is stored as just its id in the library, so a list can be as long as the library. Each part is added once the previous
+//! part appears in the queue. A short list thus never waits behind a long one, and adding stops if users clear the queue.
 
 use std::collections::VecDeque;
 
@@ -42,9 +42,9 @@ pub(super) struct Batches(Vec<Batch>);
 
 struct Batch {
     rest: VecDeque<Addition>,
-    /// The part that the queue has yet to show.
+    /// The songs that have been proposed, and have yet to appear in the queue.
     part: Vec<EntryId>,
-    /// The last song of the part before it.
+    /// The last song of the previous part.
     previous: Option<EntryId>,
 }
 
@@ -61,7 +61,7 @@ impl Batches {
         self.0.is_empty()
     }
 
-    /// The number of songs that the queue lacks.
+    /// The number of songs that have yet to appear in the queue.
     pub(super) fn songs(&self) -> usize {
         let lengths = self
             .0
@@ -70,7 +70,7 @@ impl Batches {
         lengths.sum()
     }
 
-    /// Whether the node has yet to be given some songs.
+    /// Whether some songs have yet to be handed to the node.
     pub(super) fn has_more(&self) -> bool {
         self.0.iter().any(|batch| !batch.rest.is_empty())
     }
@@ -82,7 +82,7 @@ impl Batches {
 }
 
 impl Batch {
-    /// Returns false when it is finished.
+    /// Adds the next part if it is due. Returns false when the batch is finished.
     fn advance(&mut self, member: &mut Member, encoding: Encoding) -> bool {
         let node = &mut member.engine.node;
         if let Some(&last) = self.part.last() {
@@ -98,7 +98,9 @@ impl Batch {
                 .is_some_and(|previous| queue.has_dropped(previous))
             {
                 // The queue was cleared while this part was on its way.
-                self.part.iter().for_each(|song| node.withdraw_song(*song));
+                for song in &self.part {
+                    node.withdraw_song(*song);
+                }
                 return false;
             }
             self.previous = Some(last);
@@ -115,7 +117,7 @@ impl Batch {
     }
 }
 
-/// What users see of a song of the library.
+/// The label that users see for a song of the library.
 pub(super) fn label_of(song: Song<'_>) -> Label {
     Label {
         album: song.album().into(),
@@ -124,13 +126,14 @@ pub(super) fn label_of(song: Song<'_>) -> Label {
     }
 }
 
-/// A number for the settings that change the sound. It is 0 for the command line's defaults, so those give the source ids of the releases.
+/// Encodes the settings that change the sound as a number. The command line's defaults give 0, so their source ids match those of earlier
+/// releases.
 pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
     let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
     u64::from(bitrate) << 1 | u64::from(!levels)
 }
 
-/// Returns false if the song has left the library meanwhile.
+/// Adds one song to the queue. Returns false if it has left the library meanwhile.
 fn add(song: Addition, member: &mut Member, encoding: Encoding) -> bool {
     let Addition {
         id,

@@ -3,69 +3,70 @@
 use crossbeam_channel::TryRecvError;
 
 use super::MusicSource;
-use super::scheduling::{FULL_SPEED, Working};
+use super::scheduling::{ActiveEncoder, FULL_SPEED};
 use crate::node::member::Member;
 use crate::sources::encoder::{Encoded, Title, name};
 use lanradio_core::station::queue::{EntryId, Finished, Label};
 use lanradio_core::station::supplier::EncoderEvent;
 use lanradio_wire::time::Instant;
 
-/// The most titles that wait: more than there are songs in what is encoded ahead.
+/// The maximum number of pending titles. It exceeds the number of songs in the audio that is encoded ahead.
 const MAX_TITLES: usize = 256;
 
 impl MusicSource {
-    /// Takes as much from each encoder as is needed now.
+    /// Takes as many messages from each encoder as its pace allows.
     pub(super) fn take_encoded(&mut self, member: &mut Member, now: Instant) {
-        let easy = self.pace.frames(now).min(FULL_SPEED);
+        let background = self.pace.frames(now).min(FULL_SPEED);
         let has_room = member.has_room();
         if !has_room && self.is_urgent && !self.is_scanning() {
             // The node is leaving, and must not wait for songs that it cannot hold.
             member.engine.node.stop_encoding();
         }
-        for mut working in std::mem::take(&mut self.encoders) {
-            let radio = working.current.filter(|_| working.is_endless);
+        for mut active in std::mem::take(&mut self.encoders) {
+            let radio = active.current.filter(|_| active.is_endless);
             let node = &member.engine.node;
             let is_stale =
-                radio.is_some_and(|(radio, _)| working.freshness.is_stale(radio, node, now));
-            let continues = match self.pace_of(&working, easy, member).filter(|_| !is_stale) {
+                radio.is_some_and(|(radio, _)| active.freshness.is_stale(radio, node, now));
+            let continues = match self
+                .pace_of(&active, background, member)
+                .filter(|_| !is_stale)
+            {
                 None => {
-                    self.abandon(&working, member);
+                    self.abandon(&active, member);
                     false
                 }
-                Some(most) => {
-                    working.is_read || !has_room || self.take_from(&mut working, most, member)
+                Some(limit) => {
+                    active.is_read || !has_room || self.take_from(&mut active, limit, member)
                 }
             };
             if continues {
-                self.encoders.push(working);
+                self.encoders.push(active);
             }
         }
     }
 
-    /// Ends standard input or a radio stream with what has come so far.
+    /// Ends standard input or a radio stream after the audio received so far.
     pub(super) fn end_stream(&mut self, member: &mut Member) {
-        let is_pipe = |working: &Working| {
-            !working.is_read && working.song().is_some_and(|song| !member.has_file(song))
+        let is_pipe = |active: &ActiveEncoder| {
+            !active.is_read && active.song().is_some_and(|song| !member.has_file(song))
         };
         let Some(at) = self
             .encoders
             .iter()
-            .position(|working| working.is_endless || is_pipe(working))
+            .position(|active| active.is_endless || is_pipe(active))
         else {
             return;
         };
         // Its thread ends with the pipe, or with this process.
-        let mut working = self.encoders.remove(at);
-        let song = working
-            .song()
-            .and_then(|song| member.engine.node.song(song));
+        let mut active = self.encoders.remove(at);
+        let song = active.song().and_then(|song| member.engine.node.song(song));
         if song.is_some_and(|song| song.is_pick()) {
             // Another node will adopt the radio, so it must not end.
-            return self.abandon(&working, member);
+            return self.abandon(&active, member);
         }
-        self.take_from(&mut working, FULL_SPEED, member);
-        self.handle_encoded(&mut working, Encoded::TrackEnd, member);
-        if let Some(song) = working.next {
+        self.take_from(&mut active, FULL_SPEED, member);
+        self.handle_encoded(&mut active, Encoded::TrackEnd, member);
+        if let Some(song) = active.next {
             self.withdraw(song, member);
         }
     }
@@ -100,55 +101,58 @@ impl MusicSource {
         );
     }
 
-    /// Takes up to `most` messages. Returns whether the encoder continues.
-    fn take_from(&mut self, working: &mut Working, most: u64, member: &mut Member) -> bool {
-        for _ in 0..most {
-            let failure = match working.encoder.encoded().try_recv() {
+    /// Takes up to `limit` messages. Returns whether the encoder continues.
+    fn take_from(&mut self, active: &mut ActiveEncoder, limit: u64, member: &mut Member) -> bool {
+        for _ in 0..limit {
+            let failure = match active.encoder.encoded().try_recv() {
                 Err(TryRecvError::Empty) => break,
                 Ok(Encoded::Read) => {
-                    working.is_read = true;
+                    active.is_read = true;
                     break;
                 }
-                Ok(Encoded::End) if working.next.is_none() => return false,
-                Ok(Encoded::End) => format!("{}: contains no audio", self.name_of(working.next, member)),
+                Ok(Encoded::End) if active.next.is_none() => return false,
+                Ok(Encoded::End) => format!("{}: contains no audio", self.name_of(active.next, member)),
                 Ok(Encoded::Endless) if self.listing.as_ref().is_some_and(|listing| listing.is_new) => {
                     "cannot add a radio stream or a download of unknown length to the queue; play it with lanradio send".into()
                 }
                 Err(TryRecvError::Disconnected) => {
-                    self.skipped += usize::from(working.next.is_none() && self.listing.is_some());
+                    self.skipped += usize::from(active.next.is_none() && self.listing.is_some());
                     format!(
                         "{}: the encoder failed, so the song will end early; this is a bug in lanradio, please report it with the lines above",
-                        self.name_of(working.song(), member)
+                        self.name_of(active.song(), member)
                     )
                 }
-                Ok(encoded) => match self.handle_encoded(working, encoded, member) {
-                    true => continue,
-                    false => return false,
-                },
+                Ok(encoded) => {
+                    if self.handle_encoded(active, encoded, member) {
+                        continue;
+                    }
+                    return false;
+                }
             };
             self.handle_encoded(
-                working,
+                active,
                 Encoded::Problem {
                     text: failure,
                     skipped: true,
                 },
                 member,
             );
-            self.handle_encoded(working, Encoded::TrackEnd, member);
+            self.handle_encoded(active, Encoded::TrackEnd, member);
             return false;
         }
         true
     }
 
-    /// Returns whether the encoder is still wanted.
+    /// Handles one message of an encoder. Returns whether the encoder is still wanted.
     fn handle_encoded(
         &mut self,
-        working: &mut Working,
+        active: &mut ActiveEncoder,
         encoded: Encoded,
         member: &mut Member,
     ) -> bool {
         let has_gone_away = || {
-            (working.current)
+            active
+                .current
                 .is_some_and(|(song, _)| member.has_file(song) && member.item(song).is_none())
         };
         let encoded = match encoded {
@@ -158,8 +162,9 @@ impl MusicSource {
             } if has_gone_away() => Encoded::Lost(text),
             encoded => encoded,
         };
-        let (node, library) = (&mut member.engine.node, &mut member.library);
-        match (encoded, working.encoding()) {
+        let node = &mut member.engine.node;
+        let library = &mut member.library;
+        match (encoded, active.encoding()) {
             (
                 Encoded::Track {
                     id,
@@ -183,14 +188,15 @@ impl MusicSource {
                     return false;
                 };
                 self.uploads.handle_begun(song);
-                (working.previous, working.current, working.next) =
-                    (working.encoding(), Some((song, encoding)), None);
+                active.previous = active.encoding();
+                active.current = Some((song, encoding));
+                active.next = None;
                 let cover = cover.and_then(|cover| member.library.keep_picture(&cover));
                 member
                     .engine
                     .node
                     .handle_encoder(encoding, EncoderEvent::Labelled(album, cover));
-                if working.is_endless {
+                if active.is_endless {
                     let node = &mut member.engine.node;
                     node.handle_encoder(encoding, EncoderEvent::Endless);
                     self.proven_radios.extend(
@@ -199,7 +205,7 @@ impl MusicSource {
                             .map(|song| song.id),
                     );
                 }
-                // The scan knows nothing of a file that was missing then.
+                // The file was missing during the scan, so this is the first time that its tags are known.
                 if self.untagged.remove(&song) {
                     member
                         .engine
@@ -207,7 +213,7 @@ impl MusicSource {
                         .handle_encoder(encoding, EncoderEvent::Titled(title, artist));
                 }
                 self.titles
-                    .extend(working.titles.drain(..).map(|title| Title {
+                    .extend(active.titles.drain(..).map(|title| Title {
                         track: encoding,
                         ..title
                     }));
@@ -217,7 +223,7 @@ impl MusicSource {
                 node.handle_packets();
             }
             (Encoded::Apart(_, joints), Some(encoding)) => {
-                if let Some(previous) = working.previous {
+                if let Some(previous) = active.previous {
                     library.keep_apart([previous, encoding], &joints);
                     node.handle_encoder(encoding, EncoderEvent::Follows(previous));
                 }
@@ -244,7 +250,7 @@ impl MusicSource {
                 let titles = if encoding.is_some() {
                     &mut self.titles
                 } else {
-                    &mut working.titles
+                    &mut active.titles
                 };
                 titles.dedup_by(|later, earlier| {
                     (later.track, &later.title) == (earlier.track, &earlier.title)
@@ -259,29 +265,29 @@ impl MusicSource {
                 let has_file = |song: &mut EntryId| {
                     member.has_file(*song) && self.uploads.name_of(*song).is_none()
                 };
-                match working.next.take_if(has_file) {
+                match active.next.take_if(has_file) {
                     Some(song) if member.given_item(song).is_none() => {
                         self.missing.mark(song, &text, member);
                         self.requests.handle_failure(song, &text);
                         self.review.handle_missing();
                     }
                     Some(song) => self.missing.insert(song, &text, member),
-                    None => self.handle_problem(working, text, true, member),
+                    None => self.handle_problem(active, text, true, member),
                 }
             }
             // The song must not be finished, or it would be stored and played cut short from now on.
             (Encoded::Lost(text), Some(_)) => {
-                if let Some((song, _)) = working.current {
+                if let Some((song, _)) = active.current {
                     self.missing.mark(song, &text, member);
                     self.review.handle_missing();
                 }
                 return false;
             }
             (Encoded::Problem { text, skipped }, _) => {
-                self.handle_problem(working, text, skipped, member)
+                self.handle_problem(active, text, skipped, member)
             }
             (Encoded::Endless, encoding) => {
-                working.is_endless = true;
+                active.is_endless = true;
                 if let Some(encoding) = encoding {
                     node.handle_encoder(encoding, EncoderEvent::Endless);
                 }
@@ -294,16 +300,16 @@ impl MusicSource {
     /// Reports a problem. If nothing of the song can be played, it is `skipped`, and leaves the queue.
     fn handle_problem(
         &mut self,
-        working: &mut Working,
+        active: &mut ActiveEncoder,
         mut text: String,
         skipped: bool,
         member: &mut Member,
     ) {
-        if let Some(item) = working.song().and_then(|song| member.files.get(&song)) {
+        if let Some(item) = active.song().and_then(|song| member.files.get(&song)) {
             // The encoder knows an upload only by its temporary file.
-            text = text.replacen(&name(&item.path), &self.name_of(working.song(), member), 1);
+            text = text.replacen(&name(&item.path), &self.name_of(active.song(), member), 1);
         }
-        if let Some(song) = working.next.take_if(|_| skipped) {
+        if let Some(song) = active.next.take_if(|_| skipped) {
             let is_pick = member
                 .engine
                 .node
@@ -314,7 +320,7 @@ impl MusicSource {
             if self.uploads.handle_failure(song, &text) {
                 return;
             }
-            // The command's exit code is about its own files.
+            // Only the command's own files affect its exit code.
             self.playable = self.playable.saturating_sub(usize::from(!is_pick));
             self.skipped += usize::from(!is_pick);
         }
@@ -323,7 +329,9 @@ impl MusicSource {
 
     fn withdraw(&mut self, song: EntryId, member: &mut Member) {
         member.files.remove(&song);
-        if (self.listing.as_mut())
+        if self
+            .listing
+            .as_mut()
             .and_then(|listing| listing.pipe.take_if(|pipe| *pipe == song))
             .is_none()
         {
@@ -332,17 +340,20 @@ impl MusicSource {
     }
 
     /// Ends an encoding whose song was skipped or removed, or that has fallen behind its radio.
-    fn abandon(&mut self, working: &Working, member: &mut Member) {
-        let Some((song, encoding)) = working.current else {
+    fn abandon(&mut self, active: &ActiveEncoder, member: &mut Member) {
+        let Some((song, encoding)) = active.current else {
             return;
         };
         self.titles.retain(|title| title.track != encoding);
         if member.has_file(song) {
-            // Its last frames are still to be sent, so the packets stay until the timeline has no use for them.
-            (member.engine.node).handle_encoder(encoding, EncoderEvent::Dropped);
+            // Its last frames have yet to be sent, so the packets are kept until the timeline no longer needs them.
+            member
+                .engine
+                .node
+                .handle_encoder(encoding, EncoderEvent::Dropped);
         } else if let Some((frames, hash)) = member.library.finish_track(encoding) {
             // A pipe cannot be read again, so what has come through it is kept.
-            (member.engine.node).handle_encoder(
+            member.engine.node.handle_encoder(
                 encoding,
                 EncoderEvent::Finished(Finished {
                     frames,
@@ -352,7 +363,7 @@ impl MusicSource {
         }
     }
 
-    /// What messages call a song.
+    /// The name of a song in messages.
     fn name_of(&self, song: Option<EntryId>, member: &Member) -> String {
         let uploaded = song
             .and_then(|song| self.uploads.name_of(song))

@@ -1,7 +1,7 @@
 //! Keeps a loop or a fallback in step with the folders that it came from.
 //!
-//! The library watches the disk. Only the differences between two of its states reach the queue, so a song that users have removed stays
-//! away, and a disk that is unplugged deletes nothing.
+//! The library watches the disk. Only the differences between two of its states are applied to the queue, so a song that users have removed
+//! does not return, and unplugging a disk deletes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,20 +11,20 @@ use crate::node::member::Member;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, Place, Presence, SourceId, Turn};
 
-/// The most songs of a fallback. They keep their places in the queue, whose room is needed for the main list.
+/// The maximum number of songs in a fallback. They occupy the queue permanently, and the main list needs room there too.
 pub(crate) const MAX_FALLBACK: usize = 1_000;
 
 /// The folders of the loop, or those of the fallback.
 pub(super) struct Folders {
-    /// Each with the files that it had when it was last seen, by path.
+    /// Each folder with the files that it had when it was last seen, ordered by path.
     folders: Vec<(PathBuf, Vec<SourceId>)>,
-    /// The files that the command has queued, and that the library has not shown in a folder yet.
+    /// The files that the command has queued, and that the library has not yet reported in any folder.
     listed: Vec<SourceId>,
     is_fallback: bool,
     is_shuffled: bool,
-    /// The library's revision at the last look.
+    /// The library's revision at the last check.
     revision: Option<u64>,
-    /// The digest of each folder then.
+    /// The digest of each folder at that revision.
     digests: Vec<Option<u64>>,
     /// The entries of files that have been deleted or changed.
     outdated: Vec<EntryId>,
@@ -33,7 +33,10 @@ pub(super) struct Folders {
 impl Folders {
     pub(super) fn new(folders: &[PathBuf], is_fallback: bool, is_shuffled: bool) -> Folders {
         Folders {
-            folders: (folders.iter().map(|path| (path.clone(), Vec::new()))).collect(),
+            folders: folders
+                .iter()
+                .map(|path| (path.clone(), Vec::new()))
+                .collect(),
             listed: Vec::new(),
             is_fallback,
             is_shuffled,
@@ -43,14 +46,14 @@ impl Folders {
         }
     }
 
-    /// The command has queued this file.
+    /// Records that the command has queued this file.
     pub(super) fn handle_listed(&mut self, source: SourceId) {
         if !self.folders.is_empty() {
             self.listed.push(source);
         }
     }
 
-    /// Call it in every turn once the command's files are listed.
+    /// Applies changes in the folders to the queue. Call this in every turn once the command's files are listed.
     pub(super) fn advance(&mut self, member: &mut Member, batches: &mut Batches) {
         let node = &mut member.engine.node;
         let is_settled = !self.folders.is_empty()
@@ -62,30 +65,38 @@ impl Folders {
             return;
         }
         for song in std::mem::take(&mut self.outdated) {
-            match plays_to_its_end(song, node) {
-                true => self.outdated.push(song),
-                false => node.withdraw_song(song),
+            if plays_to_its_end(song, node) {
+                self.outdated.push(song);
+            } else {
+                node.withdraw_song(song);
             }
         }
         // A loop that users have cleared is over, unless they undo that.
         if !self.is_fallback && node.history().was_cleared() {
             return;
         }
-        let (library, revision) = (&member.site_library, Some(member.site_library.revision()));
+        let library = &member.site_library;
+        let revision = Some(member.site_library.revision());
         if std::mem::replace(&mut self.revision, revision) == revision {
             return;
         }
-        let digests: Vec<_> =
-            (self.folders.iter().map(|(path, _)| library.digest_of(path))).collect();
+        let digests: Vec<_> = self
+            .folders
+            .iter()
+            .map(|(path, _)| library.digest_of(path))
+            .collect();
         if digests != self.digests {
             self.digests = digests;
-            self.look(member, batches);
+            self.apply_changes(member, batches);
         }
     }
 
-    fn look(&mut self, member: &mut Member, batches: &mut Batches) {
-        let current: Vec<_> =
-            (self.folders.iter().map(|(path, _)| files_in(path, member))).collect();
+    fn apply_changes(&mut self, member: &mut Member, batches: &mut Batches) {
+        let current: Vec<_> = self
+            .folders
+            .iter()
+            .map(|(path, _)| files_in(path, member))
+            .collect();
         let mut pairs = self.folders.iter().zip(&current);
         if pairs
             .all(|((_, files), current)| current.as_ref().is_none_or(|current| current == files))
@@ -100,35 +111,40 @@ impl Folders {
         let present: BTreeSet<u64> = self.files().map(SourceId::location).collect();
         let mut entries = self.entries(&member.engine.node);
         let deleted = known.keys().filter(|location| !present.contains(location));
-        (self.outdated).extend(deleted.filter_map(|location| entries.remove(location)));
-        let seen = (self.listed).extract_if(.., |source| present.contains(&source.location()));
+        self.outdated
+            .extend(deleted.filter_map(|location| entries.remove(location)));
+        let seen = self
+            .listed
+            .extract_if(.., |source| present.contains(&source.location()));
         known.extend(seen.map(by_location));
         self.listed.shrink_to_fit();
         batches.push(self.additions(known, &entries, member));
     }
 
-    /// The files that are not `known`, each after the one before it in its folder. A changed file takes the place of its old entry.
+    /// The additions for files that are not `known`, each placed after its predecessor in the folder. A changed file replaces its old
+    /// entry.
     fn additions(
         &mut self,
         mut known: BTreeMap<u64, SourceId>,
         entries: &BTreeMap<u64, EntryId>,
         member: &mut Member,
     ) -> Vec<Addition> {
-        let turn = match member.engine.node.plan().queue().is_looped() {
-            _ if self.is_fallback => Turn::Fallback,
-            true => Turn::Looped,
-            false => Turn::Once, // a user has switched repeat off
+        let turn = if self.is_fallback {
+            Turn::Fallback
+        } else if member.engine.node.plan().queue().is_looped() {
+            Turn::Looped
+        } else {
+            Turn::Once // a user has switched repeat off
         };
-        let (catalog, mut additions) = (member.site_library.catalog(), Vec::new());
+        let catalog = member.site_library.catalog();
+        let mut additions = Vec::new();
         let mut previous = None;
         for source in self.files().collect::<Vec<_>>() {
             let location = source.location();
-            let (was, entry) = (
-                known.insert(location, source),
-                entries.get(&location).copied(),
-            );
-            let place = match (was, entry) {
-                (Some(was), Some(entry)) if was != source => Some(Place::Before(entry)),
+            let old = known.insert(location, source);
+            let entry = entries.get(&location).copied();
+            let place = match (old, entry) {
+                (Some(old), Some(entry)) if old != source => Some(Place::Before(entry)),
                 (None, None)
                     if self.is_fallback && entries.len() + additions.len() >= MAX_FALLBACK =>
                 {
@@ -158,9 +174,10 @@ impl Folders {
         self.folders.iter().flat_map(|(_, files)| files).copied()
     }
 
-    /// The entry of each file of the list, by its location.
+    /// The queue entry of each file in this list, keyed by the file's location.
     fn entries(&self, node: &Node) -> BTreeMap<u64, EntryId> {
-        let (queue, me) = (node.plan().queue(), node.config().node);
+        let queue = node.plan().queue();
+        let me = node.config().node;
         let entries = queue.entries_after(None).filter(|entry| {
             entry.list.is_some()
                 && (entry.turn == Turn::Fallback) == self.is_fallback
@@ -173,9 +190,11 @@ impl Folders {
     }
 }
 
-/// None while the folder is away. An empty one may be the mount point of a disk that is.
+/// The files in a folder, or `None` if it is unavailable. An empty folder counts as unavailable, because it may be the mount point of an
+/// unplugged disk.
 fn files_in(folder: &Path, member: &Member) -> Option<Vec<SourceId>> {
-    let (library, catalog) = (&member.site_library, member.site_library.catalog());
+    let library = &member.site_library;
+    let catalog = member.site_library.catalog();
     let songs = library.songs_in(folder).filter(|songs| !songs.is_empty())?;
     let songs = songs.into_iter().filter_map(|song| catalog.song(song));
     Some(songs.map(|song| SourceId(song.source())).collect())

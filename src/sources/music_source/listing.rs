@@ -19,13 +19,13 @@ use lanradio_core::station::supplier::NewSong;
 pub(super) struct Listing {
     /// `None` once the scan has ended.
     found: Option<Receiver<Found>>,
-    /// Standard input, while its title is unknown. The songs after it wait, so that the order stays.
+    /// The entry for standard input, while its title is unknown. The songs after it wait, so that the order is kept.
     pub(super) pipe: Option<EntryId>,
     /// Where the next song goes; `None` while that is unknown.
     place: Option<Place>,
     turn: Turn,
     reads_stdin: bool,
-    /// The command is `add`.
+    /// True if the command is `add`.
     pub(super) is_new: bool,
     /// The folders that the loop follows, and those that the fallback follows.
     folders: Option<[Folders; 2]>,
@@ -60,9 +60,10 @@ impl Listing {
         self.found.is_some()
     }
 
-    /// It adds no further song.
+    /// Stops adding songs.
     pub(super) fn end(&mut self) {
-        (self.found, self.folders) = (None, None);
+        self.found = None;
+        self.folders = None;
     }
 
     /// Adds a song after the previous one.
@@ -102,7 +103,7 @@ impl MusicSource {
             .is_some_and(|listing| listing.reads_stdin)
     }
 
-    /// Says where the command's files go, unless that is known already.
+    /// Sets where the command's files go, unless that is known already.
     pub(crate) fn set_place(&mut self, place: impl FnOnce() -> Option<Place>) {
         if let Some(listing) = &mut self.listing {
             listing.place = listing.place.or_else(place);
@@ -110,8 +111,10 @@ impl MusicSource {
     }
 
     pub(super) fn follow_folders(&mut self, member: &mut Member) {
-        let listing =
-            (self.listing.as_mut()).filter(|listing| !listing.is_scanning() && !self.is_leaving);
+        let listing = self
+            .listing
+            .as_mut()
+            .filter(|listing| !listing.is_scanning() && !self.is_leaving);
         for folders in listing
             .into_iter()
             .flat_map(|listing| listing.folders.iter_mut().flatten())
@@ -125,13 +128,13 @@ impl MusicSource {
             && let (Some(found), None, Some(_)) = (&listing.found, listing.pipe, listing.place)
         {
             let node = &member.engine.node;
-            let next = match node.has_room_for_songs() {
-                true => found.try_recv(),
+            let next = if node.has_room_for_songs() {
+                found.try_recv()
+            } else if self.is_stopped && node.plan().queue().len() >= MAX_ENTRIES {
                 // A node that is leaving does not wait for room in a full queue.
-                false if self.is_stopped && node.plan().queue().len() >= MAX_ENTRIES => {
-                    Err(TryRecvError::Disconnected)
-                }
-                false => break,
+                Err(TryRecvError::Disconnected)
+            } else {
+                break;
             };
             match next {
                 Ok(Found::Song(Song {
@@ -146,12 +149,16 @@ impl MusicSource {
                     if let (Some(folders), Some(source)) = (&mut listing.folders, source) {
                         folders[usize::from(is_fallback)].handle_listed(source);
                     }
-                    // Residents keep packets for as long as their source is the same. A song that plays once is otherwise not worth it.
+                    // Residents reuse packets while the source id is unchanged, so the id must reflect the encoder settings if the packets
+                    // may be kept. Those of a song that plays once are kept only by a cache.
                     let is_kept =
                         listing.turn != Turn::Once || is_fallback || member.song_cache.is_some();
-                    let source = source.map(|source| match is_kept {
-                        true => source.changed_by(deviation(self.encoding)),
-                        false => source,
+                    let source = source.map(|source| {
+                        if is_kept {
+                            source.changed_by(deviation(self.encoding))
+                        } else {
+                            source
+                        }
                     });
                     listing.add(id, source, label, is_fallback, member);
                     member.files.insert(id, item);

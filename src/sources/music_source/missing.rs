@@ -14,16 +14,16 @@ use crate::sources::workers::Workers;
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::time::Instant;
 
-/// The pause after a round in which no file was back.
-const PROBE_EVERY: Duration = Duration::from_secs(1);
-/// The most files in one round. Successive rounds take turns.
-const ROUND: usize = 1_000;
+/// The pause after a round in which no file had returned.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// The maximum number of files probed in one round. The next round continues where the last one stopped.
+const ROUND_FILES: usize = 1_000;
 /// A playlist that has nothing else to play waits this long for its files.
-const WAITS: Duration = Duration::from_secs(10);
+const MAX_WAIT: Duration = Duration::from_secs(10);
 /// Files that go missing within this time of each other are one outage, with one warning.
 const SAME_OUTAGE: Duration = Duration::from_secs(60);
 
-/// The songs whose files are away, and the search for them.
+/// The songs whose files are missing, and the state of probing for them.
 #[derive(Default)]
 pub(super) struct MissingFiles {
     songs: BTreeSet<EntryId>,
@@ -31,7 +31,7 @@ pub(super) struct MissingFiles {
     round: Option<Receiver<EntryId>>,
     last_probed: Option<EntryId>,
     probe_at: Instant,
-    /// When the first file of the current outage was missed, and the latest.
+    /// The times at which the first and the latest file of the current outage went missing.
     outage: Option<(Instant, Instant)>,
     now: Instant,
 }
@@ -41,19 +41,19 @@ impl MissingFiles {
         self.songs.len()
     }
 
-    /// Whether an outage has begun so recently that the station is to wait for its end.
+    /// Whether an outage began so recently that the station should wait for it to end.
     pub(super) fn may_return(&self) -> bool {
         self.outage
-            .is_some_and(|(first, _)| self.now.since(first) < WAITS)
+            .is_some_and(|(first, _)| self.now.since(first) < MAX_WAIT)
     }
 
-    /// Marks a song whose file cannot be opened, for the reason `why`.
+    /// Marks a song whose file cannot be opened, for the reason `why`, and probes the file until it returns.
     pub(super) fn insert(&mut self, song: EntryId, why: &str, member: &mut Member) {
         self.songs.insert(song);
         self.mark(song, why, member);
     }
 
-    /// The same for a song of the library, which says when the file is back.
+    /// Marks a song as missing without probing for it. That suffices for a song of the library, which reports when the file returns.
     pub(super) fn mark(&mut self, song: EntryId, why: &str, member: &mut Member) {
         member.engine.node.set_song_missing(song, true);
         let outage = self
@@ -90,14 +90,15 @@ impl MissingFiles {
         let songs: Vec<EntryId> = self
             .songs
             .range((after, Bound::Unbounded))
-            .take(ROUND)
+            .take(ROUND_FILES)
             .copied()
             .collect();
         self.last_probed = songs
             .last()
             .copied()
             .filter(|last| Some(last) != self.songs.last());
-        let (mut files, before) = (Vec::new(), self.songs.len());
+        let mut files = Vec::new();
+        let before = self.songs.len();
         for song in songs {
             match member
                 .given_item(song)
@@ -107,7 +108,8 @@ impl MissingFiles {
                 None => _ = self.songs.remove(&song),
             }
         }
-        (self.round, self.probe_at) = (Some(workers.probe(files)?), now + PROBE_EVERY);
+        self.round = Some(workers.probe(files)?);
+        self.probe_at = now + PROBE_INTERVAL;
         Ok(before - self.songs.len())
     }
 

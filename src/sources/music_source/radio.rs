@@ -1,7 +1,7 @@
-//! When radios are connected, so that they are heard live.
+//! The timing of radio connections, which keeps radios live.
 //!
-//! A radio is connected shortly before it goes on air, and disconnected when the listeners have left it or it has been held up for a
-//! minute. Its next turn then begins with a new connection. A shorter pause resumes where it stopped.
+//! A radio is connected shortly before it goes on air. It is disconnected when the station moves on to another song, or after it has been
+//! paused or interrupted for a minute. Its next turn then begins with a new connection. After a shorter pause, it resumes where it stopped.
 
 use std::time::Duration;
 
@@ -24,12 +24,15 @@ pub(super) struct Freshness {
 impl Freshness {
     /// Whether the encoding of `radio` should be dropped.
     pub(super) fn is_stale(&mut self, radio: EntryId, node: &Node, now: Instant) -> bool {
-        let (plan, queue) = (node.plan(), node.plan().queue());
-        let is_scheduled = (plan.scheduled(node.play_position())).any(|song| song.id == radio);
+        let plan = node.plan();
+        let queue = node.plan().queue();
+        let is_scheduled = plan
+            .scheduled(node.play_position())
+            .any(|song| song.id == radio);
         let is_awaited =
             has_turn_soon(node) && queue.next().is_some_and(|(next, _)| next.id == radio);
         self.was_scheduled |= is_scheduled;
-        // A released leader cannot tell a new encoding from the old one.
+        // A leader of an earlier release cannot tell a new encoding from the old one.
         if is_scheduled || is_awaited || plan.is_released() {
             self.held_since = None;
             return false;
@@ -41,7 +44,8 @@ impl Freshness {
 
 /// Whether the next song of the queue will go on air within [`CONNECTS_AHEAD`], provided that it has frames.
 pub(super) fn has_turn_soon(node: &Node) -> bool {
-    let (plan, soon) = (node.plan(), node.play_position().plus(CONNECTS_AHEAD));
+    let plan = node.plan();
+    let soon = node.play_position().plus(CONNECTS_AHEAD);
     let ends_soon = plan.timeline.closed_end().is_some_and(|end| end <= soon);
     !plan.queue().is_paused() && !plan.timeline.is_live() && (ends_soon || plan.ends_in_fallback())
 }

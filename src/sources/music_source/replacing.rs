@@ -1,7 +1,8 @@
 //! The steps that make a request's songs replace the queue.
 //!
-//! The queue is cleared before they are added, and the song that `clear` leaves is removed once the first of them has been chosen. The station
-//! stays on air meanwhile. The commands' numbers derive from the request's, so two nodes with the same request replace the queue once.
+//! The queue is cleared before the songs are added. The song that `clear` leaves is removed once the first new song has been chosen, so the
+//! station stays on air meanwhile. The commands' numbers derive from the request's, so two nodes with the same request replace the queue
+//! only once.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +25,7 @@ enum Stage {
     /// These songs wait for the `clear`.
     Clearing(Vec<Addition>),
     Adding,
-    /// This is the last of the old songs that are being removed.
+    /// The old songs are being removed. This is the last of them, if its removal must be awaited.
     Removing(Option<EntryId>),
 }
 
@@ -35,7 +36,7 @@ enum Command {
     Repeat,
 }
 
-/// Whether the request with this number has replaced the queue, lately.
+/// Whether the request with this number has recently replaced the queue.
 pub(crate) fn has_replaced(number: u64, queue: &Queue) -> bool {
     Command::Repeat.is_done(number, queue)
 }
@@ -60,7 +61,7 @@ impl Replacing {
         }
     }
 
-    /// Adds the songs once the queue has been cleared. Returns false until the turn after that.
+    /// Adds the songs once the queue has been cleared. Returns true from the following turn on.
     pub(super) fn add(&mut self, node: &Node, batches: &mut Batches) -> bool {
         let Stage::Clearing(songs) = &mut self.stage else {
             return true;
@@ -72,13 +73,15 @@ impl Replacing {
         false
     }
 
-    /// Removes what is left of the old queue, now that it has these songs. Returns whether that is done.
+    /// Removes what is left of the old queue, now that `songs` have been added. Returns whether that is done.
     pub(super) fn finish(&mut self, songs: &[EntryId], node: &mut Node, now: Instant) -> bool {
         if matches!(self.stage, Stage::Adding) {
             let mut old = Vec::new();
             if !has_replaced(self.number, node.plan().queue()) {
                 old = older_than(songs, node);
-                old.iter().for_each(|song| node.withdraw_song(*song));
+                for song in &old {
+                    node.withdraw_song(*song);
+                }
                 // The first song ends a pause only if it can be played, and no live sound is on air.
                 node.handle_command(Command::Resume.number(self.number), Change::Resume, now);
                 let repeat = Change::Repeat(self.repeat);
@@ -98,13 +101,17 @@ impl Command {
     }
 
     fn is_done(self, request: u64, queue: &Queue) -> bool {
-        (queue.receipt(RequestId::Command(self.number(request)))).is_some()
+        queue
+            .receipt(RequestId::Command(self.number(request)))
+            .is_some()
     }
 }
 
-/// The songs that are still to come, and were added before `songs`. Those are many if the node has joined the station only for this request.
+/// The songs that are still to come, and were added before `songs`. There may be many if the node has joined the station only for this
+/// request.
 fn older_than(songs: &[EntryId], node: &Node) -> Vec<EntryId> {
-    let (plan, queue) = (node.plan(), node.plan().queue());
+    let plan = node.plan();
+    let queue = node.plan().queue();
     let first = songs.iter().find_map(|song| queue.get(*song));
     let added = first.map_or(0, |first| first.added);
     let coming = plan.scheduled(node.play_position()).chain(queue.upcoming());

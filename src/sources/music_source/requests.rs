@@ -1,4 +1,4 @@
-//! Requests to play from the library and to undo, from their arrival until the queue shows their songs.
+//! Requests to play from the library and to undo, from their arrival until their songs appear in the queue.
 
 use std::time::Duration;
 
@@ -19,17 +19,17 @@ use lanradio_core::station::random::Random;
 use lanradio_wire::command::Change;
 use lanradio_wire::time::Instant;
 
-/// The most requests that wait at a time.
+/// The maximum number of pending requests.
 const MAX_WAITING: usize = 64;
 /// How long the songs of a request may take to appear in the queue.
-const QUEUED_WITHIN: Duration = Duration::from_secs(30);
-/// How long the answer waits to learn whether a song that is to play now can be opened.
-const OPENS_WITHIN: Duration = Duration::from_secs(1);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the answer is delayed to find out whether a song that should play now can be opened.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What the site and this node's flags say about a request.
+/// The site's settings and this node's flags that apply to a request.
 pub(crate) struct Terms<'a> {
     pub(crate) saved: &'a Saved,
-    /// How many wishes of one guest can wait.
+    /// How many songs one guest may have waiting in the queue.
     pub(crate) wish_limit: u16,
     pub(crate) reach: Reach,
 }
@@ -50,19 +50,19 @@ struct Waiting {
     since: Instant,
     /// Why its only song cannot be played.
     failure: Option<String>,
-    /// The song that it has interrupted, and the frame there unless that is a radio.
+    /// The song that it has interrupted, and the position in that song unless it is a radio.
     interrupted: Option<(EntryId, Option<u64>)>,
     /// `None` unless its songs replace the queue.
     replacing: Option<Replacing>,
 }
 
-/// What remains to be done once the queue shows the first song.
+/// What remains to be done once the first song appears in the queue.
 #[derive(Clone, Copy)]
 enum Step {
     Answer,
-    /// Check that its guest has no more than this many wishes. Other nodes may have taken some at the same time.
+    /// Check that its guest has no more than this many wishes. Other nodes may have accepted some at the same time.
     CountWishes(u16),
-    /// Play it, by the command with this number.
+    /// Play the song, using a command with this number.
     Play(u64),
     /// Wait for that command, and then for the song's first packets.
     AwaitPlay(u64),
@@ -80,9 +80,9 @@ impl MusicSource {
         let accepted = match &request.kind {
             _ if self.requests.waiting.len() >= MAX_WAITING => Err(RequestError::TooManyCommands),
             RequestKind::Enqueue(enqueue) => self.enqueue(enqueue, terms, member, now),
-            RequestKind::Undo { number } => {
-                (self.undo(*number, member)).map(|result| (result, Step::Answer, None))
-            }
+            RequestKind::Undo { number } => self
+                .undo(*number, member)
+                .map(|result| (result, Step::Answer, None)),
             _ => Err(RequestError::Internal("expected songs to add")),
         };
         match accepted {
@@ -110,7 +110,8 @@ impl MusicSource {
         member: &mut Member,
         now: Instant,
     ) -> Result<(Enqueued, Step, Option<Replacing>), RequestError> {
-        let (node, guest) = (&member.engine.node, enqueue.guest.map(|tag| tag.max(1)));
+        let node = &member.engine.node;
+        let guest = enqueue.guest.map(|tag| tag.max(1));
         let when = guest.map_or(enqueue.when, |_| When::Wish);
         // Everything derives from the number, so that a repetition at any node gives the same entries.
         let mut random = Random::new(Random::new(enqueue.number).bits());
@@ -144,11 +145,12 @@ impl MusicSource {
             Some(Origin::Address(stream)) => Some(stream.label.clone()),
             _ => None,
         };
-        let turn = match enqueue.repeat && when != When::Wish {
-            true => Turn::Looped,
-            false => Turn::Once,
+        let turn = if enqueue.repeat && when != When::Wish {
+            Turn::Looped
+        } else {
+            Turn::Once
         };
-        let songs = additions(&ids, origins, (first_place(when, node), turn), node);
+        let songs = additions(&ids, origins, first_place(when, node), turn, node);
         let mut replacing = None;
         match when {
             When::Replace => {
@@ -175,7 +177,10 @@ impl MusicSource {
 
     fn undo(&mut self, number: u64, member: &mut Member) -> Result<Enqueued, RequestError> {
         let is_undo = |other: &Waiting| {
-            (other.request.iter()).any(|request| matches!(request.kind, RequestKind::Undo { .. }))
+            other
+                .request
+                .iter()
+                .any(|request| matches!(request.kind, RequestKind::Undo { .. }))
         };
         let is_under_way = self.requests.waiting.iter().any(is_undo);
         if let Some((last, result)) = &self.requests.last_undo
@@ -183,14 +188,16 @@ impl MusicSource {
         {
             return Ok(result.clone());
         }
-        let (node, catalog) = (&member.engine.node, member.site_library.catalog());
-        let (mut songs, skipped) = (node.history())
+        let node = &member.engine.node;
+        let catalog = member.site_library.catalog();
+        let (mut songs, skipped) = node
+            .history()
             .latest(node.plan().queue(), |entry| {
                 undo::can_restore(entry, &catalog, member)
             })
             .ok_or(RequestError::NothingToUndo)?;
         let left_out = songs.split_off(self.room(node, 0)?.min(songs.len())).len();
-        // An edit of which nothing can return must not hide the earlier ones.
+        // Consume the edit even if none of its songs can be restored, so that it does not block the earlier edits.
         member.engine.node.begin_undo();
         let first = songs.first().ok_or(RequestError::Unavailable)?;
         let ids = songs.iter().map(|song| song.entry.id.restored()).collect();
@@ -205,7 +212,7 @@ impl MusicSource {
         Ok(result)
     }
 
-    /// How many more songs the queue takes, if any, once `cleared` songs have left it.
+    /// How many more songs fit in the queue once `cleared` songs have left it. Fails if none do.
     fn room(&self, node: &Node, cleared: usize) -> Result<usize, RequestError> {
         match (node.plan().room() + cleared).saturating_sub(self.batches.songs()) {
             0 => Err(RequestError::QueueFull(node.plan().queue().len())),
@@ -221,11 +228,12 @@ impl Requests {
 
     /// Whether a song that is to play now may yet fail. The station must not end then, because the interrupted song continues.
     pub(super) fn may_fail(&self) -> bool {
-        (self.waiting.iter())
+        self.waiting
+            .iter()
             .any(|waiting| matches!(waiting.step, Step::Play(_) | Step::AwaitPlay(_)))
     }
 
-    /// A song cannot be played, for the reason `why`.
+    /// Records that a song cannot be played, for the reason `why`.
     pub(super) fn handle_failure(&mut self, song: EntryId, why: &str) {
         for waiting in self
             .waiting
@@ -236,18 +244,16 @@ impl Requests {
         }
     }
 
-    /// Answers the requests whose songs the queue shows.
+    /// Answers the requests whose songs have appeared in the queue.
     pub(super) fn advance(&mut self, member: &mut Member, batches: &mut Batches, now: Instant) {
         self.waiting.retain_mut(|waiting| {
-            let (progress, waited) = (
-                waiting.advance(member, batches, now),
-                now.since(waiting.since),
-            );
+            let progress = waiting.advance(member, batches, now);
+            let waited = now.since(waiting.since);
             let continues = matches!(progress, Ok(Progress::Waiting | Progress::Opening))
-                && waited < QUEUED_WITHIN;
+                && waited < QUEUE_TIMEOUT;
             let answer = match progress {
                 Ok(Progress::Waiting) if continues => return true,
-                Ok(Progress::Opening) if waited < OPENS_WITHIN => return true,
+                Ok(Progress::Opening) if waited < OPEN_TIMEOUT => return true,
                 Ok(Progress::Waiting) => Err(RequestError::Timeout),
                 Ok(Progress::Opening | Progress::Done) => Ok(()),
                 Err(error) => Err(error),
@@ -280,7 +286,11 @@ impl Waiting {
         now: Instant,
     ) -> Result<Progress, RequestError> {
         let node = &member.engine.node;
-        if (self.replacing.as_mut()).is_some_and(|replacing| !replacing.add(node, batches)) {
+        if self
+            .replacing
+            .as_mut()
+            .is_some_and(|replacing| !replacing.add(node, batches))
+        {
             return Ok(Progress::Waiting);
         }
         let progress = self.take_step(member, now)?;
@@ -301,12 +311,15 @@ impl Waiting {
             return Err(RequestError::Invalid(why));
         }
         let node = &mut member.engine.node;
-        let (Some(&first), queue) = (self.result.ids.first(), node.plan().queue()) else {
+        let queue = node.plan().queue();
+        let Some(&first) = self.result.ids.first() else {
             return Ok(Progress::Done);
         };
         if !queue.knows(first) {
             // The station may have been stopped, or have ended since an undo that is now repeated.
-            return (node.supplies(first).then_some(Progress::Waiting))
+            return node
+                .supplies(first)
+                .then_some(Progress::Waiting)
                 .ok_or(RequestError::NothingOnAir);
         }
         let is_to_come = node.plan().is_to_come(first, node.play_position());
@@ -363,7 +376,7 @@ impl Waiting {
     }
 }
 
-/// The songs of a choice that can play, and the number of the others.
+/// The playable songs of a choice, and the number of songs that are unavailable.
 fn origins_of(
     choice: &Choice,
     terms: &Terms<'_>,
@@ -372,8 +385,10 @@ fn origins_of(
     let stream = match choice {
         Choice::Address(address) => Stream::new(address, None, terms.reach)?,
         Choice::Radio(name) => {
-            let radio =
-                (terms.saved.radio(name)).ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
+            let radio = terms
+                .saved
+                .radio(name)
+                .ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
             Stream::new(&radio.address, Some(&radio.name), terms.reach)?
         }
         _ => {
@@ -390,15 +405,16 @@ fn origins_of(
     Ok((vec![Origin::Address(stream.into())], 0))
 }
 
-/// The songs with their ids, one after another from `place`.
+/// Pairs the songs with their ids, and places them one after another starting at `place`.
 fn additions(
     ids: &[EntryId],
     origins: Vec<Origin>,
-    (mut place, turn): (Place, Turn),
+    mut place: Place,
+    turn: Turn,
     node: &Node,
 ) -> Vec<Addition> {
     let addition = |(&id, origin)| {
-        // Under a released leader, any place but the end costs a command for each song.
+        // With a leader of an earlier release, any place but the end costs a command for each song.
         let is_appended = place == Place::End && node.plan().is_released();
         let next = if is_appended { place } else { Place::After(id) };
         let place = std::mem::replace(&mut place, next);
@@ -416,7 +432,7 @@ fn first_place(when: When, node: &Node) -> Place {
     match when {
         When::End => Place::End,
         When::Before(entry) => Place::Before(entry),
-        // A released leader knows nothing of wishes.
+        // A leader of an earlier release does not support wishes.
         When::Wish if node.plan().is_released() => waiting_wishes(node)
             .last()
             .map_or(Place::Next, Place::After),
@@ -437,7 +453,8 @@ fn earlier_wishes(wish: EntryId, node: &Node) -> usize {
 }
 
 fn waiting_wishes(node: &Node) -> impl Iterator<Item = EntryId> {
-    let (plan, current) = (node.plan(), current_song(node));
+    let plan = node.plan();
+    let current = current_song(node);
     let wishes = plan.queue().wishes().filter(move |wish| {
         Some(wish.id) != current
             && !plan.queue().repeats(wish)

@@ -1,6 +1,7 @@
-//! The review of the queue against the library: it adopts the picks of owners that are gone, and marks own songs as missing or as back.
+//! Review of the queue against the library. It adopts the picks of owners that are gone, and marks this node's songs as missing or
+//! available.
 //!
-//! A review runs only after an owner has gone or the library has changed, and looks at a part of the queue in each turn.
+//! A review runs only after an owner has gone or the library has changed, and checks a part of the queue in each turn.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,25 +16,25 @@ use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, Term};
 
-/// The entries that one step looks at.
-const STEP: usize = 1_000;
-/// A follower waits this long for each node that is before it in line, so that usually only the leader adopts.
-const ADOPTS_AFTER: Duration = Duration::from_millis(300);
-/// No follower waits for more nodes than these.
+/// The number of entries that one step checks.
+const STEP_ENTRIES: usize = 1_000;
+/// A follower waits this long for each node that ranks before it, so that usually only the leader adopts.
+const ADOPTION_DELAY: Duration = Duration::from_millis(300);
+/// The maximum number of nodes that a follower waits for.
 const MAX_RANK: usize = 4;
-/// The first and the longest pause before a review that has changed something is repeated. Its proposal may be lost or refused.
-const AGAIN_AFTER: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
-/// How many reviews follow a change. The first may come before the queue shows that change.
+/// The shortest and the longest pause before repeating a review that has changed something, in case its proposal was lost or refused.
+const REPEAT_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
+/// The number of reviews that follow a change. The first may run before the change appears in the queue.
 const REPETITIONS: u8 = 3;
 
 /// The state of the review.
 #[derive(Default)]
 pub(super) struct Review {
-    /// What the latest review was for.
+    /// The state that triggered the latest review.
     cause: Cause,
     /// The saved radios that this node may connect to.
     radios: BTreeMap<SourceId, Item>,
-    /// The radios that it has just offered to adopt.
+    /// The radios that this node has just offered to adopt.
     pub(super) adopted_radios: Vec<EntryId>,
     /// This node has marked a song as missing because the library could not supply it.
     has_marked: bool,
@@ -61,17 +62,21 @@ struct Pass {
 
 impl Review {
     pub(super) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
-        let streams = (saved.radios.iter())
+        let streams = saved
+            .radios
+            .iter()
             .filter_map(|radio| Stream::new(&radio.address, Some(&radio.name), reach).ok());
         let radios = streams.map(|stream| (stream.source, stream.item)).collect();
         if self.radios != radios {
-            (self.radios, self.cause) = (radios, Cause::default());
+            self.radios = radios;
+            self.cause = Cause::default();
         }
     }
 
-    /// A song of the library has been marked as missing. It is tried again soon if the library lists it as available.
+    /// Records that a song of the library has been marked as missing. It is retried soon if the library lists it as available.
     pub(super) fn handle_missing(&mut self) {
-        (self.has_marked, self.repetitions) = (true, REPETITIONS);
+        self.has_marked = true;
+        self.repetitions = REPETITIONS;
     }
 
     pub(super) fn is_running(&self) -> bool {
@@ -82,9 +87,9 @@ impl Review {
         self.due_at.filter(|_| self.pass.is_none())
     }
 
-    /// Call it in every turn.
+    /// Starts or continues a review if one is due. Call this in every turn.
     pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
-        self.notice_cause(member, now);
+        self.schedule_on_change(member, now);
         if self.pass.is_none() && self.due_at.take_if(|at| now >= *at).is_some() {
             self.begin(member);
         }
@@ -95,17 +100,22 @@ impl Review {
         }
         if self.repetitions > 0 && self.pass.is_none() && self.due_at.is_none() {
             self.repetitions -= 1;
-            self.pause = (self.pause * 2).clamp(AGAIN_AFTER[0], AGAIN_AFTER[1]);
+            self.pause = (self.pause * 2).clamp(REPEAT_PAUSES[0], REPEAT_PAUSES[1]);
             self.due_at = Some(now + self.pause);
         }
     }
 
-    fn notice_cause(&mut self, member: &Member, now: Instant) {
+    fn schedule_on_change(&mut self, member: &Member, now: Instant) {
         let node = &member.engine.node;
         let rank = node.standby_rank();
         let cause = Cause {
-            term: (node.followed_term()).filter(|_| node.plan().has_whole_queue()),
-            absent: (node.absent_pick_owners().filter(|_| rank.is_some())).collect(),
+            term: node
+                .followed_term()
+                .filter(|_| node.plan().has_whole_queue()),
+            absent: node
+                .absent_pick_owners()
+                .filter(|_| rank.is_some())
+                .collect(),
             library: member.site_library.revision(),
         };
         if cause == self.cause {
@@ -116,24 +126,27 @@ impl Review {
             || self.has_marked
             || owners.any(|owner| owner == node.config().node);
         let rank = rank.filter(|_| !cause.absent.is_empty()).unwrap_or(0);
-        let due_at = now + ADOPTS_AFTER * rank.min(MAX_RANK) as u32;
+        let due_at = now + ADOPTION_DELAY * rank.min(MAX_RANK) as u32;
         // The library changes often while it is scanned, which must neither restart nor postpone a review.
         if (cause.term, &cause.absent) != (self.cause.term, &self.cause.absent) {
-            (self.pass, self.due_at) = (None, None);
+            self.pass = None;
+            self.due_at = None;
         }
         self.due_at = (is_concerned && cause.term.is_some())
             .then(|| self.due_at.map_or(due_at, |at| at.min(due_at)));
-        (self.cause, self.pause) = (cause, Duration::ZERO);
+        self.cause = cause;
+        self.pause = Duration::ZERO;
     }
 
-    /// The songs that are on air or next come first.
+    /// Starts a pass, after first checking the songs that are on air or next.
     fn begin(&mut self, member: &mut Member) {
         let node = &member.engine.node;
-        let (plan, cursor) = (node.plan(), node.plan().queue().state().cursor.entry());
+        let plan = node.plan();
+        let cursor = node.plan().queue().state().cursor.entry();
         let scheduled = plan.scheduled(node.play_position());
         let first = scheduled.chain(cursor.and_then(|id| plan.queue().get(id)));
         let first: Vec<SharedEntry> = first.cloned().collect();
-        self.look_at(&first, member);
+        self.check(&first, member);
         self.pass = Some(Pass {
             after: cursor,
             cursor,
@@ -141,13 +154,13 @@ impl Review {
         });
     }
 
-    /// Returns how the review continues, if it does.
+    /// Checks the next entries. Returns the rest of the pass, or `None` if it is complete.
     fn step(&mut self, pass: Pass, member: &mut Member) -> Option<Pass> {
         let entries = member.engine.node.plan().queue().entries_after(pass.after);
         let entries = entries.take_while(|entry| Some(entry.id) != pass.cursor);
-        let entries: Vec<SharedEntry> = entries.take(STEP).cloned().collect();
-        self.look_at(&entries, member);
-        let after = entries.get(STEP - 1).map(|last| last.id);
+        let entries: Vec<SharedEntry> = entries.take(STEP_ENTRIES).cloned().collect();
+        self.check(&entries, member);
+        let after = entries.get(STEP_ENTRIES - 1).map(|last| last.id);
         (after.is_some() || !pass.has_wrapped).then_some(Pass {
             after,
             has_wrapped: pass.has_wrapped || after.is_none(),
@@ -155,15 +168,14 @@ impl Review {
         })
     }
 
-    fn look_at(&mut self, entries: &[SharedEntry], member: &mut Member) {
-        let (catalog, me) = (
-            member.site_library.catalog(),
-            member.engine.node.config().node,
-        );
+    fn check(&mut self, entries: &[SharedEntry], member: &mut Member) {
+        let catalog = member.site_library.catalog();
+        let me = member.engine.node.config().node;
         for entry in entries {
-            let has_changed = match entry.owner == me {
-                true => self.mark(entry, &catalog, member),
-                false => self.adopt(entry, &catalog, member),
+            let has_changed = if entry.owner == me {
+                self.mark(entry, &catalog, member)
+            } else {
+                self.adopt(entry, &catalog, member)
             };
             if has_changed {
                 self.repetitions = REPETITIONS;
@@ -185,18 +197,18 @@ impl Review {
             None if is_available(catalog, entry) => {}
             None => return false,
         }
-        // A resident's loan stays as it is.
+        // Packets that a resident lends remain valid, so they are kept too.
         let keeps_packets = radio.is_none()
             && (member.holds_all_of(entry) || member.engine.node.is_present(entry.supplier()));
         member.engine.node.adopt_pick(entry.id, keeps_packets);
         true
     }
 
-    /// Returns whether the mark of one of this node's songs has to change.
+    /// Corrects the missing flag of one of this node's songs. Returns whether it was wrong.
     fn mark(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
         let is_looked_up = entry.source.is_some() && member.given_item(entry.id).is_none();
         let node = &mut member.engine.node;
-        // A released leader drops a song that is missing, so there it gets its chance until its turn.
+        // A leader of an earlier release drops a missing song, so with such a leader the song stays unmarked until its turn.
         let is_wrong = is_looked_up
             && entry.packets.is_none()
             && !node.plan().is_released()

@@ -15,26 +15,26 @@ use lanradio_core::station::supplier::Job;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 
-/// All lengths here are in frames.
+/// One minute in frames, the unit of all lengths in this module.
 pub(super) const MINUTE: u64 = 60 * 50;
-/// A song is begun when less than this is ready before it.
+/// Encoding of a song starts when less than this is ready before it.
 const READY: u64 = 30 * MINUTE;
-/// A song that was begun is encoded to its end, unless this much is ready.
+/// A song that has been started is encoded to its end, unless this much is ready.
 const MOST_READY: u64 = 90 * MINUTE;
-/// With this much ready, there is no hurry.
+/// With this much ready, encoding slows to the background pace.
 const ENOUGH: u64 = 2 * MINUTE;
-/// This much of the song on air is hurried, so that it plays to its end if this computer dies.
+/// This much of the song on air is encoded at full speed, so that it plays to its end if this computer dies.
 const WHOLE_SONG: u64 = 10 * MINUTE;
 /// A song that ends this soon is finished without waiting to learn what follows it.
 const AT_ONCE: u64 = 75;
-/// The most packets that are taken from an encoder in one turn: more than it makes between two turns.
+/// The maximum number of packets taken from an encoder in one turn. It is more than an encoder produces between two turns.
 pub(super) const FULL_SPEED: u64 = 1_000;
-/// One encoder works on what comes next, and the others on what users have chosen meanwhile. A song that is due at once may
-/// exceed the limit up to twice, and so may one upload.
+/// One encoder works on what comes next, and the others on what users have chosen meanwhile. For a song that is due at once, twice as many
+/// may run. One upload may exceed the limit too.
 const MAX_ENCODERS: usize = 4;
 
 /// An encoder, and what it is working on.
-pub(super) struct Working {
+pub(super) struct ActiveEncoder {
     pub(super) encoder: Encoder,
     /// The song that it was given, until the first packet of that song arrives.
     pub(super) next: Option<EntryId>,
@@ -44,14 +44,14 @@ pub(super) struct Working {
     pub(super) previous: Option<TrackId>,
     /// Titles that came before the first packet.
     pub(super) titles: Vec<Title>,
-    /// It has read its file, and waits to be told what comes next.
+    /// True if it has read its file, and is waiting to be told what comes next.
     pub(super) is_read: bool,
     pub(super) is_endless: bool,
     pub(super) freshness: Freshness,
     is_fallback: bool,
 }
 
-impl Working {
+impl ActiveEncoder {
     pub(super) fn song(&self) -> Option<EntryId> {
         self.next.or(self.current.map(|(song, _)| song))
     }
@@ -68,13 +68,13 @@ impl Working {
 
 impl MusicSource {
     pub(super) fn schedule(&mut self, member: &mut Member) -> Result<(), AppError> {
-        // An upload does not wait for the next song, because only a finished encoding can be safe.
-        for working in self.encoders.iter_mut().filter(|working| working.is_read) {
-            if working
+        // An upload does not wait for the next song, because only a finished encoding can be reported as safely copied.
+        for active in self.encoders.iter_mut().filter(|active| active.is_read) {
+            if active
                 .song()
                 .is_some_and(|song| self.uploads.name_of(song).is_some())
             {
-                working.resume(Next::End);
+                active.resume(Next::End);
             }
         }
         self.proven_radios
@@ -83,7 +83,7 @@ impl MusicSource {
         if self.encoding.has_fallback {
             self.schedule_list(member, true)?;
         }
-        let mut songs = self.encoders.iter().filter_map(Working::song);
+        let mut songs = self.encoders.iter().filter_map(ActiveEncoder::song);
         if !songs.any(|song| self.uploads.is_awaited(song))
             && let Some(song) = self.uploads.next_to_encode()
             && let Some(item) = member.files.get(&song)
@@ -103,7 +103,7 @@ impl MusicSource {
             has_fallback: self.encoding.has_fallback || self.proven_radios.contains(&song),
             ..self.encoding
         };
-        self.encoders.push(Working {
+        self.encoders.push(ActiveEncoder {
             encoder: self.workers.encode(song.into(), item, encoding)?,
             next: Some(song),
             current: None,
@@ -117,17 +117,22 @@ impl MusicSource {
         Ok(())
     }
 
-    /// How many packets to take from an encoder in this turn, if `easy` is the slow pace. `None` if nobody wants them any more.
-    pub(super) fn pace_of(&self, working: &Working, easy: u64, member: &Member) -> Option<u64> {
+    /// How many packets to take from an encoder in this turn, given the `background` allowance. `None` if they are no longer wanted.
+    pub(super) fn pace_of(
+        &self,
+        active: &ActiveEncoder,
+        background: u64,
+        member: &Member,
+    ) -> Option<u64> {
         let node = &member.engine.node;
-        let (song, encoding) = match (working.next, working.current) {
+        let (song, encoding) = match (active.next, active.current) {
             (Some(next), _)
                 if self
                     .listing
                     .as_ref()
                     .is_none_or(|listing| listing.pipe != Some(next))
                     && !node.supplies(next)
-                    && working.current.is_none() =>
+                    && active.current.is_none() =>
             {
                 return None;
             }
@@ -142,17 +147,17 @@ impl MusicSource {
             _ if self.is_urgent || self.uploads.is_awaited(song) => FULL_SPEED,
             ..WHOLE_SONG if is_on_air() => FULL_SPEED,
             MOST_READY.. => 0,
-            ENOUGH.. => easy,
+            ENOUGH.. => background,
             _ => FULL_SPEED,
         })
     }
 
-    /// Assigns the next song of the queue, or of the `fallback`.
+    /// Assigns an encoder to the next song of the queue, or of the `fallback`.
     fn schedule_list(&mut self, member: &mut Member, fallback: bool) -> Result<(), AppError> {
         let is_read = |id: TrackId| {
             self.encoders
                 .iter()
-                .any(|working| working.is_read && working.encoding() == Some(id))
+                .any(|active| active.is_read && active.encoding() == Some(id))
         };
         let job = member
             .engine
@@ -161,12 +166,12 @@ impl MusicSource {
         let job = job.filter(|job| {
             self.encoders
                 .iter()
-                .all(|working| working.next != Some(job.entry))
+                .all(|active| active.next != Some(job.entry))
         });
         let waiting = self
             .encoders
             .iter()
-            .position(|working| working.is_read && working.is_fallback == fallback);
+            .position(|active| active.is_read && active.is_fallback == fallback);
         let Some(Job { entry, ready }) = job else {
             if let Some(at) = waiting {
                 self.finish(at, member);
@@ -188,7 +193,7 @@ impl MusicSource {
             .given_item(entry)
             .is_some_and(|item| address_of(&item.path).is_some());
         if !is_address && member.recall(entry, ready) {
-            // The lap into a loop's first song can be encoded only once that song is here.
+            // The frames that join a loop's last song to its first can be encoded only once the first song is available here.
             let lap_ends = member.engine.node.plan().queue().lap_ends();
             if let Some(at) =
                 waiting.filter(|_| lap_ends.is_none_or(|[first, _]| first.id != entry))
@@ -220,21 +225,24 @@ impl MusicSource {
         };
         let node = &member.engine.node;
         // A radio that is on air has been adopted, and its listeners are using up the reserve.
-        let is_on_air =
-            || (node.plan().scheduled(node.play_position())).any(|song| song.id == entry);
+        let is_on_air = || {
+            node.plan()
+                .scheduled(node.play_position())
+                .any(|song| song.id == entry)
+        };
         let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(node) || is_on_air());
-        let most = if ready < AT_ONCE {
+        let max_encoders = if ready < AT_ONCE {
             2 * MAX_ENCODERS
         } else {
             MAX_ENCODERS
         };
-        let may_start = self.encoders.len() < most;
+        let may_start = self.encoders.len() < max_encoders;
         match waiting.and_then(|at| self.encoders.get_mut(at)) {
             // A file that is shorter than a frame has no packet until its encoder ends.
-            Some(working) if is_address || working.next.is_some() => working.resume(Next::End),
-            Some(working) => {
-                working.next = Some(entry);
-                working.resume(Next::File(entry.into(), item));
+            Some(active) if is_address || active.next.is_some() => active.resume(Next::End),
+            Some(active) => {
+                active.next = Some(entry);
+                active.resume(Next::File(entry.into(), item));
             }
             None if is_address && !is_due() && !self.is_urgent => {}
             None if may_start => {
@@ -247,7 +255,8 @@ impl MusicSource {
 
     /// Ends an encoder that has read its file, or joins it to the start of the loop, unless the scan may yet find the next song.
     fn finish(&mut self, at: usize, member: &Member) {
-        let (node, last) = (&member.engine.node, self.encoders[at].encoding());
+        let node = &member.engine.node;
+        let last = self.encoders[at].encoding();
         let may_follow = self
             .listing
             .as_ref()
@@ -262,10 +271,11 @@ impl MusicSource {
     }
 }
 
-/// Whether a leaving node need not encode this song, before which `ready` frames can play. Another node can adopt a pick, unless the file
-/// leaves with this one.
+/// Whether a leaving node can skip encoding this song, which is preceded by `ready` playable frames. Another node can adopt a pick, unless
+/// its file leaves with this node.
 fn is_left_to_adopter(song: EntryId, ready: u64, member: &Member) -> bool {
-    let (library, catalog) = (&member.site_library, member.site_library.catalog());
+    let library = &member.site_library;
+    let catalog = member.site_library.catalog();
     let Some(pick) = member.engine.node.song(song).filter(|song| song.is_pick()) else {
         return false;
     };

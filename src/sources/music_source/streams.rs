@@ -9,14 +9,14 @@ use lanradio_core::station::queue::{Label, SourceId};
 
 /// An address that has arrived over the network.
 pub(super) struct Stream {
-    /// It depends only on the address, so every node recognises a saved radio in the queue.
+    /// Derived from the address alone, so every node recognises a saved radio in the queue.
     pub(super) source: SourceId,
     pub(super) item: Item,
     pub(super) label: Label,
 }
 
 impl Stream {
-    /// `name` is that of a saved radio.
+    /// Makes a pick from an address. `name` is given for a saved radio.
     ///
     /// # Errors
     /// If it is not an HTTP address, or this node may not connect to it.
@@ -25,7 +25,9 @@ impl Stream {
         name: Option<&str>,
         reach: Reach,
     ) -> Result<Stream, RequestError> {
-        (reach.check(address)).map_err(|error| RequestError::Invalid(error.to_string()))?;
+        reach
+            .check(address)
+            .map_err(|error| RequestError::Invalid(error.to_string()))?;
         let hash = blake3::derive_key("lanradio 2026 source of an address", address.as_bytes());
         Ok(Stream {
             source: SourceId(u64::from_be_bytes(std::array::from_fn(|at| hash[at]))),

@@ -39,10 +39,12 @@ pub(super) fn restore(entry: &Entry, turn: Turn, place: Place, member: &mut Memb
             let is_open = |list: &ListId| {
                 !cleared.contains(&entry.owner) && !cleared.contains(&NodeId(list.0))
             };
-            (restored.owner, restored.list) = (entry.owner, entry.list.filter(is_open));
+            restored.owner = entry.owner;
+            restored.list = entry.list.filter(is_open);
         }
         Supply::Packets => {
-            (restored.encoding, restored.packets) = (entry.encoding, entry.packets.clone());
+            restored.encoding = entry.encoding;
+            restored.packets = entry.packets.clone();
             if let Some(packets) = &mut restored.packets {
                 packets.encoder = restored.owner;
             }
@@ -55,7 +57,7 @@ pub(super) fn restore(entry: &Entry, turn: Turn, place: Place, member: &mut Memb
 
 fn supply_of(entry: &Entry, catalog: &Catalog, member: &Member) -> Option<Supply> {
     let node = &member.engine.node;
-    // A released leader takes only a node's own songs, and names their packets after them.
+    // A leader of an earlier release accepts only a node's own songs, and identifies their packets by the song's id.
     let is_released = node.plan().is_released();
     let takes_any = !is_released
         && node.followed_term().is_some()

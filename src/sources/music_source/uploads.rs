@@ -1,4 +1,4 @@
-//! Songs that arrive by HTTP, from the scan of their files until they leave the queue. The library keeps the files beyond that.
+//! Songs that arrive by HTTP, from the scan of their files until they leave the queue. The library keeps the files after that.
 //!
 //! An uploader wants to know that the song survives this computer, so a song of ordinary length is encoded at once for others to copy.
 //! A longer one is encoded like any other file, shortly before it plays.
@@ -26,11 +26,11 @@ use lanradio_wire::time::Instant;
 /// The longest song that is encoded at once.
 const EAGER_FRAMES: u64 = 30 * MINUTE;
 /// How long a song may take to appear in the queue.
-const QUEUED_WITHIN: Duration = Duration::from_secs(30);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the uploader waits for another node to copy an encoded song.
-const COPIED_WITHIN: Duration = Duration::from_secs(30);
-/// By this time after a song is queued, the standbys of a station that it has founded are known.
-const KNOWS_STANDBYS: Duration = Duration::from_millis(1_500);
+const COPY_TIMEOUT: Duration = Duration::from_secs(30);
+/// If an upload founds a station, its standbys are known this long after the song is queued.
+const STANDBY_DISCOVERY: Duration = Duration::from_millis(1_500);
 
 const NO_SPACE: &str = "too many uploaded songs are waiting on this computer; remove some from the queue, or upload to another computer";
 const NOT_QUEUED: &str = "the station did not accept the song; see lanradio status";
@@ -38,7 +38,7 @@ const NOT_QUEUED: &str = "the station did not accept the song; see lanradio stat
 /// The uploads that this node holds.
 #[derive(Default)]
 pub(super) struct Uploads {
-    /// The HTTP server limits how many there are.
+    /// The uploads whose files are being scanned. The HTTP server limits their number.
     scanning: Vec<(Upload, Place, Receiver<Found>)>,
     /// Oldest first.
     songs: Vec<Uploaded>,
@@ -48,7 +48,7 @@ struct Uploaded {
     id: EntryId,
     name: String,
     file: Arc<Spool>,
-    /// `None` once the uploader has had the last line.
+    /// The uploader and what it is waiting for. `None` once the last line of the response has been sent.
     waiting: Option<(Reply, Stage)>,
     has_begun: bool,
 }
@@ -62,7 +62,7 @@ enum Stage {
 }
 
 impl MusicSource {
-    /// Takes an uploaded song. Its uploader gets all further news through the upload.
+    /// Accepts an uploaded song. Progress and errors go to the uploader through the upload's `reply`.
     pub(crate) fn handle_upload(&mut self, upload: Upload, place: Place, member: &mut Member) {
         if !self.uploads.make_room(upload.file.size_bytes(), member) {
             return upload.reply.fail(NO_SPACE);
@@ -113,13 +113,12 @@ impl Uploads {
     }
 
     pub(super) fn handle_begun(&mut self, song: EntryId) {
-        self.songs
-            .iter_mut()
-            .filter(|upload| upload.id == song)
-            .for_each(|upload| upload.has_begun = true);
+        for upload in self.songs.iter_mut().filter(|upload| upload.id == song) {
+            upload.has_begun = true;
+        }
     }
 
-    /// The song cannot be played. Returns whether it was an upload.
+    /// Drops a song that cannot be played, and notifies its uploader. Returns whether it was an upload.
     pub(super) fn handle_failure(&mut self, song: EntryId, why: &str) -> bool {
         let upload = self.songs.extract_if(.., |upload| upload.id == song).next();
         if let Some(Uploaded {
@@ -140,13 +139,15 @@ impl Uploads {
                     let Upload {
                         file, name, reply, ..
                     } = upload;
-                    let (id, label) = (song.id, song.label);
-                    // A temporary file has no path to name it by, so its random entry id does.
-                    let (file, source) = (Arc::new(file), u128::from_be_bytes(id.0) as u64);
+                    let id = song.id;
+                    let label = song.label;
+                    // A temporary file has no stable path, so its source id comes from its random entry id.
+                    let file = Arc::new(file);
+                    let source = u128::from_be_bytes(id.0) as u64;
                     let offer = Input::Upload(SongId(source), name.clone(), Arc::clone(&file));
                     member.site_library.send(offer);
                     member.files.insert(id, song.item);
-                    (member.engine.node).add_song(&NewSong {
+                    member.engine.node.add_song(&NewSong {
                         id,
                         source: Some(SourceId(source)),
                         is_listed: false,
@@ -172,10 +173,11 @@ impl Uploads {
         }
         self.songs.retain_mut(|upload| {
             let stays = member.engine.node.supplies(upload.id);
-            match stays {
-                true => upload.answer(member, now),
-                // The path must go with the file: the system reuses the descriptor that it names.
-                false => _ = member.files.remove(&upload.id),
+            if stays {
+                upload.answer(member, now);
+            } else {
+                // The path must be dropped with the file, because the system reuses the descriptor that it names.
+                member.files.remove(&upload.id);
             }
             stays
         });
@@ -215,9 +217,10 @@ impl Uploaded {
         let Some((reply, stage)) = &mut self.waiting else {
             return;
         };
-        let (node, library) = (&mut member.engine.node, &member.library);
+        let node = &mut member.engine.node;
+        let library = &member.library;
         let Some(entry) = node.plan().queue().get(self.id) else {
-            if matches!(*stage, Stage::Queueing { since } if now.since(since) > QUEUED_WITHIN) {
+            if matches!(*stage, Stage::Queueing { since } if now.since(since) > QUEUE_TIMEOUT) {
                 reply.fail(NOT_QUEUED);
                 node.withdraw_song(self.id);
                 self.waiting = None;
@@ -251,8 +254,8 @@ impl Uploaded {
             Stage::Copying { queued_at, since } => {
                 let has_standby = node.roster().peers().any(|(_, peer)| peer.standing.standby);
                 holders > 0
-                    || now.since(since) >= COPIED_WITHIN
-                    || !has_standby && now.since(queued_at) >= KNOWS_STANDBYS
+                    || now.since(since) >= COPY_TIMEOUT
+                    || !has_standby && now.since(queued_at) >= STANDBY_DISCOVERY
             }
         };
         if is_settled {
