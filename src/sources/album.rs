@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use lanradio_media::tags::AllTags;
 
-/// Where a song stands on its album.
+/// A song's position on its album.
 #[derive(Clone, Debug)]
 pub(super) struct AlbumPlace {
     album: String,
@@ -17,7 +17,7 @@ pub(super) struct AlbumPlace {
 }
 
 impl AlbumPlace {
-    /// None if the tags name no album.
+    /// Returns `None` if the tags name no album.
     pub(super) fn of(file: &Path, tags: &AllTags) -> Option<AlbumPlace> {
         Some(AlbumPlace {
             album: tags.album.clone()?,
@@ -34,11 +34,11 @@ impl AlbumPlace {
             _ => alphanumeric_sort::compare_path(&self.file, &next.file).is_lt(),
         };
         // Many albums are called "Greatest Hits". The discs of one album are often in folders of their own.
-        let has_same_maker = match (&self.album_artist, &next.album_artist) {
+        let has_same_origin = match (&self.album_artist, &next.album_artist) {
             (Some(artist), Some(next)) => artist == next,
             _ => self.file.parent() == next.file.parent() || self.disc() != next.disc(),
         };
-        self.album == next.album && has_same_maker && is_in_order
+        self.album == next.album && has_same_origin && is_in_order
     }
 
     fn disc(&self) -> Option<u32> {

@@ -18,11 +18,12 @@ use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, StationId, Term, TrackId};
 
-/// A station that has not accepted an announcement by then never will.
-const ACCEPTED_WITHIN: Duration = Duration::from_secs(10);
+/// A station that has not accepted an announcement within this time never will.
+const ACCEPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A station that has sent nothing for this long has stopped.
-const STALL: Duration = Duration::from_secs(20);
-const ASK_AGAIN: Duration = Duration::from_millis(500);
+const STALL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The interval at which the request is repeated.
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 const CANCELLED: &str = "the announcement was cancelled";
 const CUT_OFF: &str = "the announcement was cancelled, or its audio did not reach the station in time (lanradio doctor checks the network)";
@@ -33,13 +34,13 @@ pub(crate) struct Announcement {
     voice: Voice,
     /// Its length, once all of it is encoded.
     frames: Option<u64>,
-    /// When the leader was asked first, and last.
+    /// The times of the first and the latest request to the leader.
     asked: Option<(Instant, Instant)>,
     /// The station and term on whose timeline it was last seen.
     seen: Option<(StationId, Term)>,
-    /// It has had a start on that timeline, or waits only for a speaker to finish.
+    /// True once it has a start on that timeline, or waits only for another speaker to finish.
     is_accepted: bool,
-    /// The station's position, and since when it has been there.
+    /// The station's play position, and the time at which it last changed.
     moved: Option<(FrameIndex, Instant)>,
     /// The file of an uploaded announcement and its uploader, until the station has accepted it.
     upload: Option<(Spool, Reply)>,
@@ -71,17 +72,17 @@ impl Announcement {
         }
     }
 
-    /// Whether some of it is still to go on air.
+    /// Whether any of it has yet to play.
     pub(crate) fn is_open(&self) -> bool {
         matches!(self.state, State::Proposing | State::Scheduled)
     }
 
-    /// Whether a station has to stay on air for it, or be founded. An upload that turns out not to be audio founds none.
+    /// Whether a station must stay on air, or be founded, for this announcement. An upload needs one only once it has yielded audio.
     pub(crate) fn needs_station(&self, member: &Member) -> bool {
         self.state == State::Proposing && (self.upload.is_none() || member.library.end(self.id) > 0)
     }
 
-    /// The speaker has finished.
+    /// Closes the microphone, because the speaker has finished.
     pub(crate) fn end(&mut self) {
         self.voice.microphone = None;
     }
@@ -94,7 +95,7 @@ impl Announcement {
         }
     }
 
-    /// The same as [`Announcement::feed`] for an upload, whose errors go to the uploader. Returns whether it is still open.
+    /// Like [`Announcement::feed`], for an upload: errors go to the uploader. Returns whether the announcement is still open.
     pub(crate) fn feed_upload(&mut self, member: &mut Member, now: Instant) -> bool {
         let result = self.feed(member, now).and_then(|()| self.outcome());
         match (&result, self.upload.as_ref()) {
@@ -104,7 +105,7 @@ impl Announcement {
         }
         let is_open = result.is_ok() && self.is_open();
         if !is_open {
-            // From here on, its packets last as long as the timeline needs them.
+            // From now on, its packets are kept only as long as the timeline needs them.
             member.encodings.insert(self.id);
         }
         is_open
@@ -119,7 +120,7 @@ impl Announcement {
             return Ok(());
         }
         self.take_packets(member)?;
-        let is_news = self
+        let needs_request = self
             .follow_timeline(member, now)
             .map_err(AppError::Refused)?;
         let node = &member.engine.node;
@@ -127,8 +128,8 @@ impl Announcement {
             && !node.is_asking()
             && self
                 .asked
-                .is_none_or(|(_, last)| now.since(last) >= ASK_AGAIN);
-        if is_news && may_ask && member.library.end(self.id) > 0 {
+                .is_none_or(|(_, last)| now.since(last) >= RETRY_INTERVAL);
+        if needs_request && may_ask && member.library.end(self.id) > 0 {
             self.asked = Some((self.asked.map_or(now, |(first, _)| first), now));
             let change = Change::Announce {
                 voice: self.id,
@@ -144,7 +145,8 @@ impl Announcement {
     /// Updates the state from the timeline. Returns whether the leader has yet to learn of the voice or of its length.
     fn follow_timeline(&mut self, member: &Member, now: Instant) -> Result<bool, String> {
         let node = &member.engine.node;
-        let (overlay, position) = (node.plan().timeline.overlay(), node.play_position());
+        let overlay = node.plan().timeline.overlay();
+        let position = node.play_position();
         let term = node
             .followed_term()
             .map(|term| (node.config().station, term));
@@ -153,7 +155,7 @@ impl Announcement {
                 .filter(|(before, _)| *before == position)
                 .unwrap_or((position, now)),
         );
-        if now.since(since) > STALL {
+        if now.since(since) > STALL_TIMEOUT {
             return Err(
                 "the station stopped before the announcement finished playing; try again".into(),
             );
@@ -161,9 +163,9 @@ impl Announcement {
         let Some(voice) = overlay.voice(self.id) else {
             let has_expired = self
                 .asked
-                .is_some_and(|(first, _)| now.since(first) > ACCEPTED_WITHIN);
+                .is_some_and(|(first, _)| now.since(first) > ACCEPT_TIMEOUT);
             self.state = match self.seen {
-                // The station has ended with it.
+                // The station has ended after playing it.
                 Some(_) if self.is_accepted && term.is_none() => State::Played,
                 // Only a new leader can have lost it.
                 Some(_) if self.seen == term => State::Cancelled(CANCELLED),
@@ -172,7 +174,8 @@ impl Announcement {
                     return Err(Refusal::TooManyVoices.to_string());
                 }
                 _ if has_expired => {
-                    let (leader, port) = (node.leader_name(), node.config().http_port);
+                    let leader = node.leader_name();
+                    let port = node.config().http_port;
                     return Err(format!(
                         "{leader} did not accept the announcement; update lanradio on that computer, or open TCP port {port} in this computer's firewall"
                     ));
@@ -185,11 +188,10 @@ impl Announcement {
         self.is_accepted |=
             voice.first.is_some() || overlay.voices.iter().any(|other| other.frames.is_none());
         if let Some((_, reply)) = self.upload.take_if(|_| self.is_accepted) {
-            let (title, artist) = ("Announcement".into(), String::new());
             reply.send(Progress::Queued {
                 id: self.id,
-                title,
-                artist,
+                title: "Announcement".into(),
+                artist: String::new(),
                 duration_ms: self.frames.map(ms_of),
             });
         }

@@ -31,21 +31,21 @@ use lanradio_wire::apart::Apart;
 use lanradio_wire::control::MAX_TEXT_BYTES;
 use lanradio_wire::{TrackId, clip};
 
-/// Packets between an encoder and the tracks: 20 s, so that a sender that wakes every 20 ms never holds the encoder up.
+/// The capacity of an encoder's channel: 20 s, so that a sender that wakes every 20 ms never stalls the encoder.
 const CHANNEL_PACKETS: usize = 1_000;
 
-/// How sound is encoded.
+/// Encoder settings.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Encoding {
     /// Bitrate and effort.
     pub config: EncoderConfig,
-    /// All is brought to the same loudness.
+    /// Whether to normalise the loudness of all tracks.
     pub levels: bool,
-    /// Something else can play, so a server that is not reached is waited for.
+    /// Whether fallback music can play meanwhile, so that an unreachable server is waited for.
     pub has_fallback: bool,
 }
 
-/// What a radio plays from one of its frames on.
+/// The title that a radio plays, starting at one frame of its track.
 #[derive(Debug)]
 pub struct Title {
     pub(crate) track: TrackId,
@@ -54,65 +54,65 @@ pub struct Title {
     pub(crate) artist: String,
 }
 
-/// What an encoder is to do when it has read a file.
+/// The answer to `Encoded::Read`: what to encode after the current file.
 #[derive(Debug)]
 pub enum Next {
-    /// Continue with this one.
+    /// Continue with this track and item.
     File(TrackId, Item),
-    /// The loop begins again, with this track, which was made from this item.
+    /// The loop restarts with this track, which was encoded from this item.
     Lap(TrackId, Item),
     /// Nothing follows.
     End,
 }
 
-/// What an encoder says.
+/// A message from an encoder thread.
 #[derive(Debug)]
 pub enum Encoded {
     /// A new track begins.
     Track {
-        /// Which.
+        /// The track's id.
         id: TrackId,
-        /// Its title, else the file's name.
+        /// Its title, or else the file's name.
         title: String,
-        /// Its artist, may be empty.
+        /// Its artist, which may be empty.
         artist: String,
-        /// What it is a part of, may be empty.
+        /// Its album, which may be empty.
         album: String,
-        /// Its picture.
+        /// Its artwork.
         cover: Option<Picture>,
     },
-    /// Its next frame.
+    /// The next frame of the current track.
     Packet(Box<[u8]>),
-    /// What the track before it and this one need to sound right one without the other.
+    /// The frames that the previous track and this one need if either is played without the other.
     Apart([TrackId; 2], Apart),
-    /// What leads from this track, the last one of a loop, into the first one.
+    /// The frames that join this track, the last of a loop, to the first.
     Lap([TrackId; 2], Apart),
-    /// The track has another title.
+    /// The track's title has changed.
     Title(Title),
-    /// It is a radio: nobody is to wait for its end.
+    /// The track is a radio, so nothing should wait for its end.
     Endless,
-    /// Nothing comes for now. By saying so an encoder learns whether it is still wanted.
+    /// There is no audio for now. Sending this lets the encoder notice that its receiver is gone.
     Waiting,
-    /// The file was read: what comes [`Next`]?
+    /// The file has been read to its end, and the encoder waits for [`Next`].
     Read,
     /// The track has no more frames.
     TrackEnd,
-    /// A file cannot be opened, for this reason. It may be back later.
+    /// A file cannot be opened, for this reason. It may become available later.
     Unopened(String),
-    /// The rest of a file did not arrive from its computer, for this reason. It may be back later.
+    /// The rest of a file did not arrive from its computer, for this reason. It may become available later.
     Lost(String),
     /// A file was not played, or not to its end.
     Problem {
-        /// What to tell the user: the file, what is wrong, what to do.
+        /// The message for the user: the file, the problem and a remedy.
         text: String,
-        /// Nothing of it was played.
+        /// True if none of the file was played.
         skipped: bool,
     },
-    /// Nothing more will come.
+    /// The encoder has finished. This is its last message.
     End,
 }
 
-/// A thread that encodes. It ends when this is dropped.
+/// The handle of an encoder thread. The thread ends when the handle is dropped.
 #[derive(Debug)]
 pub struct Encoder {
     encoded: Receiver<Encoded>,
@@ -120,7 +120,7 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// Starts encoding a file, or what is at an address; `-` is standard input.
+    /// Starts encoding a file or an address. `-` is standard input.
     ///
     /// # Errors
     /// If the thread cannot be started.
@@ -130,12 +130,12 @@ impl Encoder {
         encoding: Encoding,
     ) -> Result<Encoder, thread::ThreadError> {
         let (to, encoded) = bounded(CHANNEL_PACKETS);
-        let (next, asked) = bounded(1);
+        let (next, answers) = bounded(1);
         thread::spawn("encoder", move || {
-            // The receiver is gone when the sender has stopped: nothing is left to do.
+            // A send fails only when the handle has been dropped, and then nothing is left to do.
             let _: Result<(), SendError<Encoded>> = match address_of(&item.path) {
                 Some(_) => radio::encode(track, &item, encoding, &to),
-                None => encode((track, item), encoding, &asked, &to),
+                None => encode(track, item, encoding, &answers, &to),
             };
         })?;
         Ok(Encoder::from_channels(encoded, next))
@@ -146,19 +146,20 @@ impl Encoder {
         Encoder { encoded, next }
     }
 
-    /// What it has to say. If the channel is closed before [`Encoded::End`], the thread has panicked.
+    /// The encoder's messages. If the channel is closed before [`Encoded::End`], the thread has panicked.
     pub fn encoded(&self) -> &Receiver<Encoded> {
         &self.encoded
     }
 
     /// Answers [`Encoded::Read`].
     pub fn go_on(&self, next: Next) {
-        drop(self.next.try_send(next)); // it waits for that, or has panicked
+        drop(self.next.try_send(next)); // the thread is waiting for this, unless it has panicked
     }
 }
 
 fn encode(
-    (mut track, mut item): (TrackId, Item),
+    mut track: TrackId,
+    mut item: Item,
     encoding: Encoding,
     next: &Receiver<Next>,
     to: &Sender<Encoded>,
@@ -172,19 +173,18 @@ fn encode(
         match (encoding.open(&item), &mut sound) {
             (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&item.path))))?,
             (Ok(source), Some(sound)) => {
-                sound.go_on(Track::new(track, &item, &source), source, to)?
+                sound.append(Track::new(track, &item, &source), source, to)?
             }
-            (Ok(source), none) => {
+            (Ok(source), empty) => {
                 let track = Track::new(track, &item, &source);
                 match TrackEncoder::new(source, encoding.config) {
                     Ok(encoder) => {
-                        let before = None;
-                        none.insert(Sound {
+                        let sound = empty.insert(Sound {
                             encoder,
                             track,
-                            before,
-                        })
-                        .encode(to)?;
+                            before: None,
+                        });
+                        sound.encode(to)?;
                     }
                     Err(error) => to.send(skipped(error.to_string()))?,
                 }
@@ -192,9 +192,13 @@ fn encode(
         }
         to.send(Encoded::Read)?;
         match (next.recv().unwrap_or(Next::End), sound.take()) {
-            (Next::File(id, next), still) => (track, item, sound) = (id, next, still),
+            (Next::File(id, next), current) => {
+                track = id;
+                item = next;
+                sound = current;
+            }
             (Next::Lap(first, item), Some(sound)) => {
-                sound.go_round(encoding.open(&item).ok(), first, to)?;
+                sound.finish_lap(encoding.open(&item).ok(), first, to)?;
                 break;
             }
             (Next::End, Some(sound)) => {
@@ -207,16 +211,16 @@ fn encode(
     to.send(Encoded::End)
 }
 
-/// Files that follow each other, and the one of them that is being encoded.
+/// The continuous sound of consecutive files.
 struct Sound {
     encoder: TrackEncoder,
     track: Track,
-    /// The track before it.
+    /// The previous track, unless it had no frames.
     before: Option<TrackId>,
 }
 
 struct Track {
-    /// What messages call its file.
+    /// The name of its file in messages.
     name: String,
     id: TrackId,
     title: String,
@@ -224,7 +228,7 @@ struct Track {
     album: String,
     cover: Option<Picture>,
     lookup: Option<Lookup>,
-    /// Packets of it that were sent.
+    /// The number of packets sent so far.
     frames: u64,
 }
 
@@ -236,7 +240,7 @@ impl Track {
             Some(lookup) => lookup.0.cover(),
             None => artwork::beside(Some(&item.path).filter(|_| has_folder)?),
         };
-        let listed_album = (item.lookup.as_ref()).and_then(|lookup| lookup.0.album());
+        let listed_album = item.lookup.as_ref().and_then(|lookup| lookup.0.album());
         Track {
             name: name(&item.path),
             id,
@@ -249,7 +253,7 @@ impl Track {
         }
     }
 
-    /// Something is wrong, and it is played all the same.
+    /// A problem that does not keep the track from playing.
     fn problem(&self, why: &str) -> Encoded {
         Encoded::Problem {
             text: format!("{}: {why}", self.name),
@@ -259,7 +263,7 @@ impl Track {
 }
 
 impl Sound {
-    fn go_on(
+    fn append(
         &mut self,
         track: Track,
         source: Source,
@@ -272,14 +276,14 @@ impl Sound {
         self.encode(to)
     }
 
-    /// All that does not depend on what comes after this file.
+    /// Encodes all frames that do not depend on what follows this file.
     fn encode(&mut self, to: &Sender<Encoded>) -> Result<(), SendError<Encoded>> {
         while self.send(TrackEncoder::next_full_packet, to)? {}
         Ok(())
     }
 
-    /// After this file the list begins again, with `source`.
-    fn go_round(
+    /// Ends the last track of a loop, and joins it to the `first` track, whose audio is `source`.
+    fn finish_lap(
         self,
         source: Option<Source>,
         first: TrackId,
@@ -295,13 +299,13 @@ impl Sound {
         to.send(Encoded::TrackEnd)
     }
 
-    /// Nothing comes after this file.
+    /// Flushes the encoder and ends the track, because nothing follows this file.
     fn finish(mut self, to: &Sender<Encoded>) -> Result<(), SendError<Encoded>> {
         while self.send(TrackEncoder::next_packet, to)? {}
         to.send(Encoded::TrackEnd)
     }
 
-    /// Sends the next packet; `false` at the end.
+    /// Sends the next packet. Returns false at the end.
     fn send(
         &mut self,
         next: fn(&mut TrackEncoder) -> Result<Option<&[u8]>, SourceError>,
@@ -331,7 +335,12 @@ impl Sound {
                 }
             }
             Ok(None) => return Ok(false),
-            Err(error) if (track.lookup.as_ref()).is_some_and(|lookup| lookup.0.is_lost()) => {
+            Err(error)
+                if track
+                    .lookup
+                    .as_ref()
+                    .is_some_and(|lookup| lookup.0.is_lost()) =>
+            {
                 to.send(Encoded::Lost(format!("{}: {error}", track.name)))?
             }
             Err(error) => {
@@ -367,11 +376,13 @@ impl Encoding {
     fn open_file(self, item: &Item) -> Result<Source, String> {
         let start = item.part.as_ref().map(|part| part.start);
         let mut source = open_from(&item.path, trust_in(item), start.unwrap_or_default())?;
-        let again = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
-        match self.levels {
-            true if item.is_in_album || item.part.is_some() => source.even_out_as_album(again),
-            true => source.even_out(again),
-            false => {}
+        let reopen = || (!is_stdin(&item.path)).then(|| open_item(item).ok())?;
+        if self.levels {
+            if item.is_in_album || item.part.is_some() {
+                source.even_out_as_album(reopen);
+            } else {
+                source.even_out(reopen);
+            }
         }
         if let Some(part) = &item.part {
             source.limit_to(part.start, part.end);
@@ -390,19 +401,23 @@ pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
 
 fn locate(item: &Item) -> Result<Located, String> {
     match &item.lookup {
-        Some(lookup) => (lookup.0.find()).map_err(|error| terminal::sanitize(&error.to_string())),
+        Some(lookup) => lookup
+            .0
+            .find()
+            .map_err(|error| terminal::sanitize(&error.to_string())),
         None => Ok(Located::File(item.clone())),
     }
 }
 
 fn trust_in(item: &Item) -> Trust {
-    match item.is_upload {
-        true => Trust::Uploaded,
-        false => Trust::Named,
+    if item.is_upload {
+        Trust::Uploaded
+    } else {
+        Trust::Named
     }
 }
 
-/// Opens a file, or standard input for `-`. The error says why it cannot be played, also if it has no sound.
+/// Opens a file, or standard input for `-`. The error says why it cannot be played. A file without sound is an error too.
 pub(crate) fn open(file: &Path, trust: Trust) -> Result<Source, String> {
     open_from(file, trust, Duration::ZERO)
 }
@@ -438,10 +453,11 @@ pub(super) fn label_of(item: &Item, file_name: &Path, source: &Source) -> Label 
     let tags = source.all_tags();
     let choose = |tagged: &Option<String>, listed: Option<&str>| {
         let (tagged, listed) = (tagged.clone(), listed.map(terminal::sanitize));
-        // The library knows the titles of a cue sheet's tracks.
-        match item.part.is_some() || item.lookup.is_some() {
-            true => listed.or(tagged),
-            false => tagged.or(listed),
+        // A cue sheet or the library knows the title of a track, whereas the tags may describe a whole album.
+        if item.part.is_some() || item.lookup.is_some() {
+            listed.or(tagged)
+        } else {
+            tagged.or(listed)
         }
     };
     let title = choose(&tags.names.title, item.title.as_deref());
@@ -460,17 +476,16 @@ pub(crate) fn is_stdin(file: &Path) -> bool {
     file == Path::new("-")
 }
 
-/// What messages call a file.
+/// The name of a file or address in messages.
 pub(crate) fn name(file: &Path) -> String {
-    match is_stdin(file) {
-        true => "stdin".into(),
-        false => {
-            address_of(file).map_or_else(|| terminal::sanitize(&file.display().to_string()), shown)
-        }
+    if is_stdin(file) {
+        "stdin".into()
+    } else {
+        address_of(file).map_or_else(|| terminal::sanitize(&file.display().to_string()), shown)
     }
 }
 
-/// What is shown of music without tags: its file's name without the ending.
+/// The title of music without tags: the file's name without its extension.
 pub(super) fn stem(file: &Path) -> String {
     if is_stdin(file) {
         return "stream".into();

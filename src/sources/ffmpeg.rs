@@ -39,7 +39,7 @@ pub fn open_file(path: &Path, trust: Trust) -> Result<Source, OpenError> {
     open_file_for(path, trust, Duration::ZERO)
 }
 
-/// Opens a file of which nothing before `start` is wanted. ffmpeg seeks to just before it; [`Source::limit_to`] makes the exact cut.
+/// Opens a file to be played from `start`. ffmpeg seeks to just before that point; [`Source::limit_to`] makes the exact cut.
 ///
 /// # Errors
 /// As [`open_file`].
@@ -74,9 +74,10 @@ pub fn open_stream(reader: Input, name: &str) -> Result<Source, OpenError> {
     };
     // ffmpeg would need up to ten seconds of bare AAC to recognise it.
     let is_refused_codec = matches!(refusal, SourceError::Codec(_));
-    let container = match is_refused_codec && format_hints::first_adts_frame(&beginning).is_some() {
-        true => Container::Adts,
-        false => Container::Any,
+    let container = if is_refused_codec && format_hints::first_adts_frame(&beginning).is_some() {
+        Container::Adts
+    } else {
+        Container::Any
     };
     Ffmpeg::start(command::stream(container))
         .and_then(|ffmpeg| decode_stream(ffmpeg, container, beginning, rest))
@@ -93,12 +94,13 @@ pub fn open_hls(address: &str, proxy: Option<&str>) -> Result<Source, OpenError>
         let mut ffmpeg = Ffmpeg::start(invocation)?;
         ffmpeg.feed(Box::new(Cursor::new(playlist)))?;
         let mut header = ffmpeg.wait_for_sound()?;
-        // They describe the first segment, and ffmpeg reports no changes.
+        // The tags describe only the first segment, and ffmpeg reports no changes.
         header.description.tags.clear();
         source_of(ffmpeg, header)
     };
     let authority = address.split(['/', '?']).nth(2).unwrap_or_default();
-    let (has_password, has_token) = (authority.contains('@'), address.contains('?'));
+    let has_password = authority.contains('@');
+    let has_token = address.contains('?');
     match open(has_password || has_token) {
         // Some servers exchange a token for a cookie, which ffmpeg keeps only from the address in its arguments.
         Err(Failure::Reported(_)) if has_token && !has_password => open(false),
@@ -119,9 +121,10 @@ fn hls_options() -> Result<&'static str, Failure> {
 
 /// Plays a stream that our decoders have opened, unless ffmpeg is installed and may do better.
 fn accept_stream(mut source: Source, replay: Replay) -> Result<Source, OpenError> {
-    let container = match source.is_bare_aac() {
-        true => Container::Adts,
-        false => Container::Any,
+    let container = if source.is_bare_aac() {
+        Container::Adts
+    } else {
+        Container::Any
     };
     if source.is_approximate()
         && let Ok(ffmpeg) = Ffmpeg::start(command::stream(container))
@@ -164,7 +167,7 @@ fn source_of(ffmpeg: Ffmpeg, header: Header) -> Result<Source, Failure> {
 struct Stored {
     path: PathBuf,
     trust: Trust,
-    /// Keeps a temporary file in existence.
+    /// Keeps the temporary file, if any, from being deleted.
     _spool: Option<Arc<Spool>>,
 }
 
@@ -213,7 +216,7 @@ impl Stored {
         source
     }
 
-    /// The first bytes. Opening anything but a regular file could block.
+    /// The first bytes of a regular file. Any other file yields none, because opening it could block.
     fn head(&self) -> io::Result<Vec<u8>> {
         let mut head = Vec::new();
         if self.path.is_file() {
@@ -223,7 +226,7 @@ impl Stored {
         Ok(head)
     }
 
-    /// Has ffmpeg decode the file from `start` on.
+    /// Decodes the file with ffmpeg, starting at `start`.
     fn decode(&self, start: Duration) -> Result<Source, Failure> {
         let mut ffmpeg = self.run(|path, trust| command::file(path, trust, start))?;
         let mut header = ffmpeg.wait_for_sound()?;

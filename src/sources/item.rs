@@ -14,7 +14,7 @@ use lanradio_media::source::Survey;
 /// A file, a part of a file, an address, or `-` for standard input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Item {
-    /// Where it is.
+    /// Its path or address.
     pub path: PathBuf,
     /// Its name in the list. It replaces the tags of an [`Item::part`] and the name of a radio, but not the title of a song.
     pub title: Option<Box<str>>,
@@ -24,11 +24,11 @@ pub struct Item {
     pub part: Option<Box<Part>>,
     /// Further addresses of the same radio, in the order in which to try them.
     pub mirrors: Box<[String]>,
-    /// It is played next to other songs of its album, in the album's order.
+    /// True if it is played next to other songs of its album, in the album's order.
     pub is_in_album: bool,
-    /// It came from another computer, and is in a temporary file.
+    /// True if it came from another computer, and is in a temporary file.
     pub is_upload: bool,
-    /// Where it may lead, if it is an address.
+    /// The hosts that may be contacted for it, if it is an address.
     pub reach: Reach,
     /// Finds its file, if it is a song of the library. [`Item::path`] is then only a name for messages.
     pub lookup: Option<Lookup>,
@@ -49,7 +49,7 @@ pub struct Part {
 #[derive(Clone, Debug)]
 pub struct Lookup(pub(crate) Arc<dyn Find>);
 
-/// What the library does for an [`Item`]. Every method may block.
+/// The library's interface for locating an [`Item`] and its metadata. Every method may block.
 pub(crate) trait Find: Debug + Send + Sync {
     /// Where the song can be read now.
     fn find(&self) -> io::Result<Located>;
@@ -74,7 +74,7 @@ pub(crate) struct Stream {
     /// Its extension helps to guess the format.
     pub(crate) name: String,
     pub(crate) part: Option<Box<Part>>,
-    /// Has the file's computer measure its loudness. A cached copy has none, because it was levelled when it was encoded.
+    /// Asks the file's computer to measure its loudness. `None` for a cached copy, which was levelled when it was encoded.
     pub(crate) survey: Option<Box<dyn FnOnce() -> Option<Survey>>>,
 }
 

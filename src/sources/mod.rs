@@ -1,7 +1,7 @@
 //! Sources of sound: files, internet radio, live inputs, announcements and uploads.
 //!
-//! Files and radio share one pipeline: [`song_list`] reads their tags, `music_source` queues them, and [`encoder`] turns them
-//! into frames. What the built-in decoders refuse goes to [`ffmpeg`].
+//! Files and radio share one pipeline: [`song_list`] reads their tags, `music_source` queues them, and [`encoder`] turns them into frames.
+//! Formats that the built-in decoders refuse go to [`ffmpeg`].
 
 mod album;
 pub(crate) mod announcement;

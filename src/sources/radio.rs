@@ -26,7 +26,7 @@ pub(crate) use error::RadioError;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
 pub use reach::Reach;
-pub(crate) use stream::{Label, Listener, News};
+pub(crate) use stream::{Label, Listener, StreamEvent};
 pub(crate) use tuner::{Tuned, Tuner};
 
 /// An address as others may see it: without password and query.

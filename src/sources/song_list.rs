@@ -19,7 +19,7 @@ use lanradio_media::source::Source;
 use lanradio_media::track_encoder::frames_of;
 use lanradio_sys::{random, thread};
 
-/// Songs that wait to be listed. The thread waits, too, when there are more.
+/// The capacity of the channel of scanned songs. The thread blocks when it is full.
 const CHANNEL_SONGS: usize = 64;
 
 /// The result of scanning one item.
@@ -37,7 +37,7 @@ pub enum Found {
 /// A file or an address that can be queued.
 #[derive(Debug)]
 pub struct Song {
-    /// Drawn at random.
+    /// A random id for its entry in the queue.
     pub id: EntryId,
     /// What to encode.
     pub item: Item,
@@ -45,7 +45,7 @@ pub struct Song {
     pub source: Option<SourceId>,
     /// Its tags and its length, which may be an estimate.
     pub label: Label,
-    /// It plays only when there is nothing else.
+    /// True if it plays only when there is nothing else.
     pub is_fallback: bool,
     /// Why it cannot be opened, if its disk has gone away during the scan.
     pub missing: Option<String>,
@@ -60,13 +60,13 @@ pub struct Songs {
     pub fallback: Vec<Item>,
     /// The folders from which [`Songs::files`] came.
     pub folders: Vec<PathBuf>,
-    /// The same for [`Songs::fallback`].
+    /// The folders from which [`Songs::fallback`] came.
     pub fallback_folders: Vec<PathBuf>,
-    /// They are played even if the same files are in the queue already.
+    /// True if the songs are played even when the same files are already in the queue.
     pub is_new: bool,
-    /// They play on repeat.
+    /// True if the songs play on repeat.
     pub is_looped: bool,
-    /// Their order is random, so no album plays in order.
+    /// True if their order is random, so that no album plays in order.
     pub is_shuffled: bool,
     /// The name of an upload, which replaces that of its temporary file.
     pub name: Option<String>,
@@ -79,8 +79,8 @@ pub struct Songs {
 pub fn start(songs: Songs) -> Result<Receiver<Found>, AppError> {
     let (to, found) = bounded(CHANNEL_SONGS);
     thread::spawn("songs", move || {
-        // The receiver is gone when the sender has stopped: nothing is left to do.
-        let _stopped = scan(songs, &to);
+        // A send fails only when the receiver has been dropped, and then nothing is left to do.
+        let _ = scan(songs, &to);
     })?;
     Ok(found)
 }
@@ -107,7 +107,8 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
             if let (Found::Song(song), Some(place)) = (&mut found, &place)
                 && previous_place.precedes(place)
             {
-                (previous.item.is_in_album, song.item.is_in_album) = (true, true);
+                previous.item.is_in_album = true;
+                song.item.is_in_album = true;
             }
             send(Found::Song(previous))?;
         }
@@ -120,9 +121,9 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
 }
 
 struct Scanner {
-    /// None if the songs need not be recognised after a restart.
+    /// `None` if the songs need not be recognised after a restart.
     origins: Option<Origins>,
-    /// See [`Songs::name`].
+    /// The name of an upload; see [`Songs::name`].
     name: Option<PathBuf>,
     is_looped: bool,
     last_opened: Option<PathBuf>,
@@ -140,9 +141,11 @@ impl Scanner {
             let artist = item.artist.as_deref().unwrap_or_default();
             Label::new(item.title.as_deref().unwrap_or(&otherwise), artist)
         };
-        let (mut source, mut missing, mut place) = (None, None, None);
+        let mut source = None;
+        let mut missing = None;
+        let mut place = None;
         let label = if radio::address_of(&item.path).is_some() {
-            // Elsewhere a radio counts as played once its sender is gone, so recognising it would keep it from returning.
+            // A radio that plays once counts as played when its sender is gone, so recognising it would keep it from returning.
             let origins = self
                 .origins
                 .as_mut()

@@ -7,13 +7,13 @@ use lanradio_wire::FRAME;
 /// The usual settings in kbit/s. Rounding to one keeps the estimate from drifting when uploads themselves are measured.
 const USUAL_KBPS: [u32; 14] = [6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 320, 510];
 /// Shorter packets are silence, which takes the same few bytes at any bitrate.
-const LEAST_BYTES: usize = 12;
+const MIN_PACKET_BYTES: usize = 12;
 /// One second of sound gives an estimate.
-const LEAST_FRAMES: u32 = 50;
-/// After ten minutes, what was heard before counts half.
-const MOST_FRAMES: u32 = 30_000;
+const MIN_FRAMES: u32 = 50;
+/// After ten minutes both sums are halved, so that older packets count less.
+const MAX_FRAMES: u32 = 30_000;
 
-/// See the module.
+/// A running average of the sizes of played packets.
 #[derive(Debug, Default)]
 pub(crate) struct StationBitrate {
     bytes: usize,
@@ -23,18 +23,20 @@ pub(crate) struct StationBitrate {
 impl StationBitrate {
     /// Counts a packet that is played.
     pub(crate) fn handle_packet(&mut self, packet: &[u8]) {
-        if packet.len() >= LEAST_BYTES {
-            (self.bytes, self.frames) = (self.bytes + packet.len(), self.frames + 1);
+        if packet.len() >= MIN_PACKET_BYTES {
+            self.bytes += packet.len();
+            self.frames += 1;
         }
-        if self.frames == MOST_FRAMES {
-            (self.bytes, self.frames) = (self.bytes / 2, self.frames / 2);
+        if self.frames == MAX_FRAMES {
+            self.bytes /= 2;
+            self.frames /= 2;
         }
     }
 
     /// The nearest usual setting, once enough has been heard.
     pub(crate) fn kbps(&self) -> Option<u32> {
         let millis = (FRAME * self.frames).as_millis() as usize;
-        let measured = (self.frames >= LEAST_FRAMES).then(|| (self.bytes * 8 / millis) as u32)?;
+        let measured = (self.frames >= MIN_FRAMES).then(|| (self.bytes * 8 / millis) as u32)?;
         USUAL_KBPS
             .into_iter()
             .min_by_key(|usual| usual.abs_diff(measured))

@@ -14,17 +14,17 @@ use lanradio_media::resample::Resampler;
 use lanradio_media::voice::{self, VoiceEncoder};
 use lanradio_sys::thread;
 
-/// Pieces of microphone sound that may wait for the main thread.
+/// The number of pieces of encoded microphone sound that can wait for the main thread.
 const CHANNEL_PIECES: usize = 1_000;
-/// A recorder that ends this shortly before the command was ended by the same Ctrl-C.
+/// If a recorder fails this shortly before the command stops, both were ended by the same Ctrl-C.
 const SAME_STOP: Duration = Duration::from_millis(500);
 
-/// What is said.
+/// The source of an announcement's voice.
 #[derive(Clone, Debug)]
 pub enum Speech {
     /// A recording; `-` is standard input.
     File(PathBuf),
-    /// Whatever this input hears, until the command is stopped.
+    /// The input with this name, recorded until the command is stopped.
     Microphone(String),
 }
 
@@ -36,7 +36,7 @@ pub(crate) struct Voice {
     pub(crate) packets: Receiver<Packets>,
     /// The microphone is open until this is dropped.
     pub(crate) microphone: Option<Sender<()>>,
-    /// All packets come in one piece.
+    /// True for a recording, whose packets all arrive in one piece.
     pub(crate) is_recording: bool,
 }
 
@@ -55,7 +55,8 @@ impl Voice {
             Speech::File(file) => {
                 let all = encode_file(file, Trust::Named, &name(file), chimes, encoding)
                     .map_err(AppError::Files)?;
-                let _has_room = to.send(Ok(all));
+                // The channel is new, so it has room.
+                let _ = to.send(Ok(all));
                 Ok(Voice::recording(packets))
             }
             Speech::Microphone(device) => {
@@ -86,7 +87,7 @@ impl Voice {
     }
 }
 
-/// Encodes an uploaded recording. Errors call it `name`.
+/// Encodes an uploaded recording. Error messages refer to it as `name`.
 pub(crate) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) -> Packets {
     encode_file(file, Trust::Uploaded, name, chimes, encoding)
 }
@@ -101,7 +102,7 @@ fn encode_file(file: &Path, trust: Trust, name: &str, chimes: bool, encoding: En
         .map_err(|error| error.to_string())
 }
 
-/// Encodes what a microphone hears until it is `stopped`, and returns the last packets.
+/// Encodes the microphone's sound until `stopped` is closed, and returns the last packets.
 fn record(
     capture: &Capture,
     mut leveller: Option<Leveller>,
@@ -125,8 +126,8 @@ fn record(
                 if let Some(leveller) = &mut leveller {
                     leveller.apply(&mut converted);
                 }
-                let _stopped_next =
-                    to.send(encoder.push(&converted).map_err(|error| error.to_string()));
+                // If the receiver is gone, `stopped` is closed too and ends the loop.
+                let _ = to.send(encoder.push(&converted).map_err(|error| error.to_string()));
             }
             // Ctrl-C also ends a recorder that runs as a child process, and may reach it first.
             (Some(Captured::Failed(why)), _)

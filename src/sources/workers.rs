@@ -16,13 +16,13 @@ use lanradio_core::station::queue::EntryId;
 use lanradio_sys::thread;
 use lanradio_wire::TrackId;
 
-/// Starts work that may block. Each method fails only if the system has no thread for it.
+/// Starts work that may block. Each method fails only if its thread cannot be started.
 pub(crate) trait Workers {
     /// Reads the tags of files, in order.
     fn scan(&self, songs: Songs) -> Result<Receiver<Found>, AppError>;
-    /// Encodes a file, an address or standard input. The encoder's messages call it `track`.
+    /// Encodes a file, an address or standard input. The encoder's messages identify it as `track`.
     fn encode(&self, track: TrackId, item: Item, encoding: Encoding) -> Result<Encoder, AppError>;
-    /// Encodes a recorded announcement. Errors call it `name`.
+    /// Encodes a recorded announcement. Error messages refer to it as `name`.
     fn encode_voice(
         &self,
         file: PathBuf,
@@ -61,13 +61,14 @@ impl Workers for Threads {
     }
 
     fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError> {
-        let (to, back) = bounded(files.len());
+        let (to, available) = bounded(files.len());
         thread::spawn("probe", move || {
-            let mut back = files
+            let mut available = files
                 .into_iter()
                 .filter(|(_, item)| open_item(item).is_ok());
-            let _stopped = back.try_for_each(|(song, _)| to.send(song));
+            // A send fails only when the receiver has been dropped.
+            let _ = available.try_for_each(|(song, _)| to.send(song));
         })?;
-        Ok(back)
+        Ok(available)
     }
 }

@@ -1,7 +1,7 @@
 //! Encoding of an HTTP address as a single track, across playlists, reconnections and title changes.
 //!
 //! The entries of a playlist play in order. A radio that has played once is retried for ever. With fallback music, so is an address that
-//! has not played yet, whatever its server answered: it may be full, or hidden behind the login page of a Wi-Fi.
+//! has not played yet, whatever its server answered: the server may be full, or hidden behind a Wi-Fi login page.
 
 mod reception;
 mod reserve;
@@ -15,7 +15,7 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 use super::{Encoded, Encoding};
 use crate::sources::ffmpeg::{self, OpenError};
 use crate::sources::item::Item;
-use crate::sources::radio::{self, Label, Listener, News, RadioError, Tuned, Tuner};
+use crate::sources::radio::{self, Label, Listener, RadioError, StreamEvent, Tuned, Tuner};
 use lanradio_media::source::SourceError;
 use lanradio_sys::thread;
 use lanradio_wire::TrackId;
@@ -25,7 +25,7 @@ const MIN_RETRY: Duration = Duration::from_secs(1);
 /// A failed connection costs the server nothing, and the network may be back at any moment.
 const MAX_RETRY_UNREACHABLE: Duration = Duration::from_secs(4);
 const MAX_RETRY: Duration = Duration::from_secs(30);
-/// The most that a Retry-After header can ask for.
+/// The longest delay that a Retry-After header can request.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(120);
 /// A broken connection is reported after this many failed attempts.
 const REPORTED_AFTER: u32 = 4;
@@ -45,7 +45,7 @@ enum Failure {
     Silent,
 }
 
-/// The passes over one address.
+/// State that lasts across all passes over one address.
 struct Session<'a> {
     item: &'a Item,
     to: &'a Sender<Encoded>,
@@ -53,7 +53,7 @@ struct Session<'a> {
     labels: Receiver<Label>,
     /// Set when a supposed file turns out to be a radio.
     is_live: Arc<AtomicBool>,
-    /// A radio has played, so the track has no end.
+    /// True once a radio has played, so the track has no end.
     is_radio: bool,
 }
 
@@ -74,7 +74,7 @@ pub(super) fn encode(
         is_radio: false,
     };
     let listener = session.listener(name.clone(), label_to);
-    // The waits since the last sound, added up.
+    // The total time spent waiting since the last sound.
     let mut outage = Duration::ZERO;
     let failure = loop {
         let addresses = item
@@ -82,9 +82,8 @@ pub(super) fn encode(
             .to_str()
             .into_iter()
             .chain(item.mirrors.iter().map(String::as_str));
-        let (wanted, variable) = ((addresses, item.title.as_deref()), |name: &str| {
-            std::env::var(name).ok()
-        });
+        let wanted = (addresses, item.title.as_deref());
+        let variable = |name: &str| std::env::var(name).ok();
         let tuner = match Tuner::new(wanted, item.reach, variable, Arc::clone(&listener)) {
             Ok(tuner) => tuner,
             Err(error) => break Some(error.into()),
@@ -120,27 +119,26 @@ pub(super) fn encode(
 }
 
 impl Session<'_> {
-    /// Passes the news of the streams on. Any message also shows whether the encoder is still wanted.
+    /// Returns the callback that forwards the streams' events. Each message that it sends also checks that the encoder is still wanted.
     fn listener(&self, name: String, label_to: Sender<Label>) -> Listener {
-        let (to, labels, is_live) = (
-            self.to.clone(),
-            self.labels.clone(),
-            Arc::clone(&self.is_live),
-        );
-        Arc::new(move |news| {
-            let message = match news {
-                News::Label(label) => {
-                    let _outdated = labels.try_recv();
+        let to = self.to.clone();
+        let labels = self.labels.clone();
+        let is_live = Arc::clone(&self.is_live);
+        Arc::new(move |event| {
+            let message = match event {
+                StreamEvent::Label(label) => {
+                    // Replace any label that has not been read yet.
+                    let _ = labels.try_recv();
                     return label_to.try_send(label).is_ok();
                 }
-                News::Live => {
+                StreamEvent::Live => {
                     is_live.store(true, Ordering::Relaxed);
                     Encoded::Endless
                 }
-                News::Broken(why, REPORTED_AFTER) => {
+                StreamEvent::Broken(why, REPORTED_AFTER) => {
                     problem(&name, &format!("{why}; trying again"), false)
                 }
-                News::Broken(..) => Encoded::Waiting,
+                StreamEvent::Broken(..) => Encoded::Waiting,
             };
             to.send(message).is_ok()
         })
@@ -164,7 +162,8 @@ impl Session<'_> {
     }
 
     fn play(&mut self, tuned: Tuned) -> Sent<Option<Failure>> {
-        let _of_the_last_stream = self.labels.try_recv();
+        // Discard any label of the previous stream.
+        let _ = self.labels.try_recv();
         let (is_endless, is_live) = match &tuned {
             Tuned::Stream(stream) => (stream.is_endless(), stream.is_radio()),
             Tuned::Hls(hls, _) => (hls.is_live, hls.is_live),
@@ -183,7 +182,8 @@ impl Session<'_> {
         if is_endless {
             self.to.send(Encoded::Endless)?;
         }
-        let (before, artist) = (self.reception.frames(), self.item.artist.as_deref());
+        let before = self.reception.frames();
+        let artist = self.item.artist.as_deref();
         let error = self
             .reception
             .receive(source, name, artist.unwrap_or_default())?;
@@ -205,9 +205,9 @@ impl Session<'_> {
     }
 }
 
-/// How long to wait after a failure. The wait grows with the `outage`, so a radio that returns is missed for a quarter longer at most.
+/// The delay after a failure. It grows with the `outage`, so that a returning radio is noticed after at most a quarter of the outage.
 fn retry_delay(outage: Duration, failure: &Failure) -> Duration {
-    let (least, most) = match failure {
+    let (shortest, longest) = match failure {
         Failure::Radio(RadioError::Unreachable(_) | RadioError::Proxy(..)) => {
             (MIN_RETRY, MAX_RETRY_UNREACHABLE)
         }
@@ -216,7 +216,7 @@ fn retry_delay(outage: Duration, failure: &Failure) -> Duration {
         }
         _ => (MIN_RETRY, MAX_RETRY),
     };
-    (outage / 4).min(most).max(least)
+    (outage / 4).min(longest).max(shortest)
 }
 
 fn problem(name: &str, why: &str, skipped: bool) -> Encoded {

@@ -1,7 +1,7 @@
 //! Opening of a library song whose file is on another computer.
 //!
-//! Most formats are decoded as a stream, which needs the fewest requests. MP4 and its kin may have their index at the end, and our own
-//! decoders seek to it, so that the sound starts before the file has arrived.
+//! Most formats are decoded as a stream, which needs the fewest requests. MP4 and related formats may have their index at the end. Our own
+//! decoders seek to it, so that playback starts before the whole file has arrived.
 
 use std::io::{self, Read, Seek};
 
@@ -27,14 +27,18 @@ pub(super) fn open(
 
 fn has_index(file: &mut Box<dyn ReadSeek>) -> io::Result<bool> {
     let mut head = Vec::new();
-    (file.by_ref().take(HEAD_BYTES as u64)).read_to_end(&mut head)?;
+    file.by_ref()
+        .take(HEAD_BYTES as u64)
+        .read_to_end(&mut head)?;
     file.rewind()?;
     // An MP4 whose index comes first still has an edit list, which only a reader that seeks applies.
     Ok(head.get(4..8) == Some(b"ftyp") || needs_seeking(&head))
 }
 
 fn find_again(item: &Item) -> io::Result<Box<dyn ReadSeek>> {
-    match (item.lookup.as_ref())
+    match item
+        .lookup
+        .as_ref()
         .map(|lookup| lookup.0.find())
         .transpose()?
     {

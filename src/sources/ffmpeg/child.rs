@@ -1,8 +1,8 @@
 //! A running ffmpeg, supervised through its pipes.
 //!
 //! Each pipe has a thread, so that no call blocks without a timeout. The timeout runs only while the caller waits for output and ffmpeg has
-//! input. A caller that stops reading, or an input that pauses, is therefore no stall. The end of the output counts as the end of the sound
-//! only if ffmpeg then exits with success.
+//! input. A caller that stops reading, or an input that pauses, therefore does not count as a stall. The end of the output counts as the
+//! end of the sound only if ffmpeg then exits with success.
 
 use std::io::{self, Cursor, ErrorKind, Read, Write};
 use std::process::Stdio;
@@ -21,11 +21,11 @@ use lanradio_sys::thread;
 
 /// The most that is read from a pipe at once.
 const BLOCK_BYTES: usize = 32 << 10;
-/// Blocks of output that wait for the caller. When they are full, ffmpeg blocks.
+/// The number of output blocks that are buffered for the caller. When the buffer is full, ffmpeg blocks.
 const CHANNEL_BLOCKS: usize = 8;
-/// Output that holds the WAV header and a whole packet: 90 ms of mono.
+/// Enough output to hold the WAV header and a whole packet: 90 ms of mono.
 const FIRST_BYTES: usize = 16 << 10;
-/// The timeout is counted in this many waits, so that a suspended computer uses up only one.
+/// The timeout is split into this many waits, so that a suspend of the computer uses up only one.
 const TICKS: u32 = 20;
 
 /// A running ffmpeg, whose standard output can be read. Dropping it kills and reaps the process.
@@ -36,7 +36,7 @@ pub(super) struct Ffmpeg {
     unread: Cursor<Vec<u8>>,
     header: Receiver<Header>,
     report: Receiver<Report>,
-    /// Counts up before and after each read of the input, so it is odd during one.
+    /// Incremented before and after each read of the input, so it is odd while a read is in progress.
     input_steps: Arc<AtomicUsize>,
     input_error: Receiver<io::Error>,
     has_ended: bool,
@@ -54,7 +54,8 @@ impl Ffmpeg {
             })?;
         let (stdout, stderr) = child.take_outputs().ok_or(Failure::BadOutput)?;
         let (to_blocks, blocks) = bounded(CHANNEL_BLOCKS);
-        let ((to_header, header), (to_report, report)) = (bounded(1), bounded(1));
+        let (to_header, header) = bounded(1);
+        let (to_report, report) = bounded(1);
         spawn("ffmpeg sound", move || forward(stdout, &to_blocks))?;
         spawn("ffmpeg log", move || {
             _ = to_report.send(log::read(stderr, |header| _ = to_header.send(header)));
@@ -72,7 +73,7 @@ impl Ffmpeg {
         })
     }
 
-    /// Copies `input` to its standard input, on another thread. An error of `input` is reported after the sound before it.
+    /// Copies `input` to ffmpeg's standard input, on another thread. An error of `input` is reported after the sound that preceded it.
     pub(super) fn feed(&mut self, mut input: Input) -> Result<(), Failure> {
         let mut stdin = self.child.take_stdin().ok_or(Failure::BadOutput)?;
         let (to_error, input_error) = bounded(1);
@@ -112,12 +113,12 @@ impl Ffmpeg {
         Ok(header)
     }
 
-    /// Returns all its output, or a little more than `max_bytes` of it.
+    /// Returns all of ffmpeg's output, stopping shortly after `max_bytes`.
     pub(super) fn output(mut self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
         self.collect(max_bytes)
     }
 
-    /// Reads until there are `bytes`, or to the end.
+    /// Reads until at least `bytes` have arrived, or the output ends.
     fn collect(&mut self, bytes: usize) -> Result<Vec<u8>, Failure> {
         let mut collected = Vec::new();
         while collected.len() < bytes {
@@ -193,7 +194,7 @@ fn spawn(name: &str, body: impl FnOnce() + Send + 'static) -> Result<(), Failure
     started.map_err(|error| Failure::Start(io::Error::other(error)))
 }
 
-/// Sends what comes out of a pipe, until either side ends.
+/// Forwards a pipe to a channel, until either is closed.
 fn forward(mut pipe: impl Read, to: &Sender<Vec<u8>>) {
     let mut block = vec![0; BLOCK_BYTES];
     loop {

@@ -28,7 +28,7 @@ const HLS_FORMATS: &str = "hls,mpegts,mov,aac,ac3,eac3,mp3,webvtt";
 /// `crypto` decrypts segments, which it fetches with the other protocols.
 const HLS_PROTOCOLS: &str = "pipe,http,https,httpproxy,tcp,tls,crypto";
 
-/// Mono stays mono, for its gain tags, and 44.1 kHz stays, so that our resampler joins the tracks of an album. The downmix cannot clip.
+/// Mono is kept for its gain tags, and 44.1 kHz is kept so that our resampler can join the tracks of an album. The downmix cannot clip.
 const FILTER: &str =
     "aresample=rematrix_maxval=1,aformat=sample_rates=44100|48000:channel_layouts=mono|stereo";
 
@@ -36,12 +36,12 @@ const FILTER: &str =
 const MEMORY_BYTES: u64 = 512 << 20;
 /// Enough to decode many hours on a small computer.
 const UPLOAD_CPU: Duration = Duration::from_secs(30 * 60);
-/// Enough to load ffmpeg from a slow card on a busy computer.
+/// Enough to load ffmpeg from a slow SD card on a busy computer.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// A live playlist gains a segment every few seconds, or at worst every 30.
 const HLS_TIMEOUT: Duration = Duration::from_secs(45);
 
-/// Where a file comes from. ffmpeg can open nothing else in either case.
+/// The origin of a file. In either case, ffmpeg can open nothing but that file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trust {
     /// The user of this computer named it.
@@ -64,7 +64,7 @@ pub(super) enum Container {
 pub(super) struct Invocation {
     pub(super) command: Command,
     pub(super) limits: Limits,
-    /// How long it may produce nothing while it has input.
+    /// How long ffmpeg may produce nothing while it has input.
     pub(super) timeout: Duration,
 }
 
@@ -77,7 +77,7 @@ pub(super) fn file(path: &Path, trust: Trust, start: Duration) -> io::Result<Inv
     Ok(invocation.writing_sound())
 }
 
-/// Copies the picture that is this stream of a file.
+/// Extracts the picture that is stream number `stream` of a file.
 pub(super) fn artwork(path: &Path, trust: Trust, stream: u32) -> io::Result<Invocation> {
     let mut invocation = Invocation::reading(path, trust)?;
     invocation.add(&format!(
@@ -107,7 +107,7 @@ pub(super) fn hls_help() -> Invocation {
 
 /// Decodes an HLS stream. Returns the command, and the bytes for its standard input. `help` is the output of [`hls_help`].
 ///
-/// An address that `is_secret` stays out of the arguments, if this version of ffmpeg allows that.
+/// If `is_secret`, the address is kept out of the arguments, provided that this version of ffmpeg allows it.
 pub(super) fn hls(
     address: &str,
     is_secret: bool,

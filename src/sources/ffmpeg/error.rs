@@ -15,7 +15,7 @@ use lanradio_sys::system::process::INSTALL_COMMAND;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OpenError {
-    /// A reason that ffmpeg does not change, such as a missing file.
+    /// A failure that ffmpeg cannot help with, such as a missing file.
     #[error(transparent)]
     Source(#[from] SourceError),
     /// A picture, a document or the like.
@@ -41,7 +41,7 @@ pub enum OpenError {
         /// How ffmpeg failed.
         failure: Failure,
     },
-    /// A stream that has to be stored before it can be played does not fit.
+    /// A stream must be stored before it can be played, and there is no room for it.
     #[error(
         "has its index at the end, and cannot be stored in order to read that ({}): save it to a disk with enough space, and play the file",
         spool_problem(.0)
@@ -93,7 +93,7 @@ impl OpenError {
     /// The error for an input that our decoders refused with `refusal`, and on which ffmpeg then failed.
     pub(super) fn new(refusal: SourceError, what: String, failure: Failure) -> OpenError {
         match (&refusal, &failure) {
-            // ffmpeg was only a second opinion, and these explain more than its message.
+            // ffmpeg was only a fallback, and these refusals explain more than its message.
             (SourceError::IndexMissing, _) | (SourceError::NoAudioTrack, Failure::NotInstalled) => {
                 refusal.into()
             }

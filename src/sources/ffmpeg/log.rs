@@ -13,7 +13,7 @@ use lanradio_media::text::{code_page, decode};
 
 /// The rest of a longer line is dropped.
 const MAX_LINE_BYTES: u64 = 2_048;
-/// Further tags are dropped.
+/// Tags beyond this number are dropped.
 const MAX_TAGS: usize = 256;
 
 /// What ffmpeg reports before it decodes.
@@ -38,7 +38,8 @@ pub(super) struct Report {
 /// Reads a log to its end, and calls `on_header` as soon as the description of the input is complete.
 pub(super) fn read(log: impl Read, on_header: impl FnOnce(Header)) -> Report {
     let mut lines = lines(BufReader::new(log));
-    let (mut input, mut report) = (InputParser::default(), Report::default());
+    let mut input = InputParser::default();
+    let mut report = Report::default();
     for line in &mut lines {
         let (level, text) = split_level(&line);
         if text.starts_with("Stream mapping:") || text.starts_with("Output #") {
@@ -50,7 +51,7 @@ pub(super) fn read(log: impl Read, on_header: impl FnOnce(Header)) -> Report {
     }
     report.may_be_truncated = input.is_length_estimated && input.format == "asf";
     on_header(input.finish());
-    // Errors so far did not stop ffmpeg. From here on, the latest is the one that may have.
+    // The errors so far did not stop ffmpeg. From here on, the latest error is the most likely cause of a failure.
     for line in lines {
         let (level, text) = split_level(&line);
         report.error = error_in(level, text).or(report.error);
@@ -154,7 +155,7 @@ impl InputParser {
             && !is_broadcast
             && (self.audio_streams, self.other_streams) == (1, 0);
         if !self.format.is_empty() {
-            // ffmpeg got past whatever it was forbidden to read.
+            // ffmpeg has opened the input, so a format that it was forbidden to read did not matter.
             let refusal = &mut self.header.refusal;
             refusal.take_if(|refusal| matches!(refusal, Failure::Forbidden));
             // Without any stream, ffmpeg has failed to read them, and its error says why.

@@ -1,7 +1,7 @@
 //! Recording of the beginning of a stream, so that a second decoder can start where the first one did.
 //!
-//! The stream lies in a channel with room for one, from which the first decoder's [`Tap`] borrows it for each read. [`Replay::take`] removes
-//! it for good.
+//! The stream is stored in a channel of capacity one, from which the first decoder's [`Tap`] borrows it for each read. [`Replay::take`]
+//! removes it permanently.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -13,13 +13,13 @@ use lanradio_media::format_hints::has_signature;
 const MAX_RECORDED_BYTES: usize = 20 << 20;
 /// The limit for a stream that begins without a header. Frames follow within a few kilobytes, and a radio sends no faster than it plays.
 const MAX_SEARCHED_BYTES: usize = 32 << 10;
-/// The most that a decoder reads ahead if another may have to continue, and so the most that is lost then: 0.2 s at 48 kbit/s.
+/// The read size while a second decoder may have to take over. It bounds the audio lost in the handover: 0.2 s at 48 kbit/s.
 const SMALL_READ_BYTES: usize = 1_024;
 
 /// A stream of bytes in an unknown format.
 pub(super) type Input = Box<dyn Read + Send + Sync>;
 
-/// The right to take a stream away from its first decoder.
+/// A handle that can take a stream away from its first decoder.
 pub(super) struct Replay(Slot);
 
 /// The stream as its first decoder reads it.
@@ -81,11 +81,12 @@ impl Stream {
         let wanted = out.len().min(self.max_read_bytes);
         let out = &mut out[..wanted];
         let Some(recording) = &mut self.recording else {
-            return (self.error.take()).map_or_else(|| self.input.read(out), Err);
+            return self.error.take().map_or_else(|| self.input.read(out), Err);
         };
-        let limit = match has_signature(recording) {
-            true => MAX_RECORDED_BYTES,
-            false => MAX_SEARCHED_BYTES,
+        let limit = if has_signature(recording) {
+            MAX_RECORDED_BYTES
+        } else {
+            MAX_SEARCHED_BYTES
         };
         if recording.len() >= limit {
             return Err(io::Error::other("unknown format"));

@@ -26,7 +26,7 @@ const HEAD_BYTES: usize = 12;
 /// The picture files that may belong to the songs of one folder: its own, and those of the album's folder above `CD1` or `Disc 2`.
 pub(crate) struct Pictures {
     folder: PathBuf,
-    /// For the folder and then the one above, the real paths by their lower-case names without the extension.
+    /// One map for the folder, then one for the album's folder, if any. Each maps a lower-case name without extension to real paths.
     levels: Vec<BTreeMap<String, Vec<PathBuf>>>,
     /// The picture that was last found to be usable. An album's songs mostly share it.
     usable: Option<PathBuf>,
@@ -37,7 +37,7 @@ pub(crate) fn beside(song: &Path) -> Option<Picture> {
     best(song, None)
 }
 
-/// The same, of the pictures whose real paths are below the real path `top`.
+/// Like `beside`, but considers only pictures whose real paths are below the real path `top`.
 pub(crate) fn beside_within(song: &Path, top: &Path) -> Option<Picture> {
     best(song, Some(top))
 }
@@ -69,7 +69,7 @@ impl Pictures {
         &self.folder
     }
 
-    /// True if one of them is usable for this song, going by its size and first bytes.
+    /// True if one of the pictures is usable for this song, judging by its size and first bytes.
     pub(crate) fn has_one_for(&mut self, song: &Path) -> bool {
         let is_usable = |path: &&PathBuf| {
             self.usable.as_ref() == Some(path) || read(path, HEAD_BYTES).is_some()
@@ -78,7 +78,7 @@ impl Pictures {
         self.usable.is_some()
     }
 
-    /// The best first. A picture with the song's own name ranks above `cover.jpg` and its kin.
+    /// The pictures for a song, the best first. One with the song's own name ranks above `cover.jpg` and the like.
     fn candidates(&self, song: &Path) -> Vec<&PathBuf> {
         let own = lower_case_stem(song);
         let mut candidates = Vec::new();

@@ -68,13 +68,15 @@ struct Draft {
 /// Parses a sheet in any text encoding. Unknown commands are ignored.
 pub(super) fn parse(bytes: &[u8]) -> Result<Sheet, CueError> {
     let text = Text::new(bytes);
-    let (mut sheet, mut file) = (Sheet::default(), None);
+    let mut sheet = Sheet::default();
+    let mut file = None;
     let mut drafts: Vec<Draft> = Vec::new();
     for line in text.lines() {
         let Some(at) = line.iter().position(u8::is_ascii_whitespace) else {
             continue;
         };
-        let (command, value) = (line[..at].to_ascii_uppercase(), line[at..].trim_ascii());
+        let command = line[..at].to_ascii_uppercase();
+        let value = line[at..].trim_ascii();
         let name = || clean(unquoted(&text.decode(value)));
         let number = drafts.len();
         match (&command[..], drafts.last_mut()) {
@@ -125,9 +127,10 @@ fn files_of(drafts: Vec<Draft>) -> Result<Vec<File>, CueError> {
             }),
         }
     }
-    match files.is_empty() {
-        true => Err(CueError::Empty),
-        false => Ok(files),
+    if files.is_empty() {
+        Err(CueError::Empty)
+    } else {
+        Ok(files)
     }
 }
 

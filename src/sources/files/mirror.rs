@@ -1,8 +1,8 @@
 //! Access to music in private folders, for the packaged services.
 //!
-//! A service runs as a user of its own, who cannot enter a home directory or the folder in which a desktop mounts USB sticks. A second
-//! unit, which runs `lanradio --mirror` as root, mounts just the service's music folders below `$LANRADIO_MIRROR`, read-only. The
-//! service reads them there. Ids are still made from the original paths, so they do not depend on how a folder is reached.
+//! A service runs as its own user, which cannot enter a home directory or the folder in which a desktop mounts USB sticks. A second unit,
+//! which runs `lanradio --mirror` as root, mounts just the service's music folders below `$LANRADIO_MIRROR`, read-only. The service reads
+//! them there. Ids are still made from the original paths, so they do not depend on how a folder is reached.
 
 use std::fs::File;
 use std::path::{Component, Path, PathBuf};
@@ -46,14 +46,14 @@ pub(crate) fn readable(path: &Path) -> PathBuf {
     shown.unwrap_or_else(|| path.into())
 }
 
-/// The path that the user knows, for one that [`readable`] may have changed.
+/// Undoes [`readable`]: returns the path as the user knows it.
 pub(crate) fn original(path: &Path) -> PathBuf {
     Mirror::of_service().map_or_else(|| path.into(), |mirror| mirror.original(path))
 }
 
 /// Whether a service needs the mirror to read `path`, or the folder that it links to.
 pub(crate) fn is_private(path: &Path) -> bool {
-    // With `..`, its image could lie outside the mirror.
+    // A path with `..` could map to a place outside the mirror.
     let is_plain = path.has_root() && path.components().all(|part| part != Component::ParentDir);
     is_plain
         && (is_private_itself(path)

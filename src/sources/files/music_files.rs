@@ -40,7 +40,7 @@ pub struct MusicFiles {
     pub files: Vec<Item>,
     /// What was named but is not music.
     pub left_out: Vec<PathBuf>,
-    /// Problems that leave something else to play.
+    /// Problems that were not fatal, because there is other music to play.
     pub warnings: Vec<String>,
 }
 
@@ -52,7 +52,7 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
     let mut search = Search::default();
     let mut groups = Vec::new();
     for word in words {
-        let path = words::meant(word)?;
+        let path = words::resolve(word)?;
         if lacks_scheme(&path) {
             let error = MusicError::NoScheme(path.to_string_lossy().into_owned());
             match words.len() {
@@ -65,7 +65,8 @@ pub fn find(words: &[PathBuf]) -> Result<MusicFiles, MusicError> {
             search.left_out.push(path);
             continue;
         }
-        let (start, role) = (search.items.len(), Role::of(&path));
+        let start = search.items.len();
+        let role = Role::of(&path);
         search.add(path.into())?;
         groups.push((role, search.items.len() - start));
     }
@@ -124,7 +125,9 @@ impl Search {
     /// Adds an item, or the items that it contains.
     fn add(&mut self, item: Item) -> Result<(), MusicError> {
         let before = (self.items.len(), self.problems.count());
-        let (path, budget, locator) = (&item.path, &mut self.budget, &mut self.locator);
+        let path = &item.path;
+        let budget = &mut self.budget;
+        let locator = &mut self.locator;
         match Role::of(path) {
             Role::Single => return self.push(item),
             Role::Extra => {}
@@ -137,7 +140,9 @@ impl Search {
             Role::CueSheet => match sheets::read(path, budget, locator) {
                 Ok(album) => {
                     self.problems.add_all(album.problems);
-                    (album.tracks.into_iter()).try_for_each(|track| self.push(track))?;
+                    for track in album.tracks {
+                        self.push(track)?;
+                    }
                 }
                 Err(error) => self.problems.tolerate(error)?,
             },
@@ -175,7 +180,9 @@ impl Search {
         page: &'static Encoding,
     ) -> Result<(), MusicError> {
         let folder = playlist.parent().unwrap_or(Path::new(""));
-        let (start, count, mut missing) = (self.items.len(), entries.len(), 0);
+        let start = self.items.len();
+        let count = entries.len();
+        let mut missing = 0;
         for entry in entries {
             let added = match self.locator.resolve(folder, entry, page) {
                 Ok(Resolved::Found(item)) => self.add(item),
@@ -227,14 +234,16 @@ fn read_playlist(
 
 /// Drops the repeats that arise when `*` names an album's files along with its playlist or cue sheet.
 ///
-/// The first cue sheet that divides a file stands for that file. Otherwise a file that is named itself is dropped from lists. `groups` has the
-/// role and the number of items of each argument.
+/// If a cue sheet divides a file, only the tracks of the first such sheet are kept. Otherwise, a file that is named directly is dropped
+/// from the lists. `groups` has the role and the number of items of each argument.
 fn without_repeats(mut items: Vec<Item>, groups: &[(Role, usize)]) -> Vec<Item> {
     let is_list = |role| matches!(role, Role::Playlist(_) | Role::CueSheet);
     if groups.len() == 1 || !groups.iter().any(|(role, _)| is_list(*role)) {
         return items;
     }
-    let group_of_each = (groups.iter().enumerate())
+    let group_of_each = groups
+        .iter()
+        .enumerate()
         .flat_map(|(group, (role, count))| std::iter::repeat_n((group, *role), *count));
     let real_paths = items.iter().map(|item| fs::canonicalize(&item.path).ok());
     let files: Vec<_> = real_paths.zip(group_of_each).collect();

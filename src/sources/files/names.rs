@@ -1,4 +1,4 @@
-//! What a name alone reveals: the type of a file, a recycle bin, an address, or the home folder.
+//! Classification by name alone: file types, recycle bins, addresses and the home folder.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf, is_separator};
@@ -55,13 +55,15 @@ pub(super) fn is_cue_sheet(path: &Path) -> bool {
 /// True if the path has one of these extensions, in any letter case.
 pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     let extension = path.extension().unwrap_or_default();
-    (extensions.iter()).any(|known| extension.eq_ignore_ascii_case(known))
+    extensions
+        .iter()
+        .any(|known| extension.eq_ignore_ascii_case(known))
 }
 
 /// True for hidden files, recycle bins and snapshot folders.
 ///
-/// Programs hide a name behind a single dot. Music begins with more dots, or with a dot before a digit or a space: "...And Justice for All",
-/// ".38 Special".
+/// Hidden names begin with a single dot. Names of music may begin with several dots, or with a dot before a digit or a space: "...And
+/// Justice for All", ".38 Special".
 pub(crate) fn is_clutter(name: &OsStr) -> bool {
     match name.as_encoded_bytes() {
         [b'.', b'.' | b' ' | b'0'..=b'9', ..] => false,

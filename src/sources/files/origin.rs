@@ -17,12 +17,12 @@ use lanradio_sys::host;
 #[derive(Debug)]
 pub struct Origins {
     machine: String,
-    /// How often each file has occurred, by the start of its part.
+    /// How often each item has occurred, keyed by its path and the start of its part.
     times: BTreeMap<(PathBuf, Duration), u64>,
 }
 
 impl Origins {
-    /// For a new list.
+    /// Starts a new list, in which no item has occurred yet.
     #[expect(
         clippy::new_without_default,
         reason = "it asks the system for its name"
@@ -34,7 +34,7 @@ impl Origins {
         }
     }
 
-    /// The fingerprint of the next item, or none if it is not a file. An item that occurs again gets another one.
+    /// The fingerprint of the next item, or `None` if it is not a file. Each occurrence of an item gets a different fingerprint.
     pub fn of(&mut self, item: &Item) -> Option<SourceId> {
         let path = fs::canonicalize(&item.path).ok()?;
         let times = self
@@ -46,7 +46,8 @@ impl Origins {
         origin(&self.machine, item, &path, &file, *times).map(|(_, source)| source)
     }
 
-    /// The fingerprint of an item's first occurrence, after the whole hash of its place. `real` and `file` are its real path and metadata.
+    /// Returns the full hash of an item's location, and the fingerprint of its first occurrence. `real` and `file` are the item's real path
+    /// and metadata.
     pub(crate) fn of_first(
         &self,
         item: &Item,
@@ -66,7 +67,7 @@ impl Origins {
         })
     }
 
-    /// The same for an address, which has no size or time.
+    /// The fingerprint of the next item if it is an address, which has no size or modification time.
     pub fn of_address(&mut self, address: &Path) -> SourceId {
         let times = self
             .times
@@ -95,7 +96,7 @@ fn origin(
     if !file.is_file() {
         return None;
     }
-    // The number of a whole file is that of the releases, so a restarted sender recognises their lists too.
+    // A whole file gets the same number as in earlier releases, so a restarted sender also recognises the lists that they made.
     let number = (start_of(item).as_millis() as u64) << 20 | times;
     let path = mirror::original(path);
     let place = [machine.as_bytes(), path.as_os_str().as_encoded_bytes()];
@@ -118,7 +119,7 @@ fn hash(parts: &[&[u8]]) -> u64 {
     u64::from_be_bytes(hash)
 }
 
-/// This installation of the system (machine-id(5)); its name where it has no id, as in many containers.
+/// The id of this installation of the system (machine-id(5)), or the host name where there is none, as in many containers.
 fn machine() -> String {
     let id = fs::read_to_string("/etc/machine-id").unwrap_or_default();
     match id.trim() {

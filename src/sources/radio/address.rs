@@ -12,7 +12,7 @@ use unicode_normalization::UnicodeNormalization;
 
 use lanradio_sys::terminal::sanitize;
 
-/// What a request line cannot contain. `%` is absent, so existing escapes are kept.
+/// The characters that a request line cannot contain. `%` is absent, so existing escapes are kept.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'`');
 /// The longest address, with room for signed tokens.
 const MAX_BYTES: usize = 16 << 10;
@@ -115,7 +115,8 @@ impl Address {
     /// The whole address, including its login.
     pub(super) fn with_login(&self) -> String {
         let login = self.login.as_ref().map(|login| format!("{login}@"));
-        let (scheme, login) = (self.scheme(), login.unwrap_or_default());
+        let scheme = self.scheme();
+        let login = login.unwrap_or_default();
         format!("{scheme}://{login}{}{}", self.authority(), self.target)
     }
 
@@ -168,7 +169,7 @@ impl Address {
     }
 }
 
-/// The word as text, if it is an HTTP or HTTPS address.
+/// A command-line argument as text, if it is an HTTP or HTTPS address.
 pub fn address_of(word: &Path) -> Option<&str> {
     let (scheme, _) = word.to_str()?.split_once("://")?;
     word.to_str().filter(|_| {
@@ -220,9 +221,12 @@ fn ascii_host(host: &str) -> Option<String> {
         return None;
     }
     let host: String = host.to_lowercase().nfc().collect();
-    let labels = host.split('.').map(|label| match label.is_ascii() {
-        true => Some(label.to_owned()),
-        false => Some(format!("xn--{}", punycode::encode(label).ok()?)),
+    let labels = host.split('.').map(|label| {
+        if label.is_ascii() {
+            Some(label.to_owned())
+        } else {
+            Some(format!("xn--{}", punycode::encode(label).ok()?))
+        }
     });
     let host = labels.collect::<Option<Vec<_>>>()?.join(".");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);

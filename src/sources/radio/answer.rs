@@ -1,6 +1,6 @@
 //! Classification of a response as audio, a playlist, HLS or a web page.
 //!
-//! Servers give playlists and streams any media type, so the first bytes count most.
+//! Servers label playlists and streams with arbitrary media types, so the first bytes take precedence.
 
 use std::io::Read;
 use std::path::Path;
@@ -16,13 +16,13 @@ use lanradio_sys::clock::Clock;
 const HEAD_BYTES: u64 = 1_024;
 const MAX_LIST_BYTES: usize = 4 << 20;
 const MAX_ENTRIES: usize = 10_000;
-/// Addresses that are tried for one stream. Each may take a thread.
+/// The maximum number of addresses tried for one stream. Each may take a thread.
 pub(super) const MAX_MIRRORS: usize = 16;
 /// One of these tags is in every HLS playlist (RFC 8216, sections 4.3.3.1 and 4.3.4.2).
 const MEDIA_TAG: &str = "#EXT-X-TARGETDURATION";
 const MASTER_TAG: &str = "#EXT-X-STREAM-INF";
 
-/// What is at an address.
+/// The classified response from an address.
 pub(super) enum Answer {
     /// Possibly audio. Its first bytes are in [`Connection::ahead`].
     Audio(Box<Connection>),
@@ -58,10 +58,12 @@ pub(super) fn fetch(address: &Address, client: &Client) -> Result<Answer, RadioE
     connection.unread(&head);
     let Some(kind) = kind_of_list(&head, &connection) else {
         read?;
-        return match head.is_empty() {
-            true => Err(RadioError::Empty),
-            false if is_page(&head, &connection) => Err(RadioError::WebPage),
-            false => Ok(Answer::Audio(Box::new(connection))),
+        return if head.is_empty() {
+            Err(RadioError::Empty)
+        } else if is_page(&head, &connection) {
+            Err(RadioError::WebPage)
+        } else {
+            Ok(Answer::Audio(Box::new(connection)))
         };
     };
     let bytes = read_list(&mut connection)?;
@@ -120,9 +122,12 @@ fn kind_of_list(head: &[u8], connection: &Connection) -> Option<Kind> {
 }
 
 fn read_list(connection: &mut Connection) -> Result<Vec<u8>, RadioError> {
-    let (length, clock) = (stated_length(connection), Clock::new());
+    let length = stated_length(connection);
+    let clock = Clock::new();
     let deadline = clock.now() + 3 * ANSWER_TIMEOUT;
-    let (mut body, mut bytes, mut piece) = (connection.take(length), Vec::new(), [0; 4_096]);
+    let mut body = connection.take(length);
+    let mut bytes = Vec::new();
+    let mut piece = [0; 4_096];
     while bytes.len() <= MAX_LIST_BYTES && clock.now() < deadline {
         match body.read(&mut piece)? {
             0 => return Ok(bytes),
@@ -141,7 +146,7 @@ fn resolve(entry: playlists::Entry, base: &Address) -> Option<Entry> {
     (!addresses.is_empty()).then_some(Entry { addresses, name })
 }
 
-/// `text` is the playlist with which the server answered the request for `requested`.
+/// Describes an HLS stream for ffmpeg. `text` is the playlist that the server returned for `requested`.
 fn hls(requested: &Address, connection: &Connection, text: &str) -> Result<Hls, RadioError> {
     let client = &connection.client;
     client.reach.check_ffmpeg()?;

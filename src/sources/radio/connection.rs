@@ -15,12 +15,12 @@ use super::socket::{self, Socket, USER_AGENT};
 use super::title;
 use lanradio_media::tags::Tags;
 
-/// As many as a browser follows.
+/// The same limit as in browsers.
 const MAX_REDIRECTS: usize = 20;
 /// Live streams claim lengths such as 999,999,999, 2³⁰ or 2³¹ − 1 for players that insist on one.
 const MADE_UP_LENGTH: u64 = 999_999_999;
 
-/// What one request passes on to the next.
+/// The state that is carried from one request to the next.
 #[derive(Clone, Default)]
 pub(super) struct Client {
     pub(super) proxies: Proxies,
@@ -31,7 +31,7 @@ pub(super) struct Client {
 /// What a response says about its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Extent {
-    /// A radio: any end is an accident.
+    /// A radio, which ends only if the connection breaks.
     Live,
     /// The length is unknown, but the end can be told from a broken connection.
     Chunked,
@@ -71,7 +71,8 @@ impl Connection {
         from: u64,
         client: &Client,
     ) -> Result<Connection, RadioError> {
-        let (mut address, mut client) = (address.clone(), client.clone());
+        let mut address = address.clone();
+        let mut client = client.clone();
         for _ in 0..=MAX_REDIRECTS {
             let mut reader = BufReader::new(request(&address, from, &client)?);
             let head = Head::read(&mut reader)?;
@@ -114,13 +115,14 @@ impl Connection {
         &self.ahead.get_ref()[self.ahead.position() as usize..]
     }
 
-    /// See [`Icy::take_song`].
+    /// Takes the latest song from the ICY metadata; see [`Icy::take_song`].
     pub(super) fn take_song(&mut self) -> Option<Tags> {
         self.body.take_song()
     }
 
     fn new(address: Address, client: Client, head: &Head, reader: BufReader<Socket>) -> Connection {
-        let (kind, range) = (head.text("content-type"), head.text("content-range"));
+        let kind = head.text("content-type");
+        let range = head.text("content-range");
         let start = range.split('-').next().unwrap_or_default();
         let start = start
             .trim_start_matches(|c: char| !c.is_ascii_digit())
@@ -198,7 +200,8 @@ fn request(address: &Address, from: u64, client: &Client) -> Result<Socket, Radi
     Ok(socket)
 }
 
-/// The checked addresses of the host, IPv4 first; none if it need not be checked. A second lookup could give other ones.
+/// Resolves and checks the host's addresses, IPv4 first. The list is empty if no check is needed. The caller must connect to exactly these,
+/// because a second lookup could give other addresses.
 fn pin(address: &Address, reach: Reach) -> Result<Vec<SocketAddr>, RadioError> {
     if !reach.is_limited() {
         return Ok(Vec::new());

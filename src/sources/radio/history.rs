@@ -10,11 +10,11 @@ use super::connection::Connection;
 use super::error::RadioError;
 use lanradio_sys::clock::Clock;
 
-/// Bytes that are kept at least: a minute at 128 kbit/s.
+/// The minimum number of bytes that are kept: a minute at 128 kbit/s.
 pub(super) const HISTORY_BYTES: usize = 1 << 20;
-/// Bytes of a new connection that are looked up in the history.
+/// The number of bytes from a new connection that are searched for in the history.
 const SOUGHT_BYTES: usize = 1_024;
-/// Known bytes that take longer than this to arrive are no burst: the server has started again.
+/// Known bytes that take longer than this to arrive are not a burst, but show that the server has restarted its stream.
 const BURST: Duration = Duration::from_millis(1_500);
 const PIECE_BYTES: usize = 4_096;
 /// The header of an Ogg page, up to its segment table (RFC 3533, section 6).
@@ -76,7 +76,9 @@ impl History {
     pub(super) fn skip_known(&self, connection: &mut Connection) -> Result<bool, RadioError> {
         let clock = Clock::new();
         let deadline = clock.now() + BURST;
-        let (mut new, mut at, mut has_skipped) = (Vec::new(), None, false);
+        let mut new = Vec::new();
+        let mut at = None;
+        let mut has_skipped = false;
         loop {
             match self.read_piece(connection)? {
                 piece if piece.is_empty() => return Err(RadioError::Closed),

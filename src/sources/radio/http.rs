@@ -75,7 +75,8 @@ impl Head {
     fn from_status_line(line: &[u8]) -> Option<Head> {
         let line = String::from_utf8_lossy(line).to_ascii_uppercase();
         let mut words = line.split_whitespace();
-        let (protocol, status) = (words.next()?, words.next()?.get(..3)?.parse().ok()?);
+        let protocol = words.next()?;
+        let status = words.next()?.get(..3)?.parse().ok()?;
         let is_icy = protocol.starts_with("ICY");
         (is_icy || protocol.starts_with("HTTP")).then(|| Head {
             status,
@@ -115,9 +116,10 @@ enum Framing {
 
 impl<R: BufRead> Body<R> {
     pub(super) fn new(reader: R, is_chunked: bool) -> Body<R> {
-        let framing = match is_chunked {
-            true => Framing::Chunk(0),
-            false => Framing::UntilClose,
+        let framing = if is_chunked {
+            Framing::Chunk(0)
+        } else {
+            Framing::UntilClose
         };
         Body { reader, framing }
     }

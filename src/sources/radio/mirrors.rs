@@ -1,7 +1,7 @@
 //! A staggered race between the mirrors of a stream, like Happy Eyeballs (RFC 8305).
 //!
-//! A dead server may take ten seconds to fail, which is longer than the reserve of sound lasts. So each address gets only a head start
-//! before the next one is tried as well.
+//! A dead server may take ten seconds to fail, which is longer than the buffered audio lasts. So each address gets only a head start before
+//! the next one is tried as well.
 
 use std::io;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use lanradio_sys::thread;
 /// and their results are dropped.
 ///
 /// # Errors
-/// That of the earliest candidate, if all fail.
+/// If all attempts fail, the error of the earliest candidate.
 pub(super) fn race<C, T>(
     candidates: &[C],
     head_start: Duration,
@@ -37,7 +37,8 @@ where
         }
     };
     for (index, candidate) in candidates.iter().cloned().enumerate() {
-        let (to, attempt) = (to.clone(), attempt.clone());
+        let to = to.clone();
+        let attempt = attempt.clone();
         thread::spawn("connect", move || {
             drop(to.send((index, attempt(candidate))))
         })

@@ -55,9 +55,10 @@ impl Proxies {
         let Some((variable, value)) = setting.as_ref().filter(|_| !is_excepted) else {
             return Ok(None);
         };
-        let value = match value.contains("://") {
-            true => value.clone(),
-            false => format!("http://{value}"),
+        let value = if value.contains("://") {
+            value.clone()
+        } else {
+            format!("http://{value}")
         };
         let address = Address::parse(&value);
         let escaped = address.as_ref().map_or(value, Address::with_login);
@@ -72,7 +73,8 @@ impl Proxies {
 /// True if an entry of `no_proxy` covers the address: `*`, a domain with its subdomains, an IP address or a network, or `host:port`.
 fn matches(entry: &str, address: &Address) -> bool {
     let port = format!(":{}", address.port());
-    let (host, brackets) = (address.host(), ['[', ']']);
+    let host = address.host();
+    let brackets = ['[', ']'];
     let names = [Some(entry), entry.strip_suffix(&port)];
     names.into_iter().flatten().any(|name| {
         if let Some(prefix) = name.strip_suffix('*') {

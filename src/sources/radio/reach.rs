@@ -1,7 +1,8 @@
 //! The limits on where an address may lead, which guard against server-side request forgery.
 //!
-//! Whoever can send an address to a node must not get at that node's own services or its network that way. So the check is made for each
-//! connection, on the very IP addresses that are then connected to. Redirects, playlists, mirrors and reconnections all pass through it.
+//! Anyone who can send an address to a node must not be able to reach that node's own services or its network through it. So each
+//! connection is checked, using exactly the IP addresses that it then connects to. Redirects, playlists, mirrors and reconnections all pass
+//! through this check.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
@@ -10,7 +11,8 @@ use super::address::{Address, address_of};
 use super::error::RadioError;
 use lanradio_sys::system::interfaces::networks;
 
-/// The IPv4 networks that are not globally reachable (RFC 6890), with their prefix lengths. Those for documentation lead nowhere, and are left out.
+/// The IPv4 networks that are not globally reachable (RFC 6890), with their prefix lengths. The documentation networks lead nowhere, and
+/// are left out.
 const NOT_GLOBAL_V4: [([u8; 4], u32); 11] = [
     ([0, 0, 0, 0], 8),      // this host
     ([10, 0, 0, 0], 8),     // private
@@ -29,7 +31,7 @@ const NOT_GLOBAL_V4: [([u8; 4], u32); 11] = [
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reach {
     is_public_only: bool,
-    /// ffmpeg follows links by itself, without our check.
+    /// True if ffmpeg may not fetch the address, because it follows links by itself, without our check.
     bars_ffmpeg: bool,
 }
 
@@ -61,30 +63,32 @@ impl Reach {
         self.check_ips(address, literal(address.host()))
     }
 
-    /// Checks the IP addresses of the host of `address`. One that is out of reach spoils them all.
+    /// Checks the IP addresses of the host of `address`. If any is out of reach, the host is refused.
     pub(super) fn check_ips(
         self,
         address: &Address,
         ips: impl IntoIterator<Item = IpAddr>,
     ) -> Result<(), RadioError> {
         let is_barred = |ip| !is_global(ip) || networks().any(|own| is_local(own, ip));
-        match self.is_public_only && ips.into_iter().map(carried).any(is_barred) {
-            true => Err(RadioError::Private(address.host().into())),
-            false => Ok(()),
+        if self.is_public_only && ips.into_iter().map(embedded_ipv4).any(is_barred) {
+            Err(RadioError::Private(address.host().into()))
+        } else {
+            Ok(())
         }
     }
 
     /// Checks whether ffmpeg may be given the address itself.
     pub(super) fn check_ffmpeg(self) -> Result<(), RadioError> {
-        match self.bars_ffmpeg {
-            true => Err(RadioError::HlsNeedsPassphrase),
-            false => Ok(()),
+        if self.bars_ffmpeg {
+            Err(RadioError::HlsNeedsPassphrase)
+        } else {
+            Ok(())
         }
     }
 }
 
 /// The IPv4 address that an IPv6 address stands for, if it is mapped, NAT64 (RFC 6052) or 6to4 (RFC 3056). Otherwise `ip` itself.
-fn carried(ip: IpAddr) -> IpAddr {
+fn embedded_ipv4(ip: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = ip else { return ip };
     match v6.segments() {
         [0, 0, 0, 0, 0, 0xffff, high, low]
@@ -109,7 +113,8 @@ fn is_global(ip: IpAddr) -> bool {
     }
 }
 
-/// Whether `ip` is this address of the computer. With IPv6, a building's own network has global addresses, so all of that counts.
+/// Whether `ip` equals `own`, an address of this computer. With IPv6, a building's own network has global addresses, so the whole network
+/// of `own` matches.
 fn is_local((own, mask): (IpAddr, IpAddr), ip: IpAddr) -> bool {
     match (own, mask, ip) {
         (IpAddr::V6(own), IpAddr::V6(mask), IpAddr::V6(ip)) => {
@@ -152,7 +157,7 @@ mod tests {
 
     fn is_public(host: &str) -> Option<bool> {
         let address = Address::parse(&format!("http://{host}/")).unwrap();
-        literal(address.host()).map(|ip| is_global(carried(ip)))
+        literal(address.host()).map(|ip| is_global(embedded_ipv4(ip)))
     }
 
     #[test]
@@ -203,7 +208,7 @@ mod tests {
             (v6, "2a00:0:0:1::1", false),
         ] {
             assert_eq!(
-                is_local((ip(own), ip(mask)), carried(ip(other))),
+                is_local((ip(own), ip(mask)), embedded_ipv4(ip(other))),
                 expected,
                 "{other}"
             );

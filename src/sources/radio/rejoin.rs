@@ -10,9 +10,9 @@ use super::error::RadioError;
 use super::history::History;
 use super::mirrors::race;
 
-/// Short enough to try several mirrors in what a stall leaves of the reserve.
+/// Short enough to try several mirrors with the audio that is still buffered after a stall.
 const HEAD_START: Duration = Duration::from_millis(400);
-/// Entries that are tried if an address turns out to be a playlist.
+/// The maximum number of entries tried if an address turns out to be a playlist.
 const MAX_NESTED: usize = 4;
 
 /// An address at which a stream may be found.
@@ -28,7 +28,7 @@ pub(super) enum Rejoined {
     /// The decoder can read on from this connection.
     Seamless(Box<Connection>),
     /// It needs a new decoder.
-    Anew(Answer),
+    NewDecoder(Answer),
 }
 
 /// What the attempts need to know about the stream that broke off.
@@ -67,10 +67,11 @@ impl Broken {
         }
     }
 
+    /// Joins a new response to the broken stream. `is_own` is true if it came from the stream's own address, not a mirror.
     fn join(&self, answer: Answer, is_own: bool) -> Result<Rejoined, RadioError> {
         let mut connection = match answer {
             Answer::Audio(connection) => connection,
-            Answer::Hls(hls) if hls.is_live => return Ok(Rejoined::Anew(Answer::Hls(hls))),
+            Answer::Hls(hls) if hls.is_live => return Ok(Rejoined::NewDecoder(Answer::Hls(hls))),
             Answer::Hls(_) | Answer::List(..) => return Err(RadioError::NotLive),
         };
         match connection.extent {
@@ -91,7 +92,7 @@ impl Broken {
                 return Ok(Rejoined::Seamless(connection));
             }
         }
-        Ok(Rejoined::Anew(Answer::Audio(connection)))
+        Ok(Rejoined::NewDecoder(Answer::Audio(connection)))
     }
 }
 

@@ -66,8 +66,11 @@ impl Socket {
             .build();
         let resolver = DefaultResolver::default();
         let mut addrs = resolver.empty();
-        targets.into_iter().for_each(|addr| addrs.push(addr));
-        let (plain, origin) = (uri(&format!("http://{server}"))?, uri(&address.origin())?);
+        for addr in targets {
+            addrs.push(addr);
+        }
+        let plain = uri(&format!("http://{server}"))?;
+        let origin = uri(&address.origin())?;
         let mut details = ConnectionDetails {
             uri: &plain,
             addrs,
@@ -119,10 +122,8 @@ impl Read for Socket {
 
 /// Looks up the host of `address`. The result is never empty, and fits ureq's list of addresses.
 pub(super) fn resolve(address: &Address) -> io::Result<Vec<SocketAddr>> {
-    let (origin, config) = (
-        uri(&address.origin())?,
-        Config::builder().proxy(None).build(),
-    );
+    let origin = uri(&address.origin())?;
+    let config = Config::builder().proxy(None).build();
     let found = DefaultResolver::default().resolve(&origin, &config, after(ANSWER_TIMEOUT));
     Ok(found.map_err(io_error)?.to_vec())
 }

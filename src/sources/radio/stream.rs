@@ -19,24 +19,25 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_wire::time::Instant;
 
-/// A connection has stalled after this time without a byte. Some servers send seconds of audio at once, so the time is doubled
-/// whenever a connection delivers only one such lump.
+/// A connection has stalled after this time without a byte. Some servers send seconds of audio at once, so the time is doubled whenever a
+/// connection delivers only one such lump.
 const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(16);
-/// What arrives within this time is one lump. A radio is also requested no more often than this while it delivers audio.
+/// Data that arrives within this time counts as one lump. This is also the minimum interval between requests to a radio that delivers
+/// audio.
 const LUMP: Duration = Duration::from_secs(1);
 /// A connection that delivered this much resets the count of attempts.
 const GOOD_BYTES: u64 = 8 << 10;
-/// Attempts in a row before the stream is given up, with 8 s of waiting in all.
+/// The number of consecutive failed attempts after which the stream is given up, with 8 s of waiting in all.
 const MAX_TRIES: u32 = 6;
-/// Bytes by which a file is recognised. A radio may start every connection with the same header.
+/// The length of the prefix by which a file is recognised. It is long, because a radio may start every connection with the same header.
 const BEGINNING_BYTES: usize = 64 << 10;
 /// A body that runs past its stated length is a radio once it has lasted this long. A file ends sooner.
 const OVERRUN: Duration = Duration::from_secs(5);
 
-/// What happens to a stream.
+/// An event of a stream.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum News {
+pub(crate) enum StreamEvent {
     /// The label of the audio that follows.
     Label(Label),
     /// The supposed file is a radio.
@@ -48,22 +49,22 @@ pub(crate) enum News {
 /// What a stream is called, and what it plays.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Label {
-    /// Its name in a playlist, or else the station's own, or else its address.
+    /// Its name in a playlist, or else the name that the station sends, or else its address.
     pub(crate) name: String,
     /// The song in its ICY metadata.
     pub(crate) song: Tags,
 }
 
-/// Receives the news of a stream, on any thread. It returns false if the stream is no longer wanted.
-pub(crate) type Listener = Arc<dyn Fn(News) -> bool + Send + Sync>;
+/// Receives the events of a stream, on any thread. It returns false if the stream is no longer wanted.
+pub(crate) type Listener = Arc<dyn Fn(StreamEvent) -> bool + Send + Sync>;
 
-/// Where a stream is, and where else it may be.
+/// The current address of a stream, and its mirrors.
 #[derive(Clone)]
 pub(super) struct Route {
     /// The address that answered.
     pub(super) link: Link,
     pub(super) mirrors: Vec<Link>,
-    /// Attempts in a row that have delivered little or nothing.
+    /// The number of consecutive attempts that have delivered little or nothing.
     pub(super) tries: u32,
 }
 
@@ -72,7 +73,7 @@ pub(crate) struct Stream {
     route: Route,
     connection: Box<Connection>,
     listener: Listener,
-    /// Takes the answer with which a radio continues if that needs a new decoder. The stream then ends.
+    /// If a radio can continue only with a new decoder, the new response is sent here, and this stream ends.
     successor: Sender<(Route, Answer)>,
     extent: Extent,
     beginning: Vec<u8>,
@@ -80,8 +81,9 @@ pub(crate) struct Stream {
     has_header: bool,
     /// The last piece, while the decoder reads it.
     piece: Cursor<Vec<u8>>,
-    /// Bytes so far, and at the time of the last break.
+    /// The number of bytes delivered so far.
     position: u64,
+    /// The position at the last broken connection.
     broken_at: u64,
     /// When the connection delivered its first piece, or else when it was requested.
     began: Instant,
@@ -99,7 +101,8 @@ impl Stream {
         successor: Sender<(Route, Answer)>,
     ) -> Stream {
         connection.set_timeout(STALL_TIMEOUT);
-        let (head, extent) = (connection.ahead(), connection.extent);
+        let head = connection.ahead();
+        let extent = connection.extent;
         let is_paged = is_ogg(head) && !matches!(extent, Extent::Stated { .. });
         Stream {
             route,
@@ -126,12 +129,12 @@ impl Stream {
         !matches!(self.extent, Extent::Stated { .. })
     }
 
-    /// True if any end is an accident.
+    /// True for a radio, which ends only if the connection breaks.
     pub(crate) fn is_radio(&self) -> bool {
         self.extent == Extent::Live
     }
 
-    /// See [`Label::name`].
+    /// The name to show for the stream; see [`Label::name`].
     pub(crate) fn name(&self) -> String {
         let Link { address, name } = &self.route.link;
         let name = name.as_ref().or(self.connection.name.as_ref());
@@ -140,12 +143,15 @@ impl Stream {
 
     /// The next bytes, from whichever connection has them. They are empty at the end.
     fn next_piece(&mut self) -> Result<Vec<u8>, RadioError> {
-        let (mut result, clock) = (self.read_piece(), Clock::new());
+        let mut result = self.read_piece();
+        let clock = Clock::new();
         while let Err(why) = result {
             let age = clock.now().since(self.began);
             let wait = self.count_break(&why, age);
             let is_hopeless = self.route.tries > MAX_TRIES || matches!(why, RadioError::Changed);
-            if is_hopeless || !(self.listener)(News::Broken(why.to_string(), self.route.tries)) {
+            if is_hopeless
+                || !(self.listener)(StreamEvent::Broken(why.to_string(), self.route.tries))
+            {
                 return Err(why);
             }
             thread::rest(wait);
@@ -225,10 +231,11 @@ impl Stream {
         if link.address != route.link.address {
             self.song = Tags::default();
         }
-        (route.link, route.mirrors) = (link, links);
+        route.link = link;
+        route.mirrors = links;
         match rejoined {
             Rejoined::Seamless(connection) => self.connection = connection,
-            Rejoined::Anew(answer) => {
+            Rejoined::NewDecoder(answer) => {
                 drop(self.successor.try_send((route.clone(), answer))); // the tuner may be gone
                 self.has_ended = true;
             }
@@ -239,49 +246,49 @@ impl Stream {
     /// Reconnects to a file, and skips what is known if the server ignores the range.
     fn resume(&mut self) -> Result<(), RadioError> {
         let open = |from| Connection::open(&self.route.link.address, from, &self.connection.client);
-        let mut again = match open(self.position) {
+        let mut connection = match open(self.position) {
             Err(RadioError::Rejected {
                 status: 400 | 416, ..
             }) => open(0)?,
             opened => opened?,
         };
-        // A login page, for example, which may go away.
-        if again.kind != self.connection.kind || again.offset > self.position {
+        // The response is not our file. It may be a login page that goes away, so the caller tries again.
+        if connection.kind != self.connection.kind || connection.offset > self.position {
             return Err(RadioError::Closed);
         }
         let is_file = self.extent.is_stored_file();
-        let mut skipped = again.offset;
+        let mut skipped = connection.offset;
         if skipped == 0 {
-            match (starts_with(&mut again, &self.beginning)?, is_file) {
+            match (starts_with(&mut connection, &self.beginning)?, is_file) {
                 (true, _) => skipped = self.beginning.len() as u64,
                 (false, true) => return Err(RadioError::Changed),
                 (false, false) => {
-                    drop(again); // a small server may have room for only one listener
+                    drop(connection); // a small server may have room for only one listener
                     self.become_live();
                     return self.rejoin();
                 }
             }
         }
         let known = self.position - skipped;
-        if io::copy(&mut (&mut again).take(known), &mut io::sink())? < known {
+        if io::copy(&mut (&mut connection).take(known), &mut io::sink())? < known {
             return Err(RadioError::Closed);
         }
-        let is_replayed = again.offset == 0;
-        let next = self.history.read_piece(&mut again)?;
+        let is_replayed = connection.offset == 0;
+        let next = self.history.read_piece(&mut connection)?;
         // A transcoding server only estimates the length. The file ends where it has ended three times.
         self.has_ended = next.is_empty() && is_replayed && !is_file && self.route.tries > 0;
-        again.unread(&next);
-        again.set_timeout(self.stall_timeout);
-        *self.connection = again;
+        connection.unread(&next);
+        connection.set_timeout(self.stall_timeout);
+        *self.connection = connection;
         Ok(())
     }
 
     fn become_live(&mut self) {
         self.extent = Extent::Live;
-        (self.listener)(News::Live);
+        (self.listener)(StreamEvent::Live);
     }
 
-    /// Takes note of a piece that goes to the decoder.
+    /// Records a piece that goes to the decoder, and reports a change of label.
     fn record(&mut self, piece: &[u8]) {
         self.position += piece.len() as u64;
         self.history.push(piece);
@@ -301,7 +308,7 @@ impl Stream {
             song: self.song.clone(),
         };
         if self.reported.as_ref() != Some(&label) {
-            (self.listener)(News::Label(self.reported.insert(label).clone()));
+            (self.listener)(StreamEvent::Label(self.reported.insert(label).clone()));
         }
     }
 }

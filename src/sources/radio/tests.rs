@@ -92,7 +92,7 @@ fn audio(kilobytes: std::ops::Range<u32>) -> Vec<u8> {
         .collect()
 }
 
-fn tuner_with(item: &Item, variables: &[(&str, &str)]) -> (Tuner, Receiver<News>) {
+fn tuner_with(item: &Item, variables: &[(&str, &str)]) -> (Tuner, Receiver<StreamEvent>) {
     let (to, news) = unbounded();
     let variable = |name: &str| {
         let found = variables.iter().find(|(set, _)| *set == name);
@@ -337,7 +337,7 @@ fn radio_with_a_made_up_length_continues_live() {
     });
     let (mut tuner, news) = tuner_with(&server.item(&["/"]), &[]);
     assert!(plays(&mut tuner, &[audio(0..20), audio(100..120)].concat()).is_radio());
-    assert!(news.try_iter().any(|news| news == News::Live));
+    assert!(news.try_iter().any(|news| news == StreamEvent::Live));
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn mirror_with_the_same_bytes_takes_over_seamlessly_from_a_server_that_only_repe
     let (mut tuner, news) = tuner_with(&lists.item(&["/"]), &[]);
     plays(&mut tuner, &audio(0..40));
     let names = news.try_iter().filter_map(|news| match news {
-        News::Label(label) => Some(label.name),
+        StreamEvent::Label(label) => Some(label.name),
         _ => None,
     });
     assert_eq!(names.collect::<Vec<_>>(), ["One", "Two"]);

@@ -19,7 +19,7 @@ const PLACEHOLDERS: [&str; 5] = [
     "my station name",
 ];
 
-/// Undoes HTML entities and wrong transcoding, and removes what a terminal would obey. `None` if no text is left.
+/// Undoes HTML entities and wrong transcoding, and removes terminal control characters. `None` if no text is left.
 pub(crate) fn tidy(text: &str) -> Option<String> {
     // Twice, because a server may escape what the automation system has escaped.
     let text = decode_html_entities(&decode_html_entities(text)).into_owned();
@@ -48,14 +48,15 @@ pub(super) fn song(bytes: &[u8]) -> Tags {
 
 fn text(bytes: &[u8]) -> String {
     let is_escaped = !bytes.contains(&b' ') && bytes.windows(3).any(|three| three == b"%20");
-    let bytes: Vec<u8> = match is_escaped {
-        true => percent_decode(bytes).collect(),
-        false => bytes.to_vec(),
+    let bytes: Vec<u8> = if is_escaped {
+        percent_decode(bytes).collect()
+    } else {
+        bytes.to_vec()
     };
     decode(&bytes, code_page([bytes.as_slice()]))
 }
 
-/// Reads text again that was taken for Latin-1 although it was UTF-8 (`BjÃ¶rk`) or Windows-1252 (`It&#146;s`).
+/// Re-decodes text that was mistaken for Latin-1 although it was UTF-8 (`BjÃ¶rk`) or Windows-1252 (`It&#146;s`).
 fn repair(text: &str) -> Option<String> {
     let byte_of = |c: char| {
         u8::try_from(c).ok().or_else(|| {
@@ -153,12 +154,13 @@ fn quoted_fields(text: &str) -> Option<Fields<'_>> {
     let mut fields = Vec::new();
     for part in parts {
         let (value, next_key) = split_key(part);
-        let value = match is_json {
-            true => json_string(part),
-            false => value
+        let value = if is_json {
+            json_string(part)
+        } else {
+            value
                 .rsplit_once('"')
                 .map_or(part, |(value, _)| value)
-                .to_owned(),
+                .to_owned()
         };
         fields.push((std::mem::replace(&mut key, next_key), value));
     }

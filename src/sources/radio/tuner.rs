@@ -15,7 +15,7 @@ use super::reach::Reach;
 use super::rejoin::Link;
 use super::stream::{Listener, Route, Stream};
 
-/// Playlists that one address may lead to.
+/// The maximum number of playlists that one address may lead to.
 const MAX_LISTS: usize = 8;
 /// Nothing is playing yet, so a slow address gets more time than in a reconnection.
 const HEAD_START: Duration = Duration::from_secs(2);
@@ -32,18 +32,19 @@ pub(crate) struct Tuner {
     waiting: VecDeque<Entry>,
     /// The mirrors of the last stream, which are tried next unless it played to its end.
     untried: Option<Entry>,
-    /// Entries may be each other's mirrors, but no address should be asked twice in vain.
+    /// The addresses that have failed. Entries may be each other's mirrors, and a failed address should not be requested again.
     failed: HashSet<Address>,
     lists: usize,
     client: Client,
     listener: Listener,
-    /// See [`Stream::new`].
+    /// Carries the response with which a stream continues if it needs a new decoder. Each stream gets a clone; see [`Stream::new`].
     successor_to: Sender<(Route, Answer)>,
     successor: Receiver<(Route, Answer)>,
 }
 
 impl Tuner {
-    /// Prepares to fetch an address, which is followed by its mirrors, through the proxies that `variable` looks up in the environment.
+    /// Prepares to fetch `addresses`: an address followed by its mirrors. `name` is its name in a playlist, and `variable` looks up the
+    /// proxy settings in the environment.
     ///
     /// # Errors
     /// If none of the addresses is valid.
@@ -101,7 +102,7 @@ impl Tuner {
             address: entry.addresses.remove(0),
             name: entry.name.clone(),
         };
-        // What follows a radio in a playlist would never play, except in its place.
+        // A radio never ends, so the entries after it in a playlist can serve only as its mirrors.
         let is_radio = matches!(&answer, Answer::Audio(audio) if audio.extent == Extent::Live);
         let spares = self.waiting.iter().filter(|_| is_radio);
         let mut seen = HashSet::from([link.address.clone()]);
@@ -119,11 +120,12 @@ impl Tuner {
         ))
     }
 
-    /// `None` for a playlist, whose entries are queued instead.
+    /// Turns a response into something to decode. Returns `None` for a playlist, whose entries are queued instead.
     fn tune(&mut self, route: Route, answer: Answer) -> Result<Option<Tuned>, RadioError> {
         Ok(Some(match answer {
             Answer::Audio(connection) => {
-                let (listener, successor) = (self.listener.clone(), self.successor_to.clone());
+                let listener = self.listener.clone();
+                let successor = self.successor_to.clone();
                 Tuned::Stream(Box::new(Stream::new(
                     route, connection, listener, successor,
                 )))

@@ -9,53 +9,53 @@ use std::path::{Path, PathBuf};
 use lanradio_sys::random;
 use lanradio_sys::system::files;
 
-/// The most uploads that are kept. Each is an open file descriptor.
+/// The maximum number of uploads that are kept. Each holds an open file descriptor.
 pub(crate) const MAX_SPOOLS: usize = 128;
-/// The most bytes in all of them.
+/// The maximum size of all uploads together.
 pub(crate) const MAX_SPOOL_BYTES: u64 = 4 << 30;
-/// So much of a disk is left to others.
+/// The disk space that is left free for other programs.
 const SPARE_BYTES: u64 = 256 << 20;
 const MIB: u64 = 1 << 20;
 
-/// A file that only this program has.
+/// A private temporary file, which is deleted when this is dropped.
 #[derive(Debug)]
 pub struct Spool {
     file: File,
     path: PathBuf,
     folder: PathBuf,
     length: u64,
-    most: u64,
+    max_bytes: u64,
 }
 
-/// Why there is no more room.
+/// Why data cannot be stored in a spool.
 #[derive(Debug, thiserror::Error)]
 pub enum SpoolError {
-    /// More than one file may have.
+    /// The file would exceed its limit of this many bytes.
     #[error("the file exceeds the upload limit of {} MiB; compress it, or split it into parts", .0 / MIB)]
     TooLong(u64),
     /// The disk is full, or nearly so.
     #[error("this computer's disk is full; free some space in {}, or upload to another computer", .0.display())]
     Full(PathBuf),
-    /// The system says no.
+    /// Any other I/O error.
     #[error("cannot store the upload in {}: {source}", folder.display())]
     Os {
-        /// Where.
+        /// The folder of the temporary file.
         folder: PathBuf,
-        /// Why.
+        /// The operating system's error.
         source: io::Error,
     },
 }
 
 impl Spool {
-    /// An empty one, for `length` bytes if that is known, and `most` at most.
+    /// Creates an empty spool that holds at most `max_bytes` bytes. `length` is the expected size, if it is known.
     ///
     /// # Errors
-    /// If that much is not to be had.
-    pub fn new(length: Option<u64>, most: u64) -> Result<Spool, SpoolError> {
-        Spool::within(files::spool_folder(), length, most)
+    /// If the file cannot be created, or `length` exceeds the limit or the free disk space.
+    pub fn new(length: Option<u64>, max_bytes: u64) -> Result<Spool, SpoolError> {
+        Spool::within(files::spool_folder(), length, max_bytes)
     }
 
-    fn within(folder: PathBuf, length: Option<u64>, most: u64) -> Result<Spool, SpoolError> {
+    fn within(folder: PathBuf, length: Option<u64>, max_bytes: u64) -> Result<Spool, SpoolError> {
         let failed = |source| SpoolError::Os {
             folder: folder.clone(),
             source,
@@ -68,15 +68,15 @@ impl Spool {
             path,
             folder,
             length: 0,
-            most,
+            max_bytes,
         };
         spool.check_room(length.unwrap_or(0))?;
         Ok(spool)
     }
 
     fn check_room(&self, bytes: u64) -> Result<(), SpoolError> {
-        if self.length.saturating_add(bytes) > self.most {
-            return Err(SpoolError::TooLong(self.most));
+        if self.length.saturating_add(bytes) > self.max_bytes {
+            return Err(SpoolError::TooLong(self.max_bytes));
         }
         match files::free_bytes(&self.folder) {
             Ok(free) if free < u128::from(bytes) + u128::from(SPARE_BYTES) => {
@@ -86,10 +86,10 @@ impl Spool {
         }
     }
 
-    /// Appends these.
+    /// Appends `bytes` to the file.
     ///
     /// # Errors
-    /// As above.
+    /// If the file would exceed its limit, the disk is full, or the write fails.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), SpoolError> {
         self.check_room(bytes.len() as u64)?;
         self.length += bytes.len() as u64;
@@ -111,12 +111,12 @@ impl Spool {
         files::free_bytes(&self.folder).is_ok_and(|free| free < 2 * u128::from(SPARE_BYTES))
     }
 
-    /// How much has been written.
+    /// The number of bytes written so far.
     pub fn size_bytes(&self) -> u64 {
         self.length
     }
 
-    /// Where it can be read, until this is dropped.
+    /// The path at which the file can be read, until this is dropped.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -124,7 +124,8 @@ impl Spool {
 
 impl Drop for Spool {
     fn drop(&mut self) {
-        let _unless_it_has_no_name = fs::remove_file(&self.path);
+        // This fails if the file has no name in the folder, and then the system removes it.
+        let _ = fs::remove_file(&self.path);
     }
 }
 

@@ -8,7 +8,7 @@ use crate::control::news::as_text;
 use lanradio_core::station::queue;
 use lanradio_wire::TrackId;
 
-/// More lines than one response has.
+/// The capacity of the reply channel, which exceeds the number of lines in any response.
 const MAX_LINES: usize = 8;
 
 /// A song or an announcement on its way to the node. It counts against the server's limit of uploads until it is dropped.
@@ -20,7 +20,7 @@ pub struct Upload {
     pub name: String,
     /// Where it plays.
     pub place: Place,
-    /// The way back to the uploader.
+    /// The channel for the response to the uploader.
     pub reply: Reply,
     _permit: OwnedSemaphorePermit,
 }
@@ -32,7 +32,7 @@ pub enum Place {
     Queue(queue::Place),
     /// Over the music, as an announcement.
     Over {
-        /// A chime comes first.
+        /// True if a chime plays first.
         chimes: bool,
     },
 }
@@ -46,9 +46,9 @@ pub enum Progress {
         /// The id that commands use.
         #[serde(serialize_with = "as_text")]
         id: TrackId,
-        /// From its tags, or its name.
+        /// The title from its tags, or else its name.
         title: String,
-        /// May be empty.
+        /// The artist, which may be empty.
         artist: String,
         /// Its length, if that is known.
         duration_ms: Option<u64>,
@@ -58,15 +58,15 @@ pub enum Progress {
         /// The id for cancelling it.
         #[serde(serialize_with = "as_text")]
         id: TrackId,
-        /// As for an announcement in the stream.
+        /// The title, which is the same as for an announcement in the stream.
         title: String,
-        /// Empty, as for an announcement in the stream.
+        /// The artist, which is empty as for an announcement in the stream.
         artist: String,
         /// Its length.
         duration_ms: u64,
         /// The rooms that will play it.
         rooms: Vec<String>,
-        /// A sentence for each addressed speaker that will not.
+        /// A warning for each addressed speaker that will not play it.
         warnings: Vec<String>,
     },
     /// The last line for a song.
@@ -98,7 +98,7 @@ impl Reply {
 }
 
 impl Upload {
-    /// A received file, and the lines of its response.
+    /// Wraps a received file. Also returns the receiver for the lines of its response.
     pub fn new(
         file: Spool,
         (name, place): (String, Place),

@@ -18,13 +18,13 @@ pub(super) struct Reception<'a> {
     /// The latest label of the current stream.
     labels: Receiver<Label>,
     encoder: Option<TrackEncoder>,
-    /// The reserve, until it is full.
+    /// Messages that are held back until the reserve is full.
     held: Vec<Encoded>,
     reserve: Reserve,
     frames: u64,
 }
 
-/// Chooses what to show: the song that ICY metadata or the tags have named last, or else the stream's name.
+/// Chooses the title to show: the latest song from ICY metadata or the tags, or else the stream's name.
 struct Titles {
     label: Label,
     tags: Tags,
@@ -41,7 +41,7 @@ impl<'a> Reception<'a> {
         to: &'a Sender<Encoded>,
         labels: Receiver<Label>,
     ) -> Reception<'a> {
-        let begins = Encoded::Track {
+        let track_start = Encoded::Track {
             id: track,
             title: String::new(),
             artist: String::new(),
@@ -54,7 +54,7 @@ impl<'a> Reception<'a> {
             to,
             labels,
             encoder: None,
-            held: vec![begins],
+            held: vec![track_start],
             reserve: Reserve::default(),
             frames: 0,
         }

@@ -1,16 +1,16 @@
-//! The reserve of sound that carries a radio through a broken connection.
+//! The buffer of audio that bridges a radio's broken connection.
 
 use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
 
-/// Frames that are gathered at first, and whenever they have run out: 4 s, enough to notice a stall and reconnect.
+/// The frames to buffer at the start and after each underrun: 4 s, enough to notice a stall and reconnect.
 const RESERVE_FRAMES: u32 = 200;
 
 /// Decides when frames are released. Without a refill after an outage, every small delay would be a gap.
 #[derive(Default)]
 pub(super) struct Reserve {
     gathered: u32,
-    /// The earliest time at which the released frames can have been played.
+    /// The earliest time at which the released frames can finish playing.
     lasts_until: Instant,
 }
 

@@ -12,17 +12,17 @@ use crate::sources::item::Item;
 
 /// The capacity of the queue.
 pub(super) const MAX_FILES: usize = 100_000;
-/// A folder counts each time that a link or a playlist leads to it.
+/// The maximum number of folder visits. A folder counts each time that a link or a playlist leads to it.
 pub(super) const MAX_FOLDERS: usize = 100_000;
 /// How deeply folders, and playlists, may be nested.
 pub(crate) const MAX_DEPTH: usize = 32;
-/// The size of one playlist: 100,000 entries with their titles.
+/// The maximum size of one playlist: 100,000 entries with their titles.
 pub(super) const MAX_LIST_BYTES: usize = 16 << 20;
-/// A large library has a playlist or cue sheet for each album.
+/// The maximum number of playlists and cue sheets. A large library has one for each album.
 const MAX_LISTS: usize = 20_000;
-/// Entries of all playlists, including those that name further playlists.
+/// The maximum number of entries in all playlists, including entries that name further playlists.
 const MAX_ENTRIES: usize = MAX_FILES + MAX_LISTS;
-/// The size of all playlists, and separately of all paths and addresses that are kept.
+/// The maximum size of all playlists together, and separately of all paths and addresses that are kept.
 const MAX_TOTAL_BYTES: usize = 24 << 20;
 
 /// The work done so far.

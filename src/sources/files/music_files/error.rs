@@ -8,7 +8,7 @@ use crate::sources::radio::{pipe_of, shown};
 use lanradio_sys::system::console::quoted;
 use lanradio_sys::terminal::sanitize;
 
-/// Further warnings are only counted.
+/// Warnings beyond this number are only counted.
 const MAX_WARNINGS: usize = 20;
 
 /// Why something that was named cannot be played.
@@ -123,10 +123,12 @@ impl Problems {
     }
 
     pub(super) fn add_all(&mut self, problems: impl IntoIterator<Item = MusicError>) {
-        problems.into_iter().for_each(|problem| self.add(problem));
+        for problem in problems {
+            self.add(problem);
+        }
     }
 
-    /// Records an error that concerns one entry, and returns one that concerns the whole search.
+    /// Records an error that concerns only one entry. An error that concerns the whole search is returned instead.
     pub(super) fn tolerate(&mut self, error: MusicError) -> Result<(), MusicError> {
         match error {
             MusicError::TooMany(_)
@@ -174,20 +176,21 @@ fn may_be_secret(address: &str) -> bool {
 }
 
 fn through_ffmpeg(address: &str) -> String {
-    match may_be_secret(address) {
-        true => format!("{} through ffmpeg: {}", shown(address), pipe_of("ADDRESS")),
-        false => format!("this one through ffmpeg: {}", pipe_of(&sanitize(address))),
+    if may_be_secret(address) {
+        format!("{} through ffmpeg: {}", shown(address), pipe_of("ADDRESS"))
+    } else {
+        format!("this one through ffmpeg: {}", pipe_of(&sanitize(address)))
     }
 }
 
 fn with_scheme(word: &str) -> String {
     let address = format!("http://{word}");
     let advice = "if this is an address, put http:// or https:// before it";
-    match may_be_secret(word) {
-        true => format!("there is no file {}; {advice}", shown(&address)),
-        false => {
-            let (word, address) = (sanitize(word), quoted(&sanitize(&address)));
-            format!("there is no file {word}; {advice}: {address}")
-        }
+    if may_be_secret(word) {
+        format!("there is no file {}; {advice}", shown(&address))
+    } else {
+        let word = sanitize(word);
+        let address = quoted(&sanitize(&address));
+        format!("there is no file {word}; {advice}: {address}")
     }
 }

@@ -27,7 +27,7 @@ pub(super) struct Folders(HashMap<OsString, Rc<[Child]>>);
 /// What the library lists of one folder.
 #[derive(Default)]
 pub(crate) struct Contents {
-    /// The same songs as a `send` finds. They may be links to anywhere.
+    /// The same songs that `lanradio send` would find. They may be links to anywhere.
     pub(crate) songs: Vec<Item>,
     /// The subfolders, without links to folders.
     pub(crate) folders: Vec<PathBuf>,
@@ -120,11 +120,11 @@ impl Contents {
 }
 
 impl Walk<'_> {
-    /// `folder` is the path by which the walk has reached `real`.
+    /// Adds the music below the real path `real`, which the walk has reached by the path `folder`.
     fn visit(&mut self, folder: &Path, real: &Path) -> Result<(), MusicError> {
         self.budget.spend_folder()?;
-        let is_circle = self.ancestors.iter().any(|above| above == real.as_os_str());
-        if is_circle || self.ancestors.len() == MAX_DEPTH {
+        let is_cycle = self.ancestors.iter().any(|above| above == real.as_os_str());
+        if is_cycle || self.ancestors.len() == MAX_DEPTH {
             return Ok(());
         }
         let children = self.children(real)?;
@@ -185,7 +185,7 @@ impl Walk<'_> {
     ) -> Result<HashMap<OsString, Vec<Item>>, MusicError> {
         let mut images = HashMap::new();
         for sheet in sheets {
-            // A sheet that has outlived its image is common and harmless, so missing files are not reported.
+            // A sheet whose audio file has been deleted is common and harmless, so missing files are not reported.
             let tracks = match sheets::read(&folder.join(sheet.name), self.budget, self.locator) {
                 Ok(album) => album.tracks,
                 Err(error) => {
@@ -213,10 +213,12 @@ fn read(folder: &Path) -> Result<Vec<Child>, MusicError> {
         if is_clutter(entry.file_name()) || is_marked_hidden(&entry) {
             continue;
         }
-        let (path, is_link) = (entry.path(), entry.path_is_symlink());
-        let file_type = match is_link {
-            true => fs::metadata(path).ok().map(|target| target.file_type()),
-            false => Some(entry.file_type()),
+        let path = entry.path();
+        let is_link = entry.path_is_symlink();
+        let file_type = if is_link {
+            fs::metadata(path).ok().map(|target| target.file_type())
+        } else {
+            Some(entry.file_type())
         };
         let kind = match file_type {
             Some(found) if found.is_file() && is_music(path) => ChildKind::Song,

@@ -15,7 +15,7 @@ use unicode_normalization::UnicodeNormalization;
 use crate::sources::files::names::{is_clutter, is_music};
 use crate::sources::files::playlists::Kind;
 
-/// The work that all lookups together may take, counted in names. It covers a full queue's library with its artwork.
+/// The work limit for all lookups together, counted in names read. It is enough for a full queue's library with its artwork.
 const MAX_WORK: usize = 400_000;
 /// Indexing stops at this much work, so that an unrelated large tree leaves enough for lookups by path.
 const MAX_INDEX_WORK: usize = 320_000;
@@ -34,9 +34,10 @@ impl Key {
     fn of(name: &str) -> Key {
         let decoded = percent_decode_str(name).decode_utf8();
         let name = decoded.as_deref().unwrap_or(name);
-        let folded = match name.is_ascii() {
-            true => name.to_ascii_uppercase(),
-            false => name.nfd().flat_map(char::to_uppercase).collect(),
+        let folded = if name.is_ascii() {
+            name.to_ascii_uppercase()
+        } else {
+            name.nfd().flat_map(char::to_uppercase).collect()
         };
         let mut hasher = DefaultHasher::new();
         hasher.write(folded.as_bytes());
@@ -44,7 +45,7 @@ impl Key {
     }
 }
 
-/// One name in a path that is looked for.
+/// One component of the path that is being looked up.
 pub(super) struct Step<'a> {
     name: &'a str,
     key: Key,
@@ -60,7 +61,7 @@ impl Step<'_> {
         self.name == ".."
     }
 
-    /// How far a matching name is from this spelling: the same, differently normalised, or different in case.
+    /// How far a matching name is from this spelling: 0 if identical, 1 if only normalised differently, and otherwise 2.
     fn distance_to(&self, name: &OsStr) -> usize {
         match name.to_str() {
             Some(name) if name == self.name => 0,
@@ -102,7 +103,9 @@ impl Listings {
                 }
                 let names = self.names(&folder);
                 let first = names.partition_point(|name| name.key < step.key);
-                let matches = (names[first..].iter()).take_while(|name| name.key == step.key);
+                let matches = names[first..]
+                    .iter()
+                    .take_while(|name| name.key == step.key);
                 next.extend(matches.take(MAX_CANDIDATES).map(|found| {
                     let distance = distance + step.distance_to(&found.name);
                     (distance, folder.join(&*found.name))
@@ -120,20 +123,22 @@ impl Listings {
         reached.into_iter().map(|(_, path)| path).collect()
     }
 
-    /// The files below `folder` whose paths end in the most of `steps`, and how many steps that is.
+    /// Finds the files below `folder` whose paths share the longest tail with `steps`. Returns the length of that tail, and the files.
     pub(super) fn search(&mut self, folder: &Path, steps: &[Step<'_>]) -> (usize, Vec<PathBuf>) {
         if !self.indexes.contains_key(folder.as_os_str()) {
             let index = self.index(folder);
             self.indexes.insert(folder.into(), index);
         }
-        let (mut length, mut matches) = (0, &self.indexes[folder.as_os_str()][..]);
+        let mut length = 0;
+        let mut matches = &self.indexes[folder.as_os_str()][..];
         for step in steps.iter().rev().take(TAIL_NAMES) {
             let from = matches.partition_point(|(tail, _)| tail[length] < step.key);
             let to = matches.partition_point(|(tail, _)| tail[length] <= step.key);
             if from == to {
                 break;
             }
-            (length, matches) = (length + 1, &matches[from..to]);
+            length += 1;
+            matches = &matches[from..to];
         }
         let count = if length == 0 { 0 } else { MAX_CANDIDATES };
         let files = matches.iter().take(count);

@@ -24,14 +24,14 @@ use lanradio_sys::system::files::path_of;
 
 /// Schemes with which players refer to files on a disk, a share or a phone.
 const FILE_SCHEMES: [&str; 6] = ["afp", "content", "file", "nfs", "sftp", "smb"];
-/// Only so many names at the end of a path are considered.
+/// Only this many components at the end of a path are considered.
 const MAX_STEPS: usize = 32;
 
-/// What became of an entry.
+/// The result of resolving an entry.
 pub(super) enum Resolved {
     /// An address, or a path that exists.
     Found(Item),
-    /// The entry as written, and the reason if there is more to say than that it does not exist.
+    /// The entry as written, with an error if there is a more specific reason than that it does not exist.
     Missing(Item, Option<MusicError>),
 }
 
@@ -95,7 +95,10 @@ impl Locator {
     pub(super) fn follow(&mut self, folder: &Path, path: &str) -> Vec<PathBuf> {
         match &steps(path)[..] {
             [] => Vec::new(),
-            steps => (self.listings.follow(folder, steps).into_iter())
+            steps => self
+                .listings
+                .follow(folder, steps)
+                .into_iter()
                 .map(not_stdin)
                 .collect(),
         }
@@ -119,7 +122,10 @@ impl Locator {
             path_of_file_url(text).or_else(|| in_home(text)),
             (url.is_none() && text.contains('%')).then(|| percent_decoded(text)),
         ];
-        let mut paths = (spellings.into_iter().flatten()).map(|path| folder.join(path));
+        let mut paths = spellings
+            .into_iter()
+            .flatten()
+            .map(|path| folder.join(path));
         if let Some(path) = paths.find(|path| path.exists()) {
             return vec![path];
         }
@@ -164,9 +170,10 @@ impl Locator {
             return found;
         }
         let beside = self.listings.follow(folder, tail(1));
-        match beside.is_empty() && is_foreign {
-            true => found,
-            false => beside,
+        if beside.is_empty() && is_foreign {
+            found
+        } else {
+            beside
         }
     }
 }
@@ -175,9 +182,10 @@ impl Locator {
 fn library_of(folder: &Path) -> PathBuf {
     let real = fs::canonicalize(Path::new(".").join(folder)).unwrap_or_default();
     let name = real.file_name().unwrap_or_default().to_string_lossy();
-    match name.to_lowercase().contains("list") {
-        true => folder.join(".."),
-        false => folder.to_owned(),
+    if name.to_lowercase().contains("list") {
+        folder.join("..")
+    } else {
+        folder.to_owned()
     }
 }
 
@@ -199,7 +207,10 @@ fn file_url_path(text: &str, page: &'static Encoding) -> Option<String> {
     let (scheme, rest) = text.split_once(':')?;
     let is_known = |known: &&str| known.eq_ignore_ascii_case(scheme);
     let bytes = || percent_decode_str(rest).collect::<Vec<_>>();
-    (FILE_SCHEMES.iter().any(is_known)).then(|| decode(&bytes(), page))
+    FILE_SCHEMES
+        .iter()
+        .any(is_known)
+        .then(|| decode(&bytes(), page))
 }
 
 /// A location for messages: `smb://ann:secret@nas/a.mp3` becomes `nas/a.mp3`.
@@ -210,8 +221,9 @@ fn without_login(text: &str) -> String {
 
 /// Keeps an entry called `-` from meaning standard input.
 fn not_stdin(path: PathBuf) -> PathBuf {
-    match path == Path::new("-") {
-        true => Path::new(".").join(path),
-        false => path,
+    if path == Path::new("-") {
+        Path::new(".").join(path)
+    } else {
+        path
     }
 }

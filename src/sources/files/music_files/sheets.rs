@@ -56,7 +56,12 @@ pub(super) fn read(
 }
 
 /// The files that a `FILE` line may mean: as written, beside the sheet, in another format, or named after the sheet.
-fn candidates(sheet: &Path, written: &str, is_only: bool, locator: &mut Locator) -> Vec<PathBuf> {
+fn candidates(
+    sheet: &Path,
+    written: &str,
+    is_only_file: bool,
+    locator: &mut Locator,
+) -> Vec<PathBuf> {
     let folder = sheet.parent().unwrap_or(Path::new(""));
     if folder.join(written).is_file() && written != "-" {
         return vec![folder.join(written)];
@@ -65,16 +70,20 @@ fn candidates(sheet: &Path, written: &str, is_only: bool, locator: &mut Locator)
     let mut names = vec![written.to_owned(), name.to_owned()];
     let mut stems = vec![name.rsplit_once('.').map_or(name, |(stem, _)| stem)];
     if let Some(own) = sheet.file_stem().and_then(|stem| stem.to_str())
-        && is_only
+        && is_only_file
     {
         // Sheets are called `Album.cue` or `Album.flac.cue`.
-        match is_music(Path::new(own)) {
-            true => names.push(own.to_owned()),
-            false => stems.push(own),
+        if is_music(Path::new(own)) {
+            names.push(own.to_owned());
+        } else {
+            stems.push(own);
         }
     }
-    let converted = (stems.into_iter())
-        .flat_map(|stem| (IMAGES.iter()).map(move |extension| format!("{stem}.{extension}")));
+    let converted = stems.into_iter().flat_map(|stem| {
+        IMAGES
+            .iter()
+            .map(move |extension| format!("{stem}.{extension}"))
+    });
     let names = names.into_iter().chain(converted);
     let mut found = names.map(|name| locator.follow(folder, &name));
     found.find(|files| !files.is_empty()).unwrap_or_default()

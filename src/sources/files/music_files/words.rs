@@ -15,8 +15,8 @@ const DOMAINS: [&str; 10] = [
     "ch", "com", "de", "eu", "fm", "fr", "net", "nl", "org", "uk",
 ];
 
-/// The path or address that a word means.
-pub(super) fn meant(word: &Path) -> Result<PathBuf, MusicError> {
+/// Resolves an argument to the path or address that the user means.
+pub(super) fn resolve(word: &Path) -> Result<PathBuf, MusicError> {
     if word == Path::new("-") || address_of(word).is_some() || word.exists() {
         return Ok(word.to_owned());
     }
@@ -31,7 +31,7 @@ pub(super) fn meant(word: &Path) -> Result<PathBuf, MusicError> {
     {
         return Ok(folder.to_owned());
     }
-    // Browsers and curl accept `http:/host`. As a file name, it would be shown with its password.
+    // Browsers and curl accept `http:/host`. If it were treated as a file name, messages would show its password.
     if let Some((scheme, rest)) = text.split_once(":/")
         && let address = PathBuf::from(format!("{scheme}://{rest}"))
         && address_of(&address).is_some()

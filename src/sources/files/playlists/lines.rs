@@ -7,7 +7,8 @@ use super::{Draft, Length, PlaylistError};
 
 /// Parses an M3U. An `#EXTINF:LENGTH attributes,TITLE` line describes the next location.
 pub(super) fn m3u(text: &Text<'_>, max_entries: usize) -> Result<Vec<Draft>, PlaylistError> {
-    let (mut drafts, mut info) = (Vec::new(), None);
+    let mut drafts = Vec::new();
+    let mut info = None;
     for line in text.lines() {
         if line.starts_with(b"#") {
             info = after(b"#EXTINF:", line).or(info);

@@ -7,7 +7,7 @@ const CDATA: &[u8] = b"<![CDATA[";
 
 /// A start tag or an end tag.
 pub(super) struct Tag<'a> {
-    /// Without a namespace prefix.
+    /// The element's name, without a namespace prefix.
     name: &'a [u8],
     pub(super) is_end: bool,
     attributes: &'a [u8],

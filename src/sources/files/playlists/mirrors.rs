@@ -1,9 +1,9 @@
 //! Grouping of the addresses at which one radio can be heard.
 //!
-//! M3U and PLS cannot mark mirrors, so a station's own playlist looks much like a list of stations. Neighbouring addresses are *alike* if they
-//! have the same name or none, and nothing shows that they are files. Alike addresses become one entry if they are named, or in a PLS, which
-//! is what stations publish. Otherwise it is unknown what they are, and merging could lose a radio or a song. They then stay separate
-//! entries, which stand in for each other if the playlist holds nothing else.
+//! M3U and PLS cannot mark mirrors, so a station's own playlist looks much like a list of stations. Neighbouring addresses are *alike* if
+//! they have the same name or none, and nothing shows that they are files. Alike addresses become one entry if they are named, or if they
+//! are in a PLS, the format that stations publish. Otherwise it is unknown what they are, and merging could lose a radio or a song. They
+//! then stay separate entries, which serve as each other's mirrors if the playlist holds nothing else.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ const MAX_ADDRESSES: usize = 32;
 /// Words that tell the servers of one station apart, often followed by a number.
 const SERVER_WORDS: [&str; 3] = ["backup", "mirror", "server"];
 
-/// Turns drafts into entries by the rule above.
+/// Turns drafts into entries, and merges neighbouring addresses that are mirrors of one radio.
 pub(super) fn group(drafts: Vec<Draft>, kind: Kind) -> Vec<Entry> {
     let runs: Vec<usize> = drafts.chunk_by(are_alike).map(<[Draft]>::len).collect();
     let mut entries = Vec::with_capacity(drafts.len());
@@ -27,12 +27,14 @@ pub(super) fn group(drafts: Vec<Draft>, kind: Kind) -> Vec<Entry> {
             continue;
         }
         let run = &mut entries[start..];
-        let has_files = (run.windows(2)).any(|pair| are_different_files(&pair[0], &pair[1]));
+        let has_files = run
+            .windows(2)
+            .any(|pair| are_different_files(&pair[0], &pair[1]));
         if (kind == Kind::Pls || run[0].title.is_some()) && !has_files {
             let others = entries.split_off(start + 1);
             merge(&mut entries[start], others);
         } else if runs.len() == 1 {
-            stand_in(run);
+            mirror_each_other(run);
         }
     }
     entries
@@ -65,7 +67,8 @@ fn are_different_files(a: &Entry, b: &Entry) -> bool {
 fn station_words(title: &str) -> Vec<String> {
     let title = without_rank(title).to_lowercase();
     let words = title.split(|c: char| c.is_whitespace() || "()[]-:,#".contains(c));
-    let (mut kept, mut follows_server) = (Vec::new(), false);
+    let mut kept = Vec::new();
+    let mut follows_server = false;
     for word in words.filter(|word| !word.is_empty()) {
         let is_server_number = follows_server && word.parse::<u32>().is_ok();
         follows_server = SERVER_WORDS.contains(&word);
@@ -95,7 +98,7 @@ fn merge(first: &mut Entry, others: Vec<Entry>) {
 }
 
 /// Gives each entry the others as mirrors, beginning with its successor.
-fn stand_in(run: &mut [Entry]) {
+fn mirror_each_other(run: &mut [Entry]) {
     let locations: Vec<_> = run.iter().map(|entry| entry.location.clone()).collect();
     for (at, entry) in run.iter_mut().enumerate() {
         let others = locations[at + 1..].iter().chain(&locations[..at]);

@@ -16,7 +16,7 @@ const SAMPLES: usize = 200;
 const SAMPLE_BYTES: usize = 512;
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// Bytes in which ASCII characters stand for themselves, and the code page of the others.
+/// Text in an ASCII-compatible encoding, with the code page of its non-ASCII bytes.
 pub(crate) struct Text<'a> {
     bytes: Cow<'a, [u8]>,
     page: &'static Encoding,
@@ -64,7 +64,7 @@ impl<'a> Text<'a> {
             .filter(|line| !line.is_empty())
     }
 
-    /// Decodes a part of this text. An oversized value is cut, but stays oversized.
+    /// Decodes a part of this text. An oversized value is truncated, but remains longer than `MAX_VALUE_BYTES`.
     pub(crate) fn decode(&self, value: &[u8]) -> String {
         decode(&value[..value.len().min(2 * MAX_VALUE_BYTES)], self.page)
     }

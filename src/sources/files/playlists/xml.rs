@@ -28,7 +28,9 @@ pub(super) fn kind_of(text: &Text<'_>) -> Option<Kind> {
         ("asx", Kind::Asx),
         ("smil", Kind::Wpl),
     ];
-    (roots.into_iter()).find_map(|(name, kind)| root.is(name).then_some(kind))
+    roots
+        .into_iter()
+        .find_map(|(name, kind)| root.is(name).then_some(kind))
 }
 
 /// Parses a playlist. A truncated one yields the entries that it has.
@@ -48,8 +50,10 @@ pub(super) fn parse(
     let fill = |name: &mut Option<String>, content: Content<'_>| {
         *name = name.take().or_else(|| clean(&string(content)));
     };
-    let (mut drafts, mut mirrors) = (Vec::<Draft>::new(), 0);
-    let (mut is_in_entry, mut list_title) = (false, None);
+    let mut drafts = Vec::<Draft>::new();
+    let mut mirrors = 0;
+    let mut is_in_entry = false;
+    let mut list_title = None;
     for meaning in tags(text.bytes()).filter_map(|tag| meaning_of(kind, &tag)) {
         match (meaning, drafts.last_mut().filter(|_| is_in_entry)) {
             (Meaning::Begin, _) => {
