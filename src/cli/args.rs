@@ -409,7 +409,7 @@ impl Command {
         }
     }
 
-    /// What is wanted of the queue; none if this is another command.
+    /// The queue command that this is, or `None` for any other command.
     pub fn wish(&self) -> Option<Wish> {
         Some(match self {
             Command::Next(_) => Wish::Plain("next"),

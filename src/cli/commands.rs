@@ -39,10 +39,10 @@ use lanradio_media::opus::EncoderConfig;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::standard_error;
 
-/// A station's buffer, unless its founder chooses another.
+/// The station's buffer, unless the first sender chooses another.
 const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 
-/// Runs a command. `source` says where a flag has its value from.
+/// Runs a command. `source` returns the origin of a flag's value.
 pub(super) fn run(
     command: &Command,
     source: &dyn Fn(&str) -> Source,
@@ -172,7 +172,8 @@ pub(super) fn run(
                 &send_config(&args.encoder, &args.common),
                 &target()?,
                 &options(&args.encoder),
-                (place, extras),
+                place,
+                extras,
                 console,
             )
         }
@@ -191,7 +192,8 @@ pub(super) fn run(
             listen::in_site(
                 &listen_config(args),
                 &target()?,
-                (room, site),
+                room,
+                site,
                 &remotes(&args.remotes, &args.loudness),
                 console,
             )
@@ -241,7 +243,8 @@ pub(super) fn run(
             let action = saved::playlist_action(args).map_err(AppError::Refused)?;
             print(&saved::run(
                 action,
-                (&args.saved, source),
+                &args.saved,
+                source,
                 &mut connect(console)?,
                 console,
             )?)
@@ -250,7 +253,8 @@ pub(super) fn run(
             let action = saved::radio_action(args).map_err(AppError::Refused)?;
             print(&saved::run(
                 action,
-                (&args.saved, source),
+                &args.saved,
+                source,
                 &mut connect(console)?,
                 console,
             )?)
@@ -279,11 +283,12 @@ pub(super) fn run(
         }
         Command::Doctor(args) => {
             let findings = doctor::run(config, &target()?, &args.output, args.duration, console)?;
-            print(&if args.json {
+            let text = if args.json {
                 findings.to_json()
             } else {
                 findings.to_text()
-            })?;
+            };
+            print(&text)?;
             match findings.problems() {
                 0 => Ok(()),
                 count => Err(AppError::Refused(format!("problems found: {count}"))),
@@ -316,12 +321,12 @@ pub(super) fn run(
     }
 }
 
-/// Which station is meant, and its keys. They are made here, before there are buffers for music.
+/// Determines the command's station and keys. The keys are derived here, before any audio buffers are allocated.
 fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, AppError> {
     let args = command.common();
     let station = match (&args.station, command) {
         (_, Command::Bridge(args)) if args.carried.is_some() => Station::OfGroup,
-        // Who types a group means that one, whatever a file says of names.
+        // A group on the command line overrides a station name from a settings file or a variable.
         (Some(name), _)
             if source("group") != Source::Typed || source("station") == Source::Typed =>
         {
@@ -330,7 +335,7 @@ fn target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, 
         (_, Command::Listen(_)) if source("group") == Source::Default => Station::Any,
         _ => Station::OfGroup,
     };
-    // Of flags that contradict each other, the one from the stronger source holds; from the same, the safer one.
+    // Of conflicting flags, the one from the stronger source wins. In a tie, the safer one wins.
     let given = [
         ("no_key", args.no_key),
         ("key_file", args.key_file.is_some()),
@@ -440,7 +445,7 @@ fn listen_config(args: &ListenArgs) -> ListenConfig {
     }
 }
 
-/// Data for standard output; a reader that has gone is no failure, a full disk is one.
+/// Writes to standard output. A closed pipe is not an error, but a full disk is.
 fn print(text: &str) -> Result<(), AppError> {
     let mut out = std::io::stdout();
     let ascii = (out.is_terminal() && !standard_error::knows_utf8())

@@ -22,7 +22,7 @@ use lanradio_sys::terminal::{self, sanitize};
 const MIN_BUFFER: Duration = Duration::from_millis(60);
 const MAX_BUFFER: Duration = Duration::from_secs(2);
 
-/// An error of one command: its usage, and its own help.
+/// Builds an error that shows the usage and help of one subcommand.
 pub(super) fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
     let mut cli = Cli::command();
     cli.build();
@@ -32,8 +32,8 @@ pub(super) fn error_of(command: &str, kind: ErrorKind, text: &str) -> Error {
     }
 }
 
-/// Whether to be quiet, and whether verbose. They exclude each other: a flag beats the variable of its opposite, and that a file.
-pub(super) fn loudness(
+/// Returns `(quiet, verbose)`. If both are set, the stronger source wins: the command line, then a variable, then a file.
+pub(super) fn verbosity(
     matches: &ArgMatches,
     settings: &Settings,
     common: &CommonArgs,
@@ -51,7 +51,7 @@ pub(super) fn loudness(
     }
 }
 
-/// What is wrong with the command line beyond single values: exit code 2.
+/// Checks the conflicts that depend only on the flags' values, not on where those come from.
 pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
     let usage = |text: &str| Err(error_of(name, ErrorKind::ValueValidation, text));
     let is_stdout = |path: &Path| path.as_os_str() == "-";
@@ -93,7 +93,7 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
         | Command::Queue(_)
         | Command::Stations(_)
         | Command::Doctor(_)
-            if (command.common().events.as_deref()).is_some_and(is_stdout) =>
+            if command.common().events.as_deref().is_some_and(is_stdout) =>
         {
             usage(&format!(
                 "{name} and --events - both write to standard output (stdout); send the events to a file"
@@ -115,7 +115,7 @@ pub(super) fn check(name: &str, command: &Command) -> Result<(), Error> {
     }
 }
 
-/// Something has to be sent, and not two things where only one can be. A source may come from a file, so clap cannot demand it.
+/// Checks that the command has an audio source, and no conflicting ones. A source may come from a settings file, so clap cannot require it.
 pub(super) fn check_sources(
     matches: &ArgMatches,
     settings: &Settings,
@@ -184,7 +184,7 @@ pub(super) fn check_sources(
             }
             _ => return Ok(()),
         },
-        // Not by clap, which would repeat the password.
+        // Parsed here because clap's error would echo the password.
         Command::Relay(args) => match args.server.parse::<Mount>() {
             Ok(_) => return Ok(()),
             Err(text) => return Err(error_of("relay", ErrorKind::ValueValidation, &text)),
@@ -198,7 +198,8 @@ pub(super) fn check_sources(
     ))
 }
 
-/// `auto` is a listener's, and its limits mean something with it only. A buffer beats limits from a weaker source.
+/// Checks the buffer flags. Only `listen` accepts `auto`, and the limits apply only to `auto`. A fixed buffer overrides limits from a
+/// weaker source.
 pub(super) fn check_buffer(
     matches: &ArgMatches,
     settings: &Settings,
@@ -207,7 +208,7 @@ pub(super) fn check_buffer(
     let refuse = |command, text: &str| Err(error_of(command, ErrorKind::ValueValidation, text));
     let source = |flag| settings.source(matches, flag);
     let args = match command {
-        // A file speaks to the listener of the same computer, too.
+        // `auto` in a settings file is tolerated, because a listener on the same computer reads that file too.
         Command::Send(_) | Command::Add(_)
             if command.common().buffer == Some(Buffer::Auto)
                 && source("buffer") >= Source::Variable =>
@@ -231,24 +232,24 @@ pub(super) fn check_buffer(
             ),
         );
     }
-    let (min, max) = (args.min_buffer, args.max_buffer);
     if args.common.buffer == Some(Buffer::Auto) {
         let (min, max) = buffer_limits(args);
-        return match min <= max {
-            true => Ok(()),
-            false => refuse(
+        return if min <= max {
+            Ok(())
+        } else {
+            refuse(
                 "listen",
                 &format!(
                     "--min-buffer {min:?} is longer than --max-buffer {max:?}; set both flags"
                 ),
-            ),
+            )
         };
     }
-    let beaten = source("buffer") > source("min_buffer").max(source("max_buffer"));
-    if beaten || min.is_none() && max.is_none() {
+    let is_overridden = source("buffer") > source("min_buffer").max(source("max_buffer"));
+    if is_overridden || args.min_buffer.is_none() && args.max_buffer.is_none() {
         return Ok(());
     }
-    let flag = if min.is_some() {
+    let flag = if args.min_buffer.is_some() {
         "--min-buffer"
     } else {
         "--max-buffer"

@@ -17,34 +17,34 @@ use lanradio_sys::system::console;
 use lanradio_sys::thread::ThreadError;
 use lanradio_sys::{standard_error, terminal};
 
-/// Columns of a terminal that does not say how many it has.
+/// The width that is assumed if the terminal does not report one.
 const COLUMNS: usize = 80;
 const NOTE: Style = AnsiColor::Cyan.on_default();
 const WARNING: Style = AnsiColor::Yellow.on_default();
 
-/// Standard error as the commands use it.
+/// The `Console` of the command line, which writes to standard error.
 pub struct StderrConsole {
     lines: Lines,
-    /// The last live line.
+    /// The position of the latest status line in the output queue.
     live: Option<Mark>,
     kind: Kind,
     quiet: bool,
     verbose: bool,
 }
 
-/// What reads standard error.
+/// Where standard error goes.
 enum Kind {
-    /// A person, as it happens.
+    /// A terminal, with a status line that is redrawn in place.
     Terminal { screen: Screen, knows_utf8: bool },
-    /// A file or a pipe, to be read later: lines begin with the time if it is kept by nobody else.
+    /// A file or a pipe. `clock` is set if lines need a timestamp, which the journal would add by itself.
     Log { log: Log, clock: Option<Clock> },
 }
 
 impl StderrConsole {
-    /// Decides what is shown and how. What `runs_long` tells when things happened.
+    /// Creates the console. In a log, the lines of a command that `runs_long` get timestamps.
     ///
     /// # Errors
-    /// If the system gives no thread.
+    /// If the writer thread cannot be spawned.
     pub fn new(
         color: Color,
         quiet: bool,
@@ -73,7 +73,7 @@ impl StderrConsole {
         let lines = Lines::start("stderr", move |text| {
             // `out` would strip escapes by writing the pieces between them, and standard output could get in between.
             let plain = (choice == ColorChoice::Never).then(|| strip_str(text).to_string());
-            // Nobody can be told that standard error is gone.
+            // A failure to write to standard error cannot be reported anywhere.
             let _ = out.write_all(plain.as_deref().unwrap_or(text).as_bytes());
         })?;
         Ok(StderrConsole {
@@ -85,53 +85,53 @@ impl StderrConsole {
         })
     }
 
-    /// Why the command failed: its last line.
+    /// Prints the error that ends the command.
     pub fn fail(&mut self, why: &str) {
         self.line(Style::new(), "lanradio: ", why);
     }
 
-    /// A line of its own, after the live line is out of the way.
+    /// Erases the status line, and prints a message.
     fn line(&mut self, style: Style, label: &str, text: &str) {
         let text = terminal::sanitize(text);
         let (before, text) = match &mut self.kind {
             Kind::Terminal { screen, knows_utf8 } => {
-                (screen.clear(columns()), shown(text, *knows_utf8))
+                (screen.clear(columns()), for_terminal(text, *knows_utf8))
             }
-            Kind::Log { clock, .. } => (time(clock.as_ref()), text),
+            Kind::Log { clock, .. } => (timestamp(clock.as_ref()), text),
         };
         self.write(format!("{before}{style}{label}{style:#}{text}\n"));
     }
 
     fn write(&mut self, text: String) {
-        self.lines.write(text, None, missed);
+        self.lines.write(text, None, dropped_notice);
     }
 }
 
 impl Drop for StderrConsole {
     fn drop(&mut self) {
-        self.lines.finish(missed);
+        self.lines.finish(dropped_notice);
     }
 }
 
-/// What stands in the place of lines that were dropped.
-fn missed(count: u64) -> String {
+/// The message that replaces dropped lines.
+fn dropped_notice(count: u64) -> String {
     format!(
         "lanradio: {count} lines are missing here because standard error was not read in time\n"
     )
 }
 
-/// Columns of the terminal, as wide as it is now.
+/// The terminal's current width.
 fn columns() -> usize {
     terminal::stderr_columns().unwrap_or(COLUMNS)
 }
 
-/// When it is, as a line of a log begins.
-fn time(clock: Option<&Clock>) -> String {
+/// The timestamp that prefixes a log line. It is empty without a clock.
+fn timestamp(clock: Option<&Clock>) -> String {
     clock.map_or_else(String::new, |clock| format!("{} ", clock.wall_local()))
 }
 
-/// As this terminal can show it.
-fn shown(text: String, knows_utf8: bool) -> String {
+/// Transliterates `text` to ASCII if the terminal lacks UTF-8.
+fn for_terminal(text: String, knows_utf8: bool) -> String {
     if knows_utf8 {
         text
     } else {
@@ -139,7 +139,8 @@ fn shown(text: String, knows_utf8: bool) -> String {
     }
 }
 
-/// The live line for a terminal that knows only ASCII. Titles and names become that before they are cut: 音 takes 2 columns, and Yin 3.
+/// The status line for an ASCII-only terminal. Titles and names are transliterated before they are truncated, because that changes their
+/// width: 音 takes 2 columns, and Yin 3.
 fn line_in_ascii(status: &Status<'_>, verbose: bool, columns: usize) -> String {
     let [title, next, leader] =
         [status.title, status.next, status.leader].map(standard_error::in_ascii);
@@ -180,17 +181,18 @@ impl Console for StderrConsole {
         }
         match &mut self.kind {
             Kind::Terminal { screen, knows_utf8 } => {
-                // Nobody wants to see old ones go by.
+                // Skip this update while the previous one is still queued, so that stale lines do not pile up.
                 if self.live.as_ref().is_some_and(|live| !live.is_reached()) {
                     return;
                 }
-                // The last column stays free: some terminals fold the line when it is written.
+                // The last column stays empty, because some terminals wrap the line as soon as it is filled.
                 let columns = columns();
-                let line = match *knows_utf8 {
-                    true => live_line::line,
-                    false => line_in_ascii,
+                let render = if *knows_utf8 {
+                    live_line::line
+                } else {
+                    line_in_ascii
                 };
-                let line = line(status, self.verbose, columns.saturating_sub(1));
+                let line = render(status, self.verbose, columns.saturating_sub(1));
                 let text = screen.show(&line, line.width(), columns);
                 self.write(text);
                 self.live = self.lines.marker().mark();
@@ -198,7 +200,7 @@ impl Console for StderrConsole {
             Kind::Log { log, clock } => {
                 if log.is_due(status) {
                     let line = live_line::line(status, self.verbose, usize::MAX);
-                    let text = format!("{}lanradio: {line}\n", time(clock.as_ref()));
+                    let text = format!("{}lanradio: {line}\n", timestamp(clock.as_ref()));
                     self.write(text);
                 }
             }

@@ -8,7 +8,7 @@ use std::{fs, io};
 use clap::Command;
 use clap_complete::Shell;
 
-/// Where each shell looks, below `share`.
+/// Each shell's completion folder, relative to `share`, and the file name.
 const COMPLETIONS: [(Shell, &str, &str); 3] = [
     (Shell::Bash, "bash-completion/completions", "lanradio"),
     (Shell::Fish, "fish/vendor_completions.d", "lanradio.fish"),
@@ -17,22 +17,22 @@ const COMPLETIONS: [(Shell, &str, &str); 3] = [
 
 const FILES: &str = "Every flag can also be set in /etc/lanradio.conf or ~/.config/lanradio.conf, for example: name = Kitchen";
 
-/// Writes them into `share`, laid out as `/usr/share` is.
+/// Writes the man pages and completions into `share`, in the layout of `/usr/share`.
 ///
 /// # Errors
 /// If a folder or a file cannot be written.
 pub(super) fn write(cli: &Command, share: &Path) -> io::Result<()> {
-    let made = |folder| fs::create_dir_all(share.join(folder)).map(|()| share.join(folder));
+    let create = |folder| fs::create_dir_all(share.join(folder)).map(|()| share.join(folder));
     for (shell, folder, file) in COMPLETIONS {
         let mut script = Vec::new();
         clap_complete::generate(shell, &mut cli.clone(), cli.get_name(), &mut script);
-        fs::write(made(folder)?.join(file), script)?;
+        fs::write(create(folder)?.join(file), script)?;
     }
     let pages = with_examples(cli.clone()).mut_subcommands(with_examples);
-    clap_mangen::generate_to(pages, made("man/man1")?)
+    clap_mangen::generate_to(pages, create("man/man1")?)
 }
 
-/// The help begins with its examples; a man page shows only what ends it.
+/// Copies the examples to the end of the help, because a man page omits the text that precedes it.
 fn with_examples(command: Command) -> Command {
     let examples = command.get_before_help().cloned().unwrap_or_default();
     command.after_help(format!("{examples}\n{FILES}"))

@@ -31,7 +31,7 @@ pub(super) fn concise(cli: Command) -> Command {
 fn usual_flags(command: &str) -> Option<&'static [&'static str]> {
     Some(match command {
         "send" | "listen" => return None,
-        // They all end up in the SDP file, or say how the command reports.
+        // These flags either end up in the SDP file or control logging.
         "sdp" => &[
             "station",
             "group",

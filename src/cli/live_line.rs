@@ -10,19 +10,21 @@ use crate::monitor::health_details::{clock, of_length, of_ms, of_signed_ms};
 use lanradio_core::playout::Statistics;
 use lanradio_sys::terminal::{cut, sanitize};
 
-/// Columns that a title keeps while there is something that can give way.
+/// The minimum width of the title, as long as another part can be dropped instead.
 const TITLE_COLUMNS: usize = 16;
-/// Columns of a listener's name.
+/// The maximum width of a listener's name.
 const NAME_COLUMNS: usize = 16;
-/// A title that has to be cut to less than this says nothing.
+/// The minimum width of the next song's title. If less is left, the title is omitted.
 const NEXT_COLUMNS: usize = 8;
-/// How many seconds all has to be well again before a log says so: on a bad network that comes and goes.
-const CALM: u32 = 60;
-/// A log has a line at least every so many seconds.
-const HOUR: u32 = 3_600;
+/// Seconds that an improvement must last before it is logged, so that a flapping network does not flood the log.
+const RECOVERY_HOLD_S: u32 = 60;
+/// The longest interval between two log lines, in seconds.
+const MAX_LOG_INTERVAL_S: u32 = 3_600;
 
-/// The line in at most `columns`. What matters most gets its room first: the title's beginning, where it is in the song, what is
-/// wrong; then how long the song is, who listens, the figures if they are asked for, all of the title, and what comes next.
+/// Formats the status line to fit `columns`.
+///
+/// Space is allocated by priority: the start of the title, the position and any problems come first. Then follow the song's length, the
+/// listener count, the statistics (if `with_figures`), the rest of the title, and the next song.
 pub(super) fn line(status: &Status<'_>, with_figures: bool, columns: usize) -> String {
     let title = match status.title {
         "" => "♪ on air".to_owned(),
@@ -69,9 +71,10 @@ fn part(text: String) -> String {
     format!(" · {text}")
 }
 
-/// What is wrong, here and with the others, in short and in full; nothing if all is well.
+/// The short and the long description of the problems, here and in other rooms. Both are empty if there are none.
 fn trouble(status: &Status<'_>) -> (String, String) {
-    let (mut short, mut long) = (String::new(), String::new());
+    let mut short = String::new();
+    let mut long = String::new();
     if let Some(trouble) = &status.trouble {
         long += &part(trouble.words.clone());
         short += &match trouble.severity {
@@ -104,7 +107,7 @@ fn listening(audience: &Audience) -> String {
     })
 }
 
-/// The figures of `-v`, the most telling ones first.
+/// The statistics that `-v` adds, the most important first.
 fn figures(status: &Status<'_>) -> Vec<String> {
     let (mut figures, sync_us) = match &status.kind {
         Kind::Send {
@@ -125,7 +128,8 @@ fn figures(status: &Status<'_>) -> Vec<String> {
             statistics,
         } => {
             let auto = if *adapts { "auto " } else { "" };
-            let (held, buffer) = (held.as_millis(), buffer.as_millis());
+            let held = held.as_millis();
+            let buffer = buffer.as_millis();
             let buffer = format!("buffer {auto}{held}/{buffer} ms");
             (vec![losses(statistics), buffer], sync_us)
         }
@@ -137,89 +141,102 @@ fn figures(status: &Status<'_>) -> Vec<String> {
     figures
 }
 
-/// What was lost since the start, what became of it, and why. (What was on air before this node tuned in is fetched like a repair, and
-/// was never lost.)
+/// Summarises the losses and repairs since the start. Repairs are shown only after a loss, because the frames that a node fetches when it
+/// tunes in also count as repaired.
 fn losses(statistics: &Statistics) -> String {
     let has_lost = statistics.loss_bursts.frames() > 0;
     let count = |count: u64, what| (count > 0).then(|| format!("{what} {count}"));
     let repaired = count(statistics.repaired, "repaired").filter(|_| has_lost);
-    let told = [
+    let parts = [
         count(statistics.lost, "lost"),
         count(statistics.late, "late"),
         repaired.map(|repaired| format!("{repaired}{}", repairs(statistics))),
         count(statistics.concealed, "gaps"),
         count(statistics.loss_bursts.longest(), "longest burst"),
     ];
-    let told: Vec<_> = told.into_iter().flatten().collect();
-    if told.is_empty() {
+    let parts: Vec<_> = parts.into_iter().flatten().collect();
+    if parts.is_empty() {
         "nothing lost".into()
     } else {
-        told.join(", ")
+        parts.join(", ")
     }
 }
 
-/// By which ways frames were repaired, and in how long 99 of 100.
+/// Summarises the repairs by source, with their 99th-percentile latency.
 fn repairs(statistics: &Statistics) -> String {
-    let ways = [
+    let sources = [
         (statistics.repaired_by_replica, "copy"),
         (statistics.repaired_by_unicast, "unicast"),
         (statistics.repaired_by_multicast, "multicast"),
     ];
-    let ways = ways.into_iter().filter(|(count, _)| *count > 0);
-    let ways = ways.map(|(count, way)| format!("{count} {way}"));
+    let sources = sources.into_iter().filter(|(count, _)| *count > 0);
+    let sources = sources.map(|(count, source)| format!("{count} {source}"));
     let latency = statistics.repair_latency.quantile(0.99);
     let latency = latency.map(|latency| format!("p99 {}", of_ms(latency.as_secs_f64() * 1e3)));
-    match ways.chain(latency).collect::<Vec<_>>() {
+    match sources.chain(latency).collect::<Vec<_>>() {
         parts if parts.is_empty() => String::new(),
         parts => format!(" ({})", parts.join(", ")),
     }
 }
 
-/// When does a log get the line? To be asked once a second.
+/// Decides when the status line is written to a log.
 #[derive(Debug, Default)]
 pub(super) struct Log {
-    told: Gist,
-    /// Seconds since the last line, and since it was last as bad as that line says.
-    since: u32,
-    calm: u32,
+    /// The state that was last logged.
+    logged: Summary,
+    /// Seconds since the last line.
+    since_logged_s: u32,
+    /// Seconds for which the state has been better than the logged one.
+    improved_for_s: u32,
 }
 
-/// What is worth a line when it changes. (The song is not: that is told when it begins.)
+/// The state whose changes are logged. It omits the song, which is logged separately when it starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Gist {
+struct Summary {
+    /// The severity of this room's problem.
     here: Option<Severity>,
-    /// Somebody else hears gaps or nothing.
+    /// The worst severity among the other listeners.
     elsewhere: Option<Severity>,
     listening: usize,
 }
 
 impl Log {
-    /// Whether the line is due.
+    /// Returns whether to log the line now. Call it once a second.
     pub(super) fn is_due(&mut self, status: &Status<'_>) -> bool {
-        let now = Gist::of(status);
-        let told = self.told;
-        let is_as_bad = now.here >= told.here && now.elsewhere >= told.elsewhere;
-        self.calm = if is_as_bad { 0 } else { self.calm + 1 };
-        self.since += 1;
-        let is_worse = now.here > told.here || now.elsewhere > told.elsewhere;
-        let is_news = is_worse || now.listening != told.listening || self.calm >= CALM;
-        if is_news || self.since >= HOUR {
-            (self.told, self.since, self.calm) = (now, 0, 0);
+        let now = Summary::of(status);
+        let logged = self.logged;
+        let is_as_bad = now.here >= logged.here && now.elsewhere >= logged.elsewhere;
+        self.improved_for_s = if is_as_bad {
+            0
+        } else {
+            self.improved_for_s + 1
+        };
+        self.since_logged_s += 1;
+        let is_worse = now.here > logged.here || now.elsewhere > logged.elsewhere;
+        let has_changed =
+            is_worse || now.listening != logged.listening || self.improved_for_s >= RECOVERY_HOLD_S;
+        if has_changed || self.since_logged_s >= MAX_LOG_INTERVAL_S {
+            self.logged = now;
+            self.since_logged_s = 0;
+            self.improved_for_s = 0;
             return true;
         }
         false
     }
 }
 
-impl Gist {
-    fn of(status: &Status<'_>) -> Gist {
+impl Summary {
+    fn of(status: &Status<'_>) -> Summary {
         let audience = status.audience.as_ref();
         let elsewhere = audience.filter(|audience| audience.suffering > 0);
-        Gist {
+        Summary {
             here: status.trouble.as_ref().map(|trouble| trouble.severity),
-            elsewhere: elsewhere.map(|audience| match audience.worst_is_silent {
-                true => Severity::NoSound,
-                false => Severity::Gaps,
+            elsewhere: elsewhere.map(|audience| {
+                if audience.worst_is_silent {
+                    Severity::NoSound
+                } else {
+                    Severity::Gaps
+                }
             }),
             listening: audience.map_or(0, |audience| audience.listening),
         }

@@ -36,7 +36,7 @@ pub(super) fn redirect(command: &mut Command) {
     }
 }
 
-/// The paths that do not lie inside another one, whose mount shows them too.
+/// Drops the paths that lie inside another one, because that one's mount already covers them.
 fn outermost(mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
     paths.sort();
     paths.dedup_by(|later, earlier| later.starts_with(earlier));

@@ -28,17 +28,17 @@ use clap::{CommandFactory, FromArgMatches};
 
 use crate::console::Console;
 use args::{Cli, Command};
-use conflicts::{check, check_buffer, error_of, loudness};
+use conflicts::{check, check_buffer, error_of, verbosity};
 use console::StderrConsole;
 use lanradio_sys::system;
 use settings::Settings;
 
-/// The exit code for what cannot be understood.
+/// The exit code for an invalid command line.
 const USAGE: u8 = 2;
-/// That for what the system refuses.
+/// The exit code for a failure at run time.
 const FAILED: u8 = 1;
 
-/// The whole program: reads the command line, runs the command, answers with the exit code.
+/// Parses the command line, runs the command, and returns the exit code.
 pub fn main() -> ExitCode {
     let cli = command_line();
     let mut words = Vec::from_iter(system::console::arguments());
@@ -48,7 +48,7 @@ pub fn main() -> ExitCode {
         words.remove(1);
     }
     let words = typed::words(words, &cli);
-    // For whoever makes packages, so the help leaves it out.
+    // Only packagers use this flag, so the help leaves it out.
     if let [_, flag, share] = &words[..]
         && flag == "--generate"
     {
@@ -69,7 +69,7 @@ pub fn main() -> ExitCode {
     };
     let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if serves_mirror {
-        return match mirror::serve(&mut cli.command, complain) {
+        return match mirror::serve(&mut cli.command, print_error) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(
                 format!(
@@ -96,7 +96,7 @@ pub fn main() -> ExitCode {
     }
     let common = cli.command.common();
     let (quiet, verbose) =
-        loudness(&matches, &settings, common).unwrap_or_else(|error| error.exit());
+        verbosity(&matches, &settings, common).unwrap_or_else(|error| error.exit());
     let runs_long = matches!(
         cli.command,
         Command::Send(_)
@@ -123,30 +123,30 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Says why the program ends before there is a console.
+/// Prints a fatal error that occurs before the console exists, and returns the exit code.
 fn fail(why: impl std::fmt::Display, code: u8) -> ExitCode {
-    complain(&why.to_string());
+    print_error(&why.to_string());
     ExitCode::from(code)
 }
 
-fn complain(text: &str) {
-    // Nobody can be told that standard error is gone.
+fn print_error(text: &str) {
+    // A failure to write to standard error cannot be reported anywhere.
     let _ = writeln!(std::io::stderr(), "lanradio: {text}");
 }
 
-/// The command line, in which a variable that is set to nothing counts as not set: unit and compose files are full of them. The short help
-/// does not name variables.
+/// Builds the clap command. Empty variables count as unset, because they are common in unit and compose files. The short help omits the
+/// names of variables.
 fn command_line() -> clap::Command {
     let is_empty = |name: &OsStr| std::env::var_os(name).is_some_and(|value| value.is_empty());
     let is_short = std::env::args_os().any(|word| word == "-h");
-    let heed = move |arg: clap::Arg| match arg.get_env() {
+    let adjust_env = move |arg: clap::Arg| match arg.get_env() {
         Some(name) if is_empty(name) => arg.env(None::<&'static str>),
         _ => arg.hide_env(is_short),
     };
-    Cli::command().mut_subcommands(move |command| command.mut_args(heed))
+    Cli::command().mut_subcommands(move |command| command.mut_args(adjust_env))
 }
 
-/// What the words say, with the settings from files as defaults. A mistake in a file keeps nobody from the help.
+/// Parses the arguments, with the settings files as defaults. `--help` works even if a file has an error.
 fn parse(cli: clap::Command, words: Vec<OsString>) -> Result<(clap::ArgMatches, Settings), String> {
     let files = settings_files::read().map_err(|error| error.to_string());
     let settings = files.and_then(|files| Settings::parse(&files, &cli));
@@ -154,21 +154,21 @@ fn parse(cli: clap::Command, words: Vec<OsString>) -> Result<(clap::ArgMatches, 
     let command = words.get(1).cloned().unwrap_or_default();
     let matches = cli.try_get_matches_from(words);
     Ok((
-        matches.unwrap_or_else(|error| refuse(error, &command)),
+        matches.unwrap_or_else(|error| exit_with_hints(error, &command)),
         settings?,
     ))
 }
 
-/// Ends with clap's error, and with what was probably meant. If a variable is to blame, says which: the error names a flag that nobody
-/// typed.
-fn refuse(mut error: Error, command: &OsStr) -> ! {
-    let meant = typed::meant(&error, command);
-    if meant.is_some() {
-        error.remove(ContextKind::Suggested); // "-- --volume" would be a file
+/// Prints clap's error with a hint at what was probably meant, and exits. If the value came from a variable, it names the variable, because
+/// clap's error names a flag that the user never typed.
+fn exit_with_hints(mut error: Error, command: &OsStr) -> ! {
+    let hint = typed::hint(&error, command);
+    if hint.is_some() {
+        error.remove(ContextKind::Suggested); // clap suggests "-- --volume", which would name a file
     }
     let _ = error.print();
-    if let Some(meant) = meant {
-        let _ = writeln!(std::io::stderr(), "\n{meant}");
+    if let Some(hint) = hint {
+        let _ = writeln!(std::io::stderr(), "\n{hint}");
     }
     if let Some(ContextValue::String(arg)) = error.get(ContextKind::InvalidArg)
         && let Some(flag) = arg

@@ -14,8 +14,8 @@ use crate::sources::radio::address_of;
 use lanradio_core::station::random::Random;
 use lanradio_sys::random;
 
-/// Of what is left out, so many files are named.
-const NAMED: usize = 3;
+/// The most skipped files that are listed by name.
+const MAX_NAMED: usize = 3;
 /// A sender watches at most this many folders, each on a thread. With more, it offers their files instead.
 const MAX_WATCHED: usize = 32;
 
@@ -80,7 +80,7 @@ pub(super) fn watched_folders(words: &[PathBuf]) -> Vec<PathBuf> {
     }
 }
 
-/// What a sender offers to the library, if it sends `items`.
+/// The folders and files that a sender of `items` offers to the library.
 pub(super) fn offer<'a>(
     args: &SendArgs,
     items: impl Iterator<Item = &'a Item>,
@@ -113,15 +113,17 @@ pub(super) fn offer<'a>(
     })
 }
 
-/// The files that `--fallback` means.
+/// Finds the music files of `--fallback`.
 pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec<Item>, AppError> {
     let Some(folder) = &args.order.fallback else {
         return Ok(Vec::new());
     };
     let music = music_files::find(std::slice::from_ref(folder))?;
-    music.warnings.iter().for_each(|text| console.warn(text));
+    for text in &music.warnings {
+        console.warn(text);
+    }
     let mut files = shuffled_if(args.shuffle, music.files)?;
-    // Its absence would be noticed only when it is needed.
+    // Check now, because a missing fallback would otherwise go unnoticed until it is needed.
     if !files.iter().any(|item| item.path.exists()) {
         return Err(AppError::Files(format!(
             "--fallback: there is no music in {}; name a folder on this computer",
@@ -145,7 +147,7 @@ pub(super) fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<It
     Ok(items)
 }
 
-/// The music that the arguments name. Reports what is left out.
+/// Finds the music files that the arguments name, and reports the files that it skips.
 pub(super) fn find_music(
     words: &[PathBuf],
     console: &mut dyn Console,
@@ -154,9 +156,11 @@ pub(super) fn find_music(
         return Ok(Vec::new());
     }
     let music = music_files::find(words)?;
-    music.warnings.iter().for_each(|text| console.warn(text));
+    for text in &music.warnings {
+        console.warn(text);
+    }
     if !music.left_out.is_empty() {
-        let names = music.left_out.iter().take(NAMED);
+        let names = music.left_out.iter().take(MAX_NAMED);
         let names: Vec<_> = names.map(|path| path.display().to_string()).collect();
         let more = match music.left_out.len() - names.len() {
             0 => String::new(),

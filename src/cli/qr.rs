@@ -7,12 +7,12 @@ use anstyle::{AnsiColor, Color, Style};
 use crate::control::qr_code;
 use lanradio_sys::standard_error;
 
-/// Black on white, also where the terminal is dark: some cameras read nothing else.
+/// Black on white, even on a dark terminal, because some cameras cannot read inverted codes.
 const INK: Style = Style::new()
     .fg_color(Some(Color::Ansi(AnsiColor::Black)))
     .bg_color(Some(Color::Ansi(AnsiColor::BrightWhite)));
 
-/// The address, below its code if standard output is a terminal that can show one.
+/// The address, preceded by its QR code if standard output is a terminal that can show one.
 pub(super) fn text(address: &str) -> String {
     let shows_codes = std::io::stdout().is_terminal() && standard_error::knows_utf8();
     let code = qr_code::blocks(address).filter(|_| shows_codes);

@@ -25,7 +25,7 @@ pub(super) enum Action {
     Play(Value),
 }
 
-/// What `playlist` asks for. The error is a mistake in the command line.
+/// Translates the arguments of `playlist` into an action. The error is a usage message.
 pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
     use PlaylistWhat::{Add, Delete, List, Move, Play, Remove, Rename, Save, Show};
     let (what, name) = match (args.what.unwrap_or(List), &args.playlist) {
@@ -79,7 +79,7 @@ pub(super) fn playlist_action(args: &PlaylistArgs) -> Result<Action, String> {
     })
 }
 
-/// What `radio` asks for. The error is a mistake in the command line.
+/// Translates the arguments of `radio` into an action. The error is a usage message.
 pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
     use RadioWhat::{Add, List, Play, Remove};
     Ok(match (args.what.unwrap_or(List), &args.radio, &args.address) {
@@ -97,10 +97,11 @@ pub(super) fn radio_action(args: &RadioArgs) -> Result<Action, String> {
     })
 }
 
-/// Carries out an action, and returns what it prints. `source` says where a flag has its value from.
+/// Runs an action, and returns the text to print. `source` returns the origin of a flag's value.
 pub(super) fn run(
     action: Action,
-    (args, source): (&SavedArgs, &dyn Fn(&str) -> Source),
+    args: &SavedArgs,
+    source: &dyn Fn(&str) -> Source,
     session: &mut Session,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
@@ -123,7 +124,7 @@ pub(super) fn run(
     }
 }
 
-/// The position of the song with this number.
+/// Converts a song's one-based number to its zero-based position.
 fn position(number: &str) -> Result<usize, String> {
     let position = number
         .parse::<usize>()

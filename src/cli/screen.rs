@@ -3,20 +3,20 @@
 //! The cursor always rests at the start of the line. A terminal that is made narrower wraps the line, and moves the cursor with the
 //! character under it. The cursor therefore still marks the start of the line, and everything below it belongs to the line.
 
-/// The live line on a terminal.
+/// The status line's state on a terminal.
 #[derive(Debug)]
 pub(super) struct Screen {
-    /// The terminal knows escape sequences, and they are wanted.
+    /// The terminal supports escape sequences, and they are enabled.
     has_escapes: bool,
-    /// Columns of the line that is there.
+    /// The width of the line that is on screen, in columns.
     shown: usize,
 }
 
-/// Back to the beginning, and away with everything from there on.
+/// Returns to the start of the line, and erases to the end of the screen.
 const CLEAR: &str = "\r\u{1b}[J";
-/// What is too wide after all (terminals disagree about emoji) is cut by the terminal, not folded.
-const NO_FOLDING: &str = "\u{1b}[?7l";
-const FOLDING: &str = "\u{1b}[?7h";
+/// Turns auto-wrap off. Terminals disagree about the width of emoji, so a line that is too wide must be truncated instead of wrapped.
+const WRAP_OFF: &str = "\u{1b}[?7l";
+const WRAP_ON: &str = "\u{1b}[?7h";
 
 impl Screen {
     pub(super) const fn new(has_escapes: bool) -> Screen {
@@ -26,22 +26,23 @@ impl Screen {
         }
     }
 
-    /// Puts `line`, which takes `width` of the terminal's `columns`, in the place of the one before.
+    /// Returns the output that replaces the current line with `line`, which is `width` columns wide. The terminal has `columns`.
     pub(super) fn show(&mut self, line: &str, width: usize, columns: usize) -> String {
         let clear = self.clear(columns);
         self.shown = width;
-        match self.has_escapes {
-            true => format!("{clear}{NO_FOLDING}{line}{FOLDING}\r"),
-            false => format!("{clear}{line}\r"),
+        if self.has_escapes {
+            format!("{clear}{WRAP_OFF}{line}{WRAP_ON}\r")
+        } else {
+            format!("{clear}{line}\r")
         }
     }
 
-    /// Takes the line away, for another one or for good.
+    /// Returns the output that erases the line.
     pub(super) fn clear(&mut self, columns: usize) -> String {
         match std::mem::take(&mut self.shown) {
             0 => String::new(),
             _ if self.has_escapes => CLEAR.into(),
-            // Blanks work everywhere. Of a line that was folded meanwhile, empty rows stay.
+            // Without escapes, overwrite the line with spaces. If a resize has wrapped it, empty rows remain.
             width if width > columns => format!("\r{:width$}\n", ""),
             width => format!("\r{:width$}\r", ""),
         }

@@ -13,41 +13,41 @@ use clap::{Arg, ArgMatches, Command};
 use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
 
-/// From this Jaro similarity on, a name is offered for a wrong one. clap has the same.
-const SIMILAR: f64 = 0.7;
-/// Of a wrong word, so many columns are shown.
-const SHOWN: usize = 40;
+/// A name is suggested for a misspelt one above this Jaro similarity. clap uses the same threshold.
+const MIN_SIMILARITY: f64 = 0.7;
+/// Errors truncate an invalid word to this many columns.
+const MAX_SHOWN_COLUMNS: usize = 40;
 
-/// The lines of all files. A later one beats an earlier one.
+/// The settings of all files. A later one overrides an earlier one.
 #[derive(Debug, Default)]
 pub(super) struct Settings(Vec<Setting>);
 
 #[derive(Debug)]
 struct Setting {
-    /// The heading above it; without one it is for all commands that have the flag.
+    /// The section's command. `None` applies to all commands that have the flag.
     command: Option<String>,
     flag: clap::Id,
-    /// Empty for the flag's own default.
+    /// An empty value restores the flag's own default.
     value: OsString,
-    /// File and line, for people.
+    /// The file and line number, for error messages.
     place: String,
 }
 
-/// Where a flag has its value from; the greater one wins.
+/// The origin of a flag's value, in ascending order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     Default,
-    /// With its place in [`Settings`].
+    /// A settings file, with the setting's index in [`Settings`].
     File(usize),
     Variable,
     Typed,
 }
 
 impl Settings {
-    /// Reads the texts of `files`, the weakest first.
+    /// Parses the texts of `files`, which are in ascending order of precedence.
     ///
     /// # Errors
-    /// Names the first line that is no flag of `cli` with a good value, and what was probably meant.
+    /// If a line does not set a flag of `cli` to a valid value. The error names the first such line, and suggests a correction.
     pub(super) fn parse(files: &[(PathBuf, String)], cli: &Command) -> Result<Settings, String> {
         let mut settings = Vec::new();
         for (path, text) in files {
@@ -73,7 +73,7 @@ impl Settings {
         Ok(Settings(settings))
     }
 
-    /// `cli` with these as its defaults.
+    /// Installs the settings as the defaults of `cli`.
     pub(super) fn apply(&self, cli: Command) -> Command {
         cli.mut_subcommands(|command| {
             let name = command.get_name().to_owned();
@@ -84,7 +84,7 @@ impl Settings {
         })
     }
 
-    /// Where the flag with this id has its value from.
+    /// The origin of the value of the flag with this id.
     pub(super) fn source(&self, matches: &ArgMatches, flag: &str) -> Source {
         let Some((command, matches)) = matches.subcommand() else {
             return Source::Default;
@@ -98,7 +98,7 @@ impl Settings {
         }
     }
 
-    /// A line for each value that comes from a file: an error may name a flag that nobody typed.
+    /// Lists the values that come from a file, one a line. This explains an error about a flag that the user never typed.
     pub(super) fn in_use(&self, matches: &ArgMatches) -> String {
         let flags = matches
             .subcommand()
@@ -116,19 +116,21 @@ impl Settings {
     }
 
     fn find(&self, command: &str, flag: &str) -> Option<usize> {
-        let holds = |one: &Setting| {
+        let applies = |one: &Setting| {
             one.flag == flag && one.command.as_ref().is_none_or(|only| only == command)
         };
-        let last = self.0.iter().rposition(holds);
+        let last = self.0.iter().rposition(applies);
         last.filter(|at| !self.0[*at].value.is_empty())
     }
 }
 
-/// After a value a comment needs a blank before its `#`, and none begins between quotes or with a digit: `Room #2` is a name.
+/// Strips a comment. After a value, the comment's `#` or `;` must follow a space, lie outside quotes, and not precede a digit: `Room #2` is
+/// a name.
 fn without_comment(line: &str) -> &str {
     let line = line.trim();
     let begins_comment = |at: &usize| {
-        let (before, after) = (&line[..*at], &line[at + 1..]);
+        let before = &line[..*at];
+        let after = &line[at + 1..];
         let stands_alone = before.ends_with(char::is_whitespace)
             && !after.starts_with(|c: char| c.is_ascii_digit());
         before.is_empty() || stands_alone && before.matches('"').count().is_multiple_of(2)
@@ -139,7 +141,7 @@ fn without_comment(line: &str) -> &str {
         .map_or(line, |at| line[..at].trim_end())
 }
 
-/// `name = "Bar"`, `name: Bar` and `--name Bar` say the same; a key may stand alone.
+/// Splits a line into key and value. `name = "Bar"`, `name: Bar` and `--name Bar` are equivalent, and the value is optional.
 fn split(line: &str) -> (&str, Option<&str>) {
     let Some(end) = line.find(|c: char| matches!(c, '=' | ':') || c.is_whitespace()) else {
         return (line, None);
@@ -153,10 +155,13 @@ fn split(line: &str) -> (&str, Option<&str>) {
 
 fn command_named<'a>(name: &str, cli: &'a Command) -> Result<&'a Command, String> {
     cli.find_subcommand(name.to_lowercase()).ok_or_else(|| {
-        let remedy = meant(name, cli.get_subcommands().map(Command::get_name));
+        let remedy = suggestion(name, cli.get_subcommands().map(Command::get_name));
         let remedy =
             remedy.unwrap_or("a section heading must name a command, such as [listen]".into());
-        format!("there is no command '{}'; {remedy}", cut(name, SHOWN))
+        format!(
+            "there is no command '{}'; {remedy}",
+            cut(name, MAX_SHOWN_COLUMNS)
+        )
     })
 }
 
@@ -168,30 +173,30 @@ fn flag_named<'a>(
     let name = key.to_lowercase().replace('_', "-");
     let name = name.trim_start_matches('-').trim_start_matches("lanradio-");
     let all = || cli.get_subcommands().flat_map(Command::get_arguments);
-    let is_it = |flag: &&Arg| flag.get_long() == Some(name);
-    let Some(flag) = all().find(is_it) else {
-        let remedy = meant(name, all().filter_map(Arg::get_long));
+    let has_name = |flag: &&Arg| flag.get_long() == Some(name);
+    let Some(flag) = all().find(has_name) else {
+        let remedy = suggestion(name, all().filter_map(Arg::get_long));
         let remedy =
             remedy.unwrap_or("settings are named like flags (see `lanradio help listen`)".into());
         return Err(format!(
             "there is no setting '{}'; {remedy}",
-            cut(key, SHOWN)
+            cut(key, MAX_SHOWN_COLUMNS)
         ));
     };
     section.map_or(Ok(flag), |command| {
         let elsewhere =
             || format!("{command} has no setting '{key}'; move it above the first section heading");
-        command.get_arguments().find(is_it).ok_or_else(elsewhere)
+        command.get_arguments().find(has_name).ok_or_else(elsewhere)
     })
 }
 
-fn meant<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+fn suggestion<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
     let rated = names.map(|name| (strsim::jaro(wrong, name), name));
     let (similarity, name) = rated.max_by(|a, b| a.0.total_cmp(&b.0))?;
-    (similarity > SIMILAR).then(|| format!("did you mean '{name}'?"))
+    (similarity > MIN_SIMILARITY).then(|| format!("did you mean '{name}'?"))
 }
 
-/// The value, if the flag's own parser takes it. A key alone switches on what a flag alone does.
+/// Validates a value with the flag's own parser. A key without a value acts like the bare flag.
 fn checked<'a>(flag: &Arg, key: &str, value: Option<&'a str>) -> Result<&'a str, String> {
     let is_switch = flag
         .get_num_args()
@@ -216,7 +221,10 @@ fn checked<'a>(flag: &Arg, key: &str, value: Option<&'a str>) -> Result<&'a str,
                 Some(why) => why.to_string(),
                 None => format!("use {}", names.join(" or ")),
             };
-            Err(format!("{key} cannot be '{}': {remedy}", cut(value, SHOWN)))
+            Err(format!(
+                "{key} cannot be '{}': {remedy}",
+                cut(value, MAX_SHOWN_COLUMNS)
+            ))
         }
         _ => Ok(value),
     }

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use lanradio_media::text::as_text;
 use lanradio_sys::system::files::settings_folders;
 
-/// What each of them is called.
+/// The name of a settings file.
 pub(super) const NAME: &str = "lanradio.conf";
-/// A longer file is something else.
+/// A larger file cannot be a settings file.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A file that is there cannot be read.
+/// A settings file exists, but cannot be read.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot read {}: {source}; fix or remove the file", path.display())]
 pub(super) struct Unreadable {
@@ -20,10 +20,10 @@ pub(super) struct Unreadable {
     source: io::Error,
 }
 
-/// The machine's file and then the user's, as far as they exist, each with its text. Lines end with `\n`.
+/// Reads the system's file and then the user's, if they exist, and returns each path with its text. Line ends are normalised to `\n`.
 ///
 /// # Errors
-/// If one is not open to this user, is no ordinary file, or has more than 1 MiB.
+/// If a file is unreadable, is not a regular file, or is larger than 1 MiB.
 pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
     let folders = settings_folders().into_iter().flatten();
     let paths = folders.map(|folder| folder.join(NAME));

@@ -17,13 +17,15 @@ use lanradio_wire::site::Channel;
 /// A command of the site's API, and its arguments.
 type Edit = (&'static str, Value);
 
-/// The edit that `rooms` asks for; `None` if it only lists the rooms. The error is a mistake in the command line.
+/// The edit that `rooms` requests, or `None` if it only lists the rooms. The error is a usage message.
 pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
-    let (Some(what), room) = (args.what, &args.room) else {
+    let Some(what) = args.what else {
         return Ok(None);
     };
+    let room = &args.room;
     let value = |example: &str| {
-        (args.value.as_deref())
+        args.value
+            .as_deref()
             .ok_or_else(|| format!("give a value after the room, such as {example}"))
     };
     Ok(Some(match what {
@@ -46,11 +48,13 @@ pub(super) fn room_edit(args: &RoomsArgs) -> Result<Option<Edit>, String> {
     }))
 }
 
-/// The edit that `site` asks for; `None` for the actions that deal with files. The error is a mistake in the command line.
+/// The edit that `site` requests, or `None` for the actions that deal with files. The error is a usage message.
 pub(super) fn site_edit(args: &SiteArgs) -> Result<Option<Edit>, String> {
     let text = args.value.as_ref().map(|value| value.to_string_lossy());
-    let value =
-        |example: &str| (text.as_deref()).ok_or_else(|| format!("give a value, such as {example}"));
+    let value = |example: &str| {
+        text.as_deref()
+            .ok_or_else(|| format!("give a value, such as {example}"))
+    };
     Ok(Some(match args.what {
         SiteWhat::Reset if text.is_some() => return Err("reset takes no value".into()),
         SiteWhat::Export | SiteWhat::Import | SiteWhat::Reset => return Ok(None),

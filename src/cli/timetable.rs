@@ -1,4 +1,4 @@
-//! The meaning of the commands `schedule` and `alarm`, whose last words differ for each action.
+//! Translation of the commands `schedule` and `alarm` into tasks. Their last words differ for each action.
 
 use std::path::{Path, PathBuf};
 
@@ -13,10 +13,10 @@ use crate::control::timetable::days::Day;
 use lanradio_timetable::Days;
 use lanradio_timetable::spreadsheet::Defaults;
 
-/// Says where the flag with an id has its value from.
+/// Returns the origin of a flag's value, given the flag's id.
 type Sources<'a> = &'a dyn Fn(&str) -> Source;
 
-/// What `schedule` asks for. The error is a mistake in the command line.
+/// Translates the arguments of `schedule` into a task. The error is a usage message.
 pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<Task, String> {
     use ScheduleWhat as What;
     let what = args.what.unwrap_or(What::List);
@@ -67,7 +67,7 @@ pub(super) fn schedule_task(args: &ScheduleArgs, source: Sources<'_>) -> Result<
     })
 }
 
-/// What `alarm` asks for. The error is a mistake in the command line.
+/// Translates the arguments of `alarm` into a task. The error is a usage message.
 pub(super) fn alarm_task(args: &AlarmArgs, source: Sources<'_>) -> Result<Task, String> {
     let is_typed = |flag| source(flag) == Source::Typed;
     match args.sound.as_deref() {
@@ -88,7 +88,7 @@ pub(super) fn alarm_task(args: &AlarmArgs, source: Sources<'_>) -> Result<Task, 
 }
 
 fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, String> {
-    // Of a bell and a state, the one from the stronger source holds.
+    // If both a bell and a state (music or volume) are given, the one from the stronger source wins.
     let bell = source("schedule_announce");
     let state = source("schedule_play").max(source("schedule_volume"));
     let arguments = Arguments {
@@ -98,8 +98,12 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
         volume: args.volume.filter(|_| state >= bell),
         shuffle: args.shuffle,
         rooms: args.rooms.clone(),
-        // A station in a file or variable is the one that this computer plays.
-        station: (args.common.station.clone()).filter(|_| source("station") == Source::Typed),
+        // A station from a file or a variable selects what this computer plays, and is not meant for the rule.
+        station: args
+            .common
+            .station
+            .clone()
+            .filter(|_| source("station") == Source::Typed),
         label: args.label.clone(),
         ..Arguments::default()
     };
@@ -115,10 +119,13 @@ fn add(args: &ScheduleArgs, when: String, source: Sources<'_>) -> Result<Task, S
         }
         _ => {}
     }
-    // The rule is checked before its sound is uploaded. Of a file, only the name becomes part of it.
+    // Validate the rule before its sound is uploaded. The rule holds only the file's name, not its path.
     let name = |file: &String| Some(Path::new(file).file_name()?.to_string_lossy().into());
     let checked = Arguments {
-        announce: (arguments.announce.as_ref()).map(|file| name(file).unwrap_or_default()),
+        announce: arguments
+            .announce
+            .as_ref()
+            .map(|file| name(file).unwrap_or_default()),
         ..arguments.clone()
     };
     checked.to_rules().map_err(|error| error.to_string())?;
@@ -170,7 +177,9 @@ fn days(words: &[String]) -> Result<Vec<String>, String> {
 /// A local date and time. A date alone is refused, and so is an offset, which would be ignored.
 fn time(text: &str) -> Option<DateTime> {
     let formats = ["%F %H:%M:%S", "%F %H:%M", "%FT%H:%M:%S", "%FT%H:%M"];
-    (formats.iter()).find_map(|format| DateTime::strptime(format, text).ok())
+    formats
+        .iter()
+        .find_map(|format| DateTime::strptime(format, text).ok())
 }
 
 fn usage(what: ScheduleWhat) -> String {

@@ -13,19 +13,22 @@ use crate::sources::files::music_files;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
 
-/// What stands behind a number; as a word of its own it belongs to the number before it.
+/// The units that are joined to a preceding number if they are typed as a separate word.
 const UNITS: [&str; 21] = [
     "%", "us", "µs", "ms", "msec", "s", "sec", "second", "seconds", "min", "minute", "minutes",
     "h", "k", "kbps", "kbit/s", "MB", "MiB", "GB", "GiB", "percent",
 ];
 
-/// The words as clap reads them: `--buffer 500 ms` is `--buffer "500 ms"`, `--mpd ADDR:PORT` is `--mpd=ADDR:PORT`, since what follows `--mpd`
-/// may be a file, and flags may stand before the command.
+/// Normalises the arguments for clap.
+///
+/// `--buffer 500 ms` becomes `--buffer "500 ms"`. `--mpd ADDR:PORT` becomes `--mpd=ADDR:PORT`, which clap requires because a file may
+/// follow `--mpd`. A command that follows flags moves to the front.
 pub(super) fn words(typed: impl IntoIterator<Item = OsString>, cli: &Command) -> Vec<OsString> {
     let mut words: Vec<OsString> = Vec::new();
     for word in typed {
         let is_unit = word.to_str().is_some_and(|word| UNITS.contains(&word));
-        let (last, flag) = (words.last(), words.iter().nth_back(1));
+        let last = words.last();
+        let flag = words.iter().nth_back(1);
         if is_unit && last.is_some_and(|last| is_value(last, flag)) {
             if let Some(number) = words.last_mut() {
                 number.push(" ");
@@ -49,21 +52,21 @@ pub(super) fn words(typed: impl IntoIterator<Item = OsString>, cli: &Command) ->
     words
 }
 
-/// Whether `word` is a flag that needs a value. The next word is that, and no command, whatever it is.
+/// Whether `word` is a flag that requires a value. The next word is then that value, even if it looks like a command.
 fn takes_value(word: &OsStr, cli: &Command) -> bool {
     let word = word.to_str().unwrap_or_default();
-    let is_it = |arg: &&Arg| match word.strip_prefix("--") {
+    let is_match = |arg: &&Arg| match word.strip_prefix("--") {
         Some(long) => arg.get_long() == Some(long),
         None => word.starts_with('-') && arg.get_short() == word.chars().last(),
     };
     let mut flags = cli.get_subcommands().flat_map(Command::get_arguments);
-    flags.find(is_it).is_some_and(|flag| {
+    flags.find(is_match).is_some_and(|flag| {
         let values = flag.get_num_args();
         flag.get_action().takes_values() && values.is_none_or(|values| values.min_values() > 0)
     })
 }
 
-/// Whether `word` is the number of a flag: `--buffer 500`, `--buffer=500`.
+/// Whether `word` is, or ends in, a flag's numeric value, as in `--buffer 500` or `--buffer=500`.
 fn is_value(word: &OsStr, before: Option<&OsString>) -> bool {
     let number = match word.to_str() {
         Some(word) if is_flag(OsStr::new(word)) => word.split_once('=').map(|(_, value)| value),
@@ -86,7 +89,7 @@ fn is_command(word: &OsStr, cli: &Command) -> bool {
     cli.find_subcommand(word).is_some()
 }
 
-/// What to answer if the first word is no command of ours: what plays the music that is named, or else which commands there are.
+/// The error to print if the first word is not a command: how to send the music that it names, or else the list of commands.
 pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     let asks_about = |word: &&[OsString]| matches!(word, [help, _, ..] if help == "help");
     let words = words.get(1..)?;
@@ -94,7 +97,7 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
         .filter(asks_about)
         .map_or(words, |words| &words[1..]);
     let word = words.first()?;
-    // Music that is to be played, and no number of a song in the queue.
+    // `play` takes the number of a song in the queue. If it is given music instead, suggest `send`.
     let is_number = |word: &OsString| {
         word.to_str()
             .is_some_and(|word| word.parse::<usize>().is_ok())
@@ -119,9 +122,10 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
     if is_music(word) {
         return Some(how_to_send(words) + "\n");
     }
-    let mut text = match is_flag(word) {
-        true => format!("'{shown}' needs a command. The commands are:\n"),
-        false => format!("there is no command '{shown}'. The commands are:\n"),
+    let mut text = if is_flag(word) {
+        format!("'{shown}' needs a command. The commands are:\n")
+    } else {
+        format!("there is no command '{shown}'. The commands are:\n")
     };
     for command in cli
         .get_subcommands()
@@ -139,25 +143,26 @@ pub(super) fn answer(words: &[OsString], cli: &Command) -> Option<String> {
 }
 
 /// A hint for an argument of `command` that clap rejects.
-pub(super) fn meant(error: &Error, command: &OsStr) -> Option<&'static str> {
+pub(super) fn hint(error: &Error, command: &OsStr) -> Option<&'static str> {
     let arg = match error.get(ContextKind::InvalidArg) {
         Some(ContextValue::String(arg)) => arg.as_str(),
         _ => "",
     };
-    let (sends, listens) = (command == "send", command == "listen");
-    match (error.kind(), sends) {
-        (ErrorKind::UnknownArgument, true) if OF_LISTENERS.contains(&arg) => {
+    let sends = command == "send";
+    let listens = command == "listen";
+    match error.kind() {
+        ErrorKind::UnknownArgument if sends && LISTENER_FLAGS.contains(&arg) => {
             Some("Set this flag on each listener, for example: lanradio listen --volume 50")
         }
-        (ErrorKind::UnknownArgument, false) if listens && !is_flag(OsStr::new(arg)) => {
+        ErrorKind::UnknownArgument if listens && !is_flag(OsStr::new(arg)) => {
             Some("`lanradio listen` takes no arguments: it finds the music by itself.")
         }
         _ => None,
     }
 }
 
-/// Flags that people look for at the sender.
-const OF_LISTENERS: [&str; 4] = ["--volume", "--output", "-o", "--delay"];
+/// Flags of `listen` that users often try on `send`.
+const LISTENER_FLAGS: [&str; 4] = ["--volume", "--output", "-o", "--delay"];
 
 fn is_music(word: &OsStr) -> bool {
     let path = Path::new(word);
@@ -169,7 +174,7 @@ fn is_address(word: &OsStr) -> bool {
 }
 
 fn how_to_send(music: &[OsString]) -> String {
-    // An address has an answer of its own.
+    // An invalid URL has a more specific error message.
     if let [word, ..] = music
         && is_address(word)
         && let Err(error) = music_files::find(&[word.into()])
@@ -186,7 +191,7 @@ fn how_to_send(music: &[OsString]) -> String {
     )
 }
 
-/// As a shell takes it for one word.
+/// Quotes `word` for the shell, if necessary.
 fn quoted(word: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "/._-+,:@%".contains(character);
     if word.chars().all(is_plain) {

@@ -17,14 +17,14 @@ use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 use lanradio_wire::search::is_remote_host;
 
-/// The group of a station that nobody configured (administratively scoped, RFC 2365).
+/// The default multicast group (administratively scoped, RFC 2365).
 pub const DEFAULT_GROUP: &str = "239.255.77.77:5004";
 const DEFAULT_PORT: u16 = 5004;
 
 /// Parses `--output`.
 ///
 /// # Errors
-/// For an empty name or path, and a device name that is not text.
+/// If the name or path is empty, the file is not a WAV file, or a device name is not valid UTF-8.
 pub fn output(text: OsString) -> Result<OutputConfig, String> {
     match text.as_encoded_bytes() {
         b"default" => Ok(OutputConfig::Device(DeviceChoice::Default)),
@@ -35,7 +35,7 @@ pub fn output(text: OsString) -> Result<OutputConfig, String> {
         bytes => match bytes.strip_prefix(b"file:") {
             // Not every path is UTF-8.
             Some(path) => Ok(OutputConfig::File(files::path_of(path))),
-            // People write the path alone, too, and no device is called so.
+            // Accept a bare path too, since no device name ends in `.wav`.
             None if ends_in(&text, &["wav"]) => Ok(OutputConfig::File(text.into())),
             None if ends_in(&text, OTHER_RECORDINGS) => Err(
                 "lanradio records only WAV files; use -o heard.wav and convert the file afterwards"
@@ -49,7 +49,7 @@ pub fn output(text: OsString) -> Result<OutputConfig, String> {
     }
 }
 
-/// What people ask a recording for, and no sound device ends in.
+/// Extensions of formats that users may try to record to. No device name ends in one.
 const OTHER_RECORDINGS: &[&str] = &["mp3", "flac", "ogg", "opus", "m4a", "aac", "aiff"];
 
 fn ends_in(text: &OsStr, endings: &[&str]) -> bool {
@@ -59,7 +59,7 @@ fn ends_in(text: &OsStr, endings: &[&str]) -> bool {
         .any(|known| ending.eq_ignore_ascii_case(known))
 }
 
-/// A number and what stands behind it, in small letters: `1.5 s`, `1,5s`, `50%`.
+/// Splits `1.5 s`, `1,5s` or `50%` into the number and its unit in lower case.
 fn number(text: &str) -> Option<(f64, String)> {
     let text = text.trim().replace(',', ".");
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.');
@@ -67,10 +67,10 @@ fn number(text: &str) -> Option<(f64, String)> {
     Some((number.parse().ok()?, unit.trim().to_lowercase()))
 }
 
-/// Parses what `volume` is given: a room, a volume, or both.
+/// Parses the arguments of `volume`: a room, a volume, or both.
 ///
 /// # Errors
-/// If the second word is no volume.
+/// If the second word is not a volume, or a single number is out of range.
 pub fn room_volume(words: &[String]) -> Result<(Option<&str>, Option<VolumeChange>), String> {
     match words {
         [] => Ok((None, None)),
@@ -106,10 +106,10 @@ fn volume_change(word: &str) -> Option<VolumeChange> {
     }
 }
 
-/// Parses a place in a song: `90`, `1:30`, `1:02:03`, `+30`, `-0:10`, `+10s`.
+/// Parses a position in a song: `90`, `1:30`, `1:02:03`, `+30`, `-0:10`, `+10s`.
 ///
 /// # Errors
-/// If it is no time.
+/// If the text is not a time.
 pub fn seek(text: &str) -> Result<SeekTo, String> {
     let text = text.trim();
     let later = text.strip_prefix('+').map(|time| (Some(1), time));
@@ -117,9 +117,10 @@ pub fn seek(text: &str) -> Result<SeekTo, String> {
     let (sign, time) = later.or(earlier).unwrap_or((None, text));
     let wrong =
         || format!("'{text}' is not a position in a song; use a value such as 1:30, +30 or -10");
-    let ms = match time.contains(':') {
-        true => clock_ms(time).ok_or_else(wrong)?,
-        false => duration_in(time, "s").map_err(|_| wrong())?.as_millis() as u64,
+    let ms = if time.contains(':') {
+        clock_ms(time).ok_or_else(wrong)?
+    } else {
+        duration_in(time, "s").map_err(|_| wrong())?.as_millis() as u64
     };
     Ok(match sign {
         None => SeekTo::At(ms),
@@ -127,18 +128,18 @@ pub fn seek(text: &str) -> Result<SeekTo, String> {
     })
 }
 
-/// `1:30` or `1:02:03`, in milliseconds.
+/// Parses `1:30` or `1:02:03` into milliseconds.
 fn clock_ms(text: &str) -> Option<u64> {
     let parts: Vec<&str> = text.split(':').collect();
-    let is_sound = parts.len() <= 3 && parts.iter().all(|part| (1..=3).contains(&part.len()));
+    let is_valid = parts.len() <= 3 && parts.iter().all(|part| (1..=3).contains(&part.len()));
     let mut seconds = 0;
     for part in parts {
         seconds = seconds * 60 + part.parse::<u64>().ok()?;
     }
-    is_sound.then_some(seconds * 1_000)
+    is_valid.then_some(seconds * 1_000)
 }
 
-/// Parses a duration: `250ms`, `1.5 s`, `2min`; a number alone counts `unit`s.
+/// Parses a duration such as `250ms`, `1.5 s` or `2min`. A bare number is in `unit`.
 fn duration_in(text: &str, unit: &str) -> Result<Duration, String> {
     duration_within(text, text, unit)
 }
@@ -162,18 +163,18 @@ fn duration_within(text: &str, part: &str, unit: &str) -> Result<Duration, Strin
     Ok(Duration::from_micros((seconds * 1e6).round() as u64))
 }
 
-/// Parses `--timeout`: a time, in seconds if it has no unit.
+/// Parses `--timeout` and other durations. A bare number is in seconds.
 ///
 /// # Errors
-/// Without a number, with an unknown unit, negative, or longer than a year.
+/// If the number is missing or negative, the unit is unknown, or the duration exceeds a year.
 pub fn duration(text: &str) -> Result<Duration, String> {
     duration_in(text, "s")
 }
 
-/// Parses `--delay`: a time that may be negative, in milliseconds if it has no unit; to microseconds.
+/// Parses `--delay` into microseconds. It may be negative, and a bare number is in milliseconds.
 ///
 /// # Errors
-/// Like [`duration`], and out of range: -5s to 5s.
+/// As for [`duration`], and if the delay is outside -5s to 5s.
 pub fn delay_us(text: &str) -> Result<i64, String> {
     let (sign, size) = match text.strip_prefix(['-', '−']) {
         Some(size) => (-1, size),
@@ -186,22 +187,22 @@ pub fn delay_us(text: &str) -> Result<i64, String> {
     Ok(sign * delay.as_micros() as i64)
 }
 
-/// What `--buffer` can be.
+/// The value of `--buffer`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Buffer {
-    /// As long as the network needs it; on `listen` only.
+    /// Adapts to the network. Only `listen` accepts it.
     Auto,
-    /// So long.
+    /// A fixed length.
     Fixed(Duration),
 }
 
-/// Buffers that there are.
+/// The valid buffer lengths.
 const BUFFERS: RangeInclusive<Duration> = Duration::from_millis(40)..=Duration::from_secs(5);
 
 /// Parses `--buffer`: `auto`, or 40ms to 5s.
 ///
 /// # Errors
-/// Like [`buffer_limit`].
+/// As for [`buffer_limit`].
 pub fn buffer(text: &str) -> Result<Buffer, String> {
     match text.trim() {
         auto if auto.eq_ignore_ascii_case("auto") => Ok(Buffer::Auto),
@@ -209,10 +210,11 @@ pub fn buffer(text: &str) -> Result<Buffer, String> {
     }
 }
 
-/// Parses `--min-buffer` and `--max-buffer`: 40ms to 5s. Without a unit only one can be meant: `500` are milliseconds, `0.5` are seconds.
+/// Parses `--min-buffer` and `--max-buffer`: 40ms to 5s. A bare number takes the unit that puts it in range, so `500` and `0.5` both mean
+/// 500ms.
 ///
 /// # Errors
-/// Like [`duration`], and out of range.
+/// As for [`duration`], and if the length is out of range.
 pub fn buffer_limit(text: &str) -> Result<Duration, String> {
     let in_range = |unit| duration_in(text, unit).map(|buffer| (buffer, BUFFERS.contains(&buffer)));
     match (in_range("ms")?, in_range("s")?) {
@@ -224,7 +226,7 @@ pub fn buffer_limit(text: &str) -> Result<Duration, String> {
 /// Parses `--volume`: per cent from 0 to 200, as `50`, `50%` or `0.5`.
 ///
 /// # Errors
-/// For anything else.
+/// If the text is not a volume in that range.
 pub fn volume(text: &str) -> Result<u16, String> {
     let wrong = || format!("'{text}' is not a volume; use 0 to 200 percent, such as 50%");
     let percent = match number(text).ok_or_else(wrong)? {
@@ -241,7 +243,7 @@ pub fn volume(text: &str) -> Result<u16, String> {
 /// Parses `--bitrate`: 6 to 510 kbit/s, as `128` or `128k`.
 ///
 /// # Errors
-/// For anything else.
+/// If the text is not a bitrate in that range.
 pub fn bitrate(text: &str) -> Result<u32, String> {
     let wrong = || format!("'{text}' is not a bitrate; use 6 to 510 kbit/s, such as 128");
     match number(text).ok_or_else(wrong)? {
@@ -258,7 +260,7 @@ pub fn bitrate(text: &str) -> Result<u32, String> {
 /// Parses `--group`: a multicast address, with or without a port.
 ///
 /// # Errors
-/// Not an address, not multicast, or a port that is odd or out of range.
+/// If the text is not a multicast address that leaves this computer, or the port is odd or out of range.
 pub fn group(text: &str) -> Result<SocketAddr, String> {
     let bare = text
         .strip_prefix('[')
@@ -294,10 +296,10 @@ fn is_interface_local(address: Ipv6Addr) -> bool {
     address.octets()[1] & 0x0f <= 1
 }
 
-/// Parses `--cache`: a size such as `512MiB`; a number alone counts MiB.
+/// Parses `--cache`: a size such as `512MiB`. A bare number is in MiB.
 ///
 /// # Errors
-/// Without a number, with an unknown unit, or less than a megabyte.
+/// If the number is missing, the unit is unknown, or the size is below a megabyte.
 pub fn size(text: &str) -> Result<u64, String> {
     let wrong = || format!("'{text}' is not a size; use a value such as 512MiB or 1GB");
     let (number, unit) = number(text).ok_or_else(wrong)?;
@@ -322,7 +324,7 @@ pub fn size(text: &str) -> Result<u64, String> {
 /// Parses `--name`.
 ///
 /// # Errors
-/// Empty or longer than 64 bytes.
+/// If the name is empty or longer than 64 bytes.
 pub fn name(text: &str) -> Result<String, String> {
     if text.is_empty() || text.len() > MAX_NAME_BYTES {
         return Err(format!(
@@ -333,10 +335,10 @@ pub fn name(text: &str) -> Result<String, String> {
     Ok(text.into())
 }
 
-/// Parses `--station`: a name, without the blanks around it and what cannot be shown.
+/// Parses `--station`: a name, stripped of surrounding whitespace and unprintable characters.
 ///
 /// # Errors
-/// Like [`name`].
+/// As for [`name`].
 pub fn station(text: &str) -> Result<String, String> {
     name(lanradio_sys::terminal::sanitize(text).trim())
 }
@@ -344,7 +346,7 @@ pub fn station(text: &str) -> Result<String, String> {
 /// Parses `--page` and `--mpd`: an address with a port, `on` or `off`.
 ///
 /// # Errors
-/// For anything else.
+/// If the text is none of these.
 pub fn server(text: &str) -> Result<ServerAt, String> {
     let word = text.to_lowercase();
     match text.parse() {
@@ -357,24 +359,25 @@ pub fn server(text: &str) -> Result<ServerAt, String> {
     }
 }
 
-/// Parses `--http-name`: what stands between `http://` and the port.
+/// Parses `--http-name`: a host name, without scheme or port.
 ///
 /// # Errors
-/// With more than a name.
+/// If the text is not a plain host name.
 pub fn http_name(text: &str) -> Result<String, String> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-    match !text.is_empty() && text.chars().all(is_name) {
-        true => Ok(text.trim_end_matches('.').into()),
-        false => Err(format!(
+    if !text.is_empty() && text.chars().all(is_name) {
+        Ok(text.trim_end_matches('.').into())
+    } else {
+        Err(format!(
             "'{text}' is not a host name; use a value such as radio.example.org"
-        )),
+        ))
     }
 }
 
 /// Parses `--peer`: a host name, or an IP address with optional brackets and zone. The zone is always that of the interface in use.
 ///
 /// # Errors
-/// For a port, a URL, and an address that is not one computer's.
+/// If the text has a port, is a URL, or is not the address of a single host.
 pub fn peer(text: &str) -> Result<String, String> {
     let text = text.trim();
     let bare = text

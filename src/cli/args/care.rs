@@ -83,7 +83,9 @@ pub struct DoctorArgs {
 
 fn duration(text: &str) -> Result<Duration, String> {
     let duration = values::duration(text)?;
-    ((2..=600).contains(&duration.as_secs()).then_some(duration))
+    (2..=600)
+        .contains(&duration.as_secs())
+        .then_some(duration)
         .ok_or_else(|| "use a duration from 2s to 10min".into())
 }
 

@@ -1,4 +1,4 @@
-//! The commands `search` and `library`, and the flags by which a node offers and plays music.
+//! The commands `search` and `library`, and the flags with which a node offers and plays library music.
 
 use std::path::PathBuf;
 

@@ -41,7 +41,7 @@ pub enum ClockTrust {
 }
 
 impl ClockTrust {
-    /// The source that it claims for the clock, if it claims one.
+    /// The clock source that this value forces, or `None` if the source is to be detected.
     pub fn source(self) -> Option<Source> {
         match self {
             ClockTrust::Auto => None,
