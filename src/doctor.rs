@@ -32,10 +32,10 @@ pub use finding::Findings;
 use lanradio_sys::sockets::Join;
 use rooms::Rooms;
 
-/// Examines this computer with its sound device `output`, and for the `duration` its network.
+/// Checks this computer and its sound device `output`, and probes the network for `duration`.
 ///
 /// # Errors
-/// If the system refuses what every command needs. An interface or a group that cannot be used is a finding.
+/// If a basic resource such as a thread is unavailable. An unusable interface or group is a finding, not an error.
 pub fn run(
     config: &CommonConfig,
     target: &Target,
@@ -57,14 +57,14 @@ pub fn run(
             computer::buffers(&session, &mut findings);
             console.note(&format!("testing the network for {duration:?}"));
             let rooms = Rooms::fetch(&mut session, console);
-            let sounding = sounding::take(&mut session, &rooms, duration)?;
-            is_playing_here = sounding.has_listener_at(session.sockets.local_addr().ip());
+            let probe = sounding::run(&mut session, &rooms, duration)?;
+            is_playing_here = probe.has_listener_at(session.sockets.local_addr().ip());
             rooms.report(&mut findings);
-            network::judge(&sounding, &rooms, &session, &mut findings);
+            network::judge(&probe, &rooms, &session, &mut findings);
             site::judge(&mut session, &mut findings);
             timetable::judge(&mut session, &mut findings);
         }
-        Err(AppError::Interface(_)) => {} // found above
+        Err(AppError::Interface(_)) => {} // already reported by `computer::interfaces`
         Err(AppError::Sockets(error)) => findings.problem(
             "membership",
             error.to_string(),

@@ -11,12 +11,13 @@ use lanradio_sys::sockets::RECEIVE_BUFFER_BYTES;
 use lanradio_sys::system::files;
 use lanradio_wire::site::time::Source;
 
-/// A song that somebody might send.
+/// The size of a typical uploaded song.
 const SONG_BYTES: u64 = 16 << 20;
 
 pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Result<(), AppError> {
     const CHECK: &str = "interface";
-    let (group, is_chosen) = (config.group.ip(), config.interface.is_some());
+    let group = config.group.ip();
+    let is_chosen = config.interface.is_some();
     let choice = interface::choose(group, config.interface.as_deref());
     match &choice {
         Ok(choice) => {
@@ -71,36 +72,34 @@ pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Resu
 }
 
 pub(super) fn buffers(session: &Session, findings: &mut Findings) {
-    let (got, asked) = (
-        session.sockets.receive_buffer_bytes() >> 10,
-        RECEIVE_BUFFER_BYTES >> 10,
-    );
-    match got >= asked {
-        true => findings.ok("buffers", format!("receive buffers are {got} KiB")),
-        false => findings.note(
+    let granted = session.sockets.receive_buffer_bytes() >> 10;
+    let asked = RECEIVE_BUFFER_BYTES >> 10;
+    if granted >= asked {
+        findings.ok("buffers", format!("receive buffers are {granted} KiB"));
+    } else {
+        findings.note(
             "buffers",
-            format!("the kernel limits receive buffers to {got} KiB instead of {asked}; that is enough unless this computer stalls or is flooded"),
+            format!("the kernel limits receive buffers to {granted} KiB instead of {asked}; that is enough unless this computer stalls or is flooded"),
             &format!("on Linux: sudo sysctl net.core.rmem_max={RECEIVE_BUFFER_BYTES}"),
-        ),
+        );
     }
 }
 
 pub(super) fn clock(findings: &mut Findings) {
     let clock = Clock::new();
     let says = format!("the clock says {}", clock.wall_local());
-    match clock.is_set() {
-        true => {
-            let source = Trust::find(clock);
-            findings.ok("clock", format!("{says}, and {}", describe(source)));
-            hardware_clock(clock, source, findings);
-        }
-        false => findings.problem(
+    if clock.is_set() {
+        let source = Trust::find(clock);
+        findings.ok("clock", format!("{says}, and {}", describe(source)));
+        hardware_clock(clock, source, findings);
+    } else {
+        findings.problem(
             "clock",
             format!(
                 "{says}: the music and the passphrase still work, but the times in logs are wrong"
             ),
             "set the clock, or turn on network time (timedatectl set-ntp true)",
-        ),
+        );
     }
 }
 
@@ -124,7 +123,7 @@ fn hardware_clock(clock: Clock, source: Source, findings: &mut Findings) {
     }
 }
 
-/// What `--clock auto` has found, in words.
+/// Describes the clock source that `--clock auto` detects.
 fn describe(source: Source) -> &'static str {
     match source {
         Source::Ntp => "has network time",

@@ -12,12 +12,12 @@ use crate::sources::live::capture;
 use lanradio_sys::interface::{self, Choice, Interface, InterfaceError};
 use lanradio_sys::terminal::sanitize;
 
-/// The list for people: output devices and network interfaces, the default ones marked with a star.
+/// Lists the sound devices and network interfaces, with a star next to the defaults.
 ///
-/// With a `wanted` interface that one is marked.
+/// If an interface is `wanted`, that one gets the star.
 ///
 /// # Errors
-/// If the system does not tell its interfaces. (No sound is no failure: it is said in the list.)
+/// If the interfaces cannot be listed. A failure to list sound devices is shown in the text instead.
 pub fn run(group: IpAddr, wanted: Option<&str>) -> Result<String, AppError> {
     let interfaces = interface::list()?;
     let chosen = interface::choose(group, wanted);
@@ -30,7 +30,7 @@ pub fn run(group: IpAddr, wanted: Option<&str>) -> Result<String, AppError> {
     Ok(text)
 }
 
-/// With what only a sound server has.
+/// Adds the inputs that only a sound server provides.
 fn with_sources(mut inputs: Vec<OutputDevice>) -> Vec<OutputDevice> {
     let input = |id: &str, description: &str| OutputDevice::new(id, description, &[]);
     let sources = capture::sources();
@@ -78,7 +78,7 @@ fn networks(
     text
 }
 
-/// Rows of a mark, a name and what is said about it, in columns.
+/// Aligns rows of a default mark, a name and a description in columns.
 fn table(rows: Vec<(bool, String, String)>) -> String {
     let rows: Vec<(bool, String, String)> = rows
         .into_iter()

@@ -9,7 +9,7 @@ use lanradio_sys::terminal::sanitize;
 #[derive(Debug, Default)]
 pub struct Findings {
     all: Vec<Finding>,
-    /// What was measured of each other node, for scripts.
+    /// The measurements of each other node, for the JSON form.
     pub(super) nodes: Vec<Value>,
 }
 
@@ -24,7 +24,7 @@ struct Finding {
 const PROBLEM: &str = "problem";
 
 impl Findings {
-    /// How many things have to be mended.
+    /// The number of problems found.
     pub fn problems(&self) -> usize {
         self.all
             .iter()
@@ -32,7 +32,7 @@ impl Findings {
             .count()
     }
 
-    /// For scripts.
+    /// The findings as one line of JSON.
     pub fn to_json(&self) -> String {
         format!(
             "{}\n",
@@ -40,7 +40,7 @@ impl Findings {
         )
     }
 
-    /// For people.
+    /// The findings as text for a terminal.
     pub fn to_text(&self) -> String {
         let mut out = String::new();
         for Finding {
@@ -60,24 +60,23 @@ impl Findings {
                     .map(|remedy| format!("{:<9}-> {remedy}\n", "")),
             );
         }
-        out + if self.problems() == 0 {
-            "\nall is well\n"
-        } else {
-            ""
+        if self.problems() == 0 {
+            out += "\nall is well\n";
         }
+        out
     }
 
-    /// It is as it should be.
+    /// Records a check that has passed.
     pub(super) fn ok(&mut self, check: &'static str, text: impl AsRef<str>) {
         self.add(check, "ok", text.as_ref(), None);
     }
 
-    /// It is worth knowing, and the music plays all the same.
+    /// Records something worth knowing that does not keep the music from playing.
     pub(super) fn note(&mut self, check: &'static str, text: impl AsRef<str>, remedy: &str) {
         self.add(check, "note", text.as_ref(), Some(remedy));
     }
 
-    /// It has to be mended.
+    /// Records a problem that must be fixed.
     pub(super) fn problem(&mut self, check: &'static str, text: impl AsRef<str>, remedy: &str) {
         self.add(check, PROBLEM, text.as_ref(), Some(remedy));
     }

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::finding::Findings;
 use super::rooms::Rooms;
 use super::site;
-use super::sounding::{Node, Sounding};
+use super::sounding::{Node, Probe};
 use super::stream::Stream;
 use crate::control::neighbours::is_neighbour;
 use crate::monitor::health_details::{clock, of_ms};
@@ -19,70 +19,65 @@ use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::has_old_querier;
 use lanradio_wire::at_port;
 
-/// Repair makes up for twice this share of packets, in per cent; with less in reserve a bad minute is heard.
-const BAD_LOSS: f64 = 5.0;
-/// A buffer should last for so many slow round trips: a repair may need several.
+/// The highest acceptable packet loss, in per cent. Repair copes with twice as much, which leaves a margin for a bad minute.
+const MAX_LOSS_PERCENT: f64 = 5.0;
+/// The buffer should cover this many slow round trips, because a repair may need several.
 const ROUND_TRIPS: u32 = 5;
-/// The buffer of a station that is not on air.
+/// The buffer that is assumed if no station is on air.
 const USUAL_BUFFER: Duration = Duration::from_millis(500);
-/// With fewer pings or frames nothing can be said.
-const ENOUGH: usize = 8;
-/// Clocks that differ by more make logs hard to compare.
-const APART: Duration = Duration::from_secs(60);
+/// The fewest pings or frames from which a result is reported.
+const MIN_SAMPLES: usize = 8;
+/// Clocks that differ by more than this make logs hard to compare.
+const MAX_CLOCK_OFFSET: Duration = Duration::from_secs(60);
 const TCP_TIMEOUT: Duration = Duration::from_secs(1);
 const TCP_TRIES: usize = 3;
 
-const SWITCH: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
-const FILTER: &str = "on the access point, turn off multicast filters";
-const DTIM: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
-const WEAK: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
+const SWITCH_REMEDY: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
+const FILTER_REMEDY: &str = "on the access point, turn off multicast filters";
+const DTIM_REMEDY: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
+const WEAK_LINK_REMEDY: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
-pub(super) fn judge(
-    sounding: &Sounding,
-    rooms: &Rooms,
-    session: &Session,
-    findings: &mut Findings,
-) {
+pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &mut Findings) {
     if session.sockets.interface().link(session.group.ip()) != Link::There {
-        return; // that was found, and explains all the rest
+        return; // already reported, and every other check would fail because of it
     }
     let has_multicast = !session.sockets.interface().lacks_multicast();
-    let has_querier = has_multicast && querier(sounding, session, findings);
+    let has_querier = has_multicast && querier(probe, session, findings);
     if has_multicast && !session.hears_itself {
         findings.problem(
             "firewall",
             "this computer does not receive its own multicast packets: its firewall drops them",
-            &let_in("udp", session),
+            &firewall_remedy("udp", session),
         );
     }
     let has_strangers = site::strangers(session, findings);
-    if sounding.nodes.is_empty() && !has_strangers {
+    if probe.nodes.is_empty() && !has_strangers {
         let start = format!(
-            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH}"
+            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH_REMEDY}"
         );
-        let tell = if session.sockets.interface().loopback {
+        let report = if session.sockets.interface().loopback {
             Findings::note
         } else {
             Findings::problem
         };
-        tell(
+        report(
             findings,
             "others",
             "no other computer answers: either none is running lanradio, or the network drops multicast and broadcast",
             &session.other_stations().unwrap_or(start),
         );
     }
-    if let Some(stream) = &sounding.stream {
+    if let Some(stream) = &probe.stream {
         music(stream, session, findings);
     }
-    let buffer = sounding
+    let buffer = probe
         .stream
         .as_ref()
         .map_or(USUAL_BUFFER, |stream| stream.buffer);
-    for (at, node) in sounding
+    for (at, node) in probe
         .nodes
         .iter()
-        .filter(|(_, node)| node.pings >= ENOUGH)
+        .filter(|(_, node)| node.pings >= MIN_SAMPLES)
     {
         let other = Other {
             who: format!("{} ({})", node.name, at.ip()),
@@ -93,32 +88,35 @@ pub(super) fn judge(
             has_querier,
             session,
         };
-        if node.has_left(sounding.ended) {
+        if node.has_left(probe.ended) {
             findings.note(
                 "others",
                 format!("{} left during the test", other.who),
                 "if that is unexpected, run `lanradio doctor` again",
             );
-        } else if !other.is_of_first_release(findings) {
-            other.ways(findings);
-            other.quality(buffer, findings);
-            other.differences(findings);
+            continue;
+        }
+        let is_first_release = other.check_tcp(findings);
+        if !is_first_release {
+            other.check_paths(findings);
+            other.check_quality(buffer, findings);
+            other.check_version_and_clock(findings);
         }
     }
 }
 
-/// Returns whether there is a querier.
-fn querier(sounding: &Sounding, session: &Session, findings: &mut Findings) -> bool {
+/// Reports whether the network has an IGMP or MLD querier, and returns true if so.
+fn querier(probe: &Probe, session: &Session, findings: &mut Findings) -> bool {
     let interface = session.sockets.interface();
     let is_there =
-        sounding.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface);
+        probe.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface);
     if is_there {
         findings.ok(
             "querier",
             "there is a querier, so switches keep track of which computers listen",
         );
     } else if !interface.loopback {
-        let text = match sounding.querier {
+        let text = match probe.querier {
             Some(_) => "no querier was heard; a querier sends a query only about every two minutes",
             None => "cannot check for a querier: that needs root on Linux",
         };
@@ -146,12 +144,13 @@ fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
             "the station sends its music only by unicast (--unicast)",
         );
     }
-    if sent < ENOUGH {
+    if sent < MIN_SAMPLES {
         return;
     }
-    let instead = match offers_unicast(session) {
-        true => "; a room here gets the music by unicast instead",
-        false => "",
+    let instead = if offers_unicast(session) {
+        "; a room here gets the music by unicast instead"
+    } else {
+        ""
     };
     let text = format!("{arrived} of {sent} audio packets arrived by multicast");
     match loss_percent(sent, arrived) {
@@ -160,12 +159,12 @@ fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
                 "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}{instead}",
                 session.group.port()
             );
-            findings.problem("firewall", text, &let_in("udp", session));
+            findings.problem("firewall", text, &firewall_remedy("udp", session));
         }
-        loss if loss > BAD_LOSS => findings.problem(
+        loss if loss > MAX_LOSS_PERCENT => findings.problem(
             "loss",
             format!("{text}: a loss of {loss:.0} %{instead}"),
-            WEAK,
+            WEAK_LINK_REMEDY,
         ),
         _ => findings.ok("loss", text),
     }
@@ -174,19 +173,21 @@ fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
             "multicast arrives in bursts every {} ms, as from an access point that holds it for sleeping devices",
             interval.as_millis()
         );
-        match 2 * interval > stream.buffer {
-            true => findings.problem("bursts", text + instead, DTIM),
-            false => findings.note("bursts", text, DTIM),
+        if 2 * interval > stream.buffer {
+            findings.problem("bursts", text + instead, DTIM_REMEDY);
+        } else {
+            findings.note("bursts", text, DTIM_REMEDY);
         }
     }
 }
 
-/// Another node, as it is judged.
+/// Another node, with the context that its checks need.
 struct Other<'a> {
+    /// Its name and address, for messages.
     who: String,
     at: SocketAddr,
     node: &'a Node,
-    /// How it gets its sound, if the leader says.
+    /// How it receives audio, if the leader reports that.
     delivery: Option<&'a str>,
     /// It answers queries, so it can subscribe to a station that starts later.
     is_responder: bool,
@@ -195,9 +196,10 @@ struct Other<'a> {
 }
 
 impl Other<'_> {
-    /// Knocks at its TCP port. The first release does not know the path, nor does it answer pings.
-    fn is_of_first_release(&self, findings: &mut Findings) -> bool {
-        let (who, port) = (&self.who, self.node.http_port);
+    /// Tests the node's TCP port. Returns true if the node runs the first release, which neither serves `/nonce` nor answers pings.
+    fn check_tcp(&self, findings: &mut Findings) -> bool {
+        let who = &self.who;
+        let port = self.node.http_port;
         if port == 0 || self.session.signals.stop_asked() {
             return false;
         }
@@ -220,41 +222,44 @@ impl Other<'_> {
                 findings.problem(
                     "firewall",
                     text,
-                    &format!("on that computer, {}", let_in("tcp", self.session)),
+                    &format!("on that computer, {}", firewall_remedy("tcp", self.session)),
                 );
             }
         }
         false
     }
 
-    fn ways(&self, findings: &mut Findings) {
-        let (who, inbound, outbound) = (&self.who, self.node.inbound, self.node.outbound);
-        let firewall = let_in("udp", self.session);
+    fn check_paths(&self, findings: &mut Findings) {
+        let who = &self.who;
+        let inbound = self.node.inbound;
+        let outbound = self.node.outbound;
+        let firewall = firewall_remedy("udp", self.session);
         if self.node.pong.is_none() {
             let text = format!(
                 "packets from {who} arrive here, but it receives nothing from this computer, by multicast or unicast"
             );
             return findings.problem("firewall", text, &format!("on that computer, {firewall}"));
         }
-        let ways = [
+        let paths = [
             (inbound.multicast, "multicast", "from", "on this computer"),
             (outbound.multicast, "multicast", "to", "on that computer"),
             (inbound.unicast, "unicast", "from", "on this computer"),
             (outbound.unicast, "unicast", "to", "on that computer"),
         ];
-        for (_, way, direction, end) in ways.iter().filter(|(works, ..)| !works) {
-            let text = format!("{way} {direction} {who} does not arrive");
+        for (_, transport, direction, end) in paths.iter().filter(|(works, ..)| !works) {
+            let text = format!("{transport} {direction} {who} does not arrive");
             let firewall = format!("{end}, {firewall}");
-            match inbound.unicast && outbound.unicast {
-                true => self.missing_multicast(&text, &firewall, findings),
-                false => findings.problem(
-                    way,
+            if inbound.unicast && outbound.unicast {
+                self.missing_multicast(&text, &firewall, findings);
+            } else {
+                findings.problem(
+                    transport,
                     text,
-                    &format!("{firewall}. If it has no firewall: {SWITCH}"),
-                ),
+                    &format!("{firewall}. If it has no firewall: {SWITCH_REMEDY}"),
+                );
             }
         }
-        if ways.iter().all(|(works, ..)| *works) {
+        if paths.iter().all(|(works, ..)| *works) {
             findings.ok(
                 "others",
                 format!("{who} is reachable in both directions, by multicast and unicast"),
@@ -265,9 +270,10 @@ impl Other<'_> {
     /// Reports that multicast fails in one direction, although unicast works in both.
     fn missing_multicast(&self, text: &str, firewall: &str, findings: &mut Findings) {
         let session = self.session;
-        let text = match offers_unicast(session) || self.is_responder {
-            true => format!("{text}, but unicast does, and makes up for it"),
-            false => text.to_owned(),
+        let text = if offers_unicast(session) || self.is_responder {
+            format!("{text}, but unicast does, and makes up for it")
+        } else {
+            text.to_owned()
         };
         let expected = [
             (
@@ -287,15 +293,20 @@ impl Other<'_> {
                 &format!("nothing needs to change: {why}"),
             ),
             None => {
-                let network = if self.has_querier { FILTER } else { SWITCH };
+                let network = if self.has_querier {
+                    FILTER_REMEDY
+                } else {
+                    SWITCH_REMEDY
+                };
                 let remedy = format!("{network}. If that does not help: {firewall}");
                 findings.problem("multicast", text, &remedy);
             }
         }
     }
 
-    fn quality(&self, buffer: Duration, findings: &mut Findings) {
-        let (who, node) = (&self.who, self.node);
+    fn check_quality(&self, buffer: Duration, findings: &mut Findings) {
+        let who = &self.who;
+        let node = self.node;
         let mut times: Vec<f64> = node
             .round_trips
             .values()
@@ -306,7 +317,7 @@ impl Other<'_> {
         times.sort_by(f64::total_cmp);
         let [median, slow] =
             [50, 90].map(|percent| times.get(times.len() * percent / 100).copied());
-        // Another doctor leaves when its own time is over.
+        // Another `doctor` (which has no HTTP port) may exit during the test, so its missing replies are not loss.
         let loss = (node.http_port != 0).then(|| loss_percent(node.pings, times.len()));
         findings.nodes.push(json!({
             "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound, "delivery": self.delivery,
@@ -318,9 +329,10 @@ impl Other<'_> {
         };
         if let Some(loss) = loss {
             let text = format!("round-trip loss to {who} is {loss:.0} %");
-            match loss > 2.0 * BAD_LOSS {
-                true => findings.problem("loss", text, WEAK),
-                false => findings.ok("loss", text),
+            if loss > 2.0 * MAX_LOSS_PERCENT {
+                findings.problem("loss", text, WEAK_LINK_REMEDY);
+            } else {
+                findings.ok("loss", text);
             }
         }
         let text = format!(
@@ -329,21 +341,24 @@ impl Other<'_> {
             of_ms(jitter)
         );
         let needed = Duration::from_secs_f64(slow / 1e3) * ROUND_TRIPS;
-        match needed > buffer {
-            true => findings.problem(
+        if needed > buffer {
+            findings.problem(
                 "delay",
                 text,
                 &format!(
-                    "send with --buffer {}ms; {WEAK}",
+                    "send with --buffer {}ms; {WEAK_LINK_REMEDY}",
                     needed.as_millis().next_multiple_of(100).min(5_000)
                 ),
-            ),
-            false => findings.ok("delay", text),
+            );
+        } else {
+            findings.ok("delay", text);
         }
     }
 
-    fn differences(&self, findings: &mut Findings) {
-        let (who, here, version) = (&self.who, self.session.clock, crate::version::VERSION);
+    fn check_version_and_clock(&self, findings: &mut Findings) {
+        let who = &self.who;
+        let here = self.session.clock;
+        let version = crate::version::VERSION;
         let Some((pong, at)) = &self.node.pong else {
             return;
         };
@@ -359,7 +374,7 @@ impl Other<'_> {
         }
         let theirs = pong.wall_s.saturating_add(here.now().since(*at).as_secs());
         let apart = Duration::from_secs(theirs.abs_diff(here.wall_seconds()));
-        if apart > APART && here.is_set() {
+        if apart > MAX_CLOCK_OFFSET && here.is_set() {
             let by = match apart.as_secs() / 86_400 {
                 0 | 1 => clock(apart),
                 days => format!("{days} days"),
@@ -377,9 +392,10 @@ fn loss_percent(sent: usize, arrived: usize) -> f64 {
     sent.saturating_sub(arrived) as f64 * 100.0 / sent.max(1) as f64
 }
 
-/// How the station's ports are opened, in the words of each firewall.
-fn let_in(protocol: &str, session: &Session) -> String {
-    let (first, last) = (session.group.port(), ports::last(session.group.port()));
+/// The commands that open the station's ports in each common firewall.
+fn firewall_remedy(protocol: &str, session: &Session) -> String {
+    let first = session.group.port();
+    let last = ports::last(session.group.port());
     format!(
         "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, then \
          reload firewalld; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio on private networks, and mark this network as private"

@@ -16,10 +16,10 @@ use lanradio_wire::link::Link;
 /// How long a leader has to answer a hello.
 const HELLO_TIMEOUT: Duration = Duration::from_millis(300);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
-/// The status of a thousand rooms.
+/// Enough for the status of a thousand rooms.
 const MAX_STATUS_BYTES: usize = 4 << 20;
 
-/// What the leader knows. It is empty if no leader answers, and the network checks then report why.
+/// The leader's list of rooms. It is empty if no leader answers, and the network checks then report why.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Rooms {
     #[serde(skip)]
@@ -31,12 +31,12 @@ pub(super) struct Rooms {
 struct Room {
     name: String,
     addr: String,
-    /// `multicast` or `unicast`; none for the leader and for released nodes.
+    /// `multicast` or `unicast`; `None` for the leader and for nodes of older releases.
     delivery: Option<String>,
 }
 
 impl Rooms {
-    /// Asks the leader.
+    /// Requests the list from the leader.
     pub(super) fn fetch(session: &mut Session, console: &mut dyn Console) -> Rooms {
         let is_up = session.sockets.interface().link(session.group.ip()) == Link::There;
         let answer = is_up.then(|| describe::ask(session, HELLO_TIMEOUT, console));
@@ -52,7 +52,9 @@ impl Rooms {
             patience: STATUS_TIMEOUT,
         };
         let status = (job.addr.port() != 0).then(|| session.fetch(&job).ok());
-        let rooms = (status.flatten()).and_then(|body| serde_json::from_slice(&body).ok());
+        let rooms = status
+            .flatten()
+            .and_then(|body| serde_json::from_slice(&body).ok());
         Rooms {
             leader: Some(leader),
             ..rooms.unwrap_or_default()

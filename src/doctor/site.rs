@@ -22,7 +22,9 @@ pub(super) fn strangers(session: &Session, findings: &mut Findings) -> bool {
                 let remedy = "if it should be, give both computers the same passphrase with lanradio key enter";
                 findings.note("key", text, remedy);
             }
-            _ => _ = here.insert(stranger),
+            _ => {
+                here.insert(stranger);
+            }
         }
     }
     for stranger in &here {
@@ -41,15 +43,17 @@ pub(super) fn judge(session: &mut Session, findings: &mut Findings) {
             "if strangers use this network, run lanradio key here, and lanradio key enter on the other computers",
         ),
     }
-    // The network checks have said why a node does not answer.
+    // The network checks have already reported any node that does not answer.
     let report = commands::fetch(session).ok().flatten().unwrap_or_default();
     for room in &report.rooms {
         let offline = room.speakers.iter().filter(|speaker| !speaker.online);
         for speaker in offline {
-            let (name, id) = (&room.name, &speaker.id);
-            let text = match room.online {
-                true => format!("a speaker of the room {name} is offline"),
-                false => format!("the room {name} is offline"),
+            let name = &room.name;
+            let id = &speaker.id;
+            let text = if room.online {
+                format!("a speaker of the room {name} is offline")
+            } else {
+                format!("the room {name} is offline")
             };
             let remedy = format!(
                 "check its computer's power and network; if it is gone for good, run lanradio rooms remove {id}"

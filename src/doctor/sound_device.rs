@@ -15,7 +15,7 @@ use lanradio_sys::sound::MixerLevel;
 use lanradio_sys::thread;
 
 const CHECK: &str = "sound";
-/// A sound server that takes longer hangs.
+/// A sound server that takes longer than this is considered hung.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The first three callbacks fill the device's buffer, so only a fourth shows that it plays.
 const PLAYING_CALLBACKS: u64 = 4;
@@ -27,7 +27,7 @@ struct Trial {
     mixer: Option<MixerLevel>,
 }
 
-/// A device that has taken sound.
+/// A device that has consumed audio.
 struct Playing {
     name: String,
     rate_hz: u32,
@@ -35,7 +35,7 @@ struct Playing {
     default_error: Option<SoundError>,
 }
 
-/// `is_playing_here` means that a listener runs on this computer, and may be using the device.
+/// Checks the sound device. `is_playing_here` means that a listener runs on this computer, and may be using the device.
 pub(super) fn check(
     output: &OutputConfig,
     is_playing_here: bool,
@@ -47,7 +47,10 @@ pub(super) fn check(
     };
     let (sender, trials) = crossbeam_channel::bounded(1);
     thread::spawn("sound", move || {
-        try_device(&choice).map(|trial| _ = sender.send(trial))
+        if let Some(trial) = try_device(&choice) {
+            // The receiver is gone if the check has timed out.
+            let _ = sender.send(trial);
+        }
     })?;
     match trials.recv_timeout(TIMEOUT) {
         Ok(Trial { playing, mixer }) => {
@@ -75,7 +78,7 @@ pub(super) fn check(
     Ok(())
 }
 
-/// Returns `None` if the device opens but takes no sound. It blocks while a sound server hangs.
+/// Opens the device. Returns `None` if it opens but consumes no audio. Blocks for as long as a sound server hangs.
 fn try_device(choice: &DeviceChoice) -> Option<Trial> {
     let selected = match stream::open(choice, Substitution::Allowed, Options::default()) {
         Ok(selected) => selected,
@@ -105,7 +108,8 @@ fn takes_sound(device: &OpenDevice) -> bool {
 }
 
 fn report_playing(playing: &Playing, findings: &mut Findings) {
-    let (name, rate_hz) = (&playing.name, playing.rate_hz);
+    let name = &playing.name;
+    let rate_hz = playing.rate_hz;
     if let Some(error) = &playing.default_error {
         findings.note(
             CHECK,

@@ -24,74 +24,82 @@ use lanradio_wire::media::MediaPacket;
 use lanradio_wire::presence::{Ping, Pong};
 use lanradio_wire::time::Instant;
 
-/// From one round of pings to the next; with many nodes, so much for each.
+/// The shortest interval between two rounds of pings.
 const ROUND: Duration = Duration::from_millis(100);
-const FOR_EACH: Duration = Duration::from_millis(5);
-/// Every so many rounds use the group, too.
+/// With many nodes, a round lasts this long for each.
+const ROUND_PER_NODE: Duration = Duration::from_millis(5);
+/// One round in this many also pings by multicast.
 const GROUP_ROUNDS: u64 = 4;
-/// Every node of the site answers a query, so those are rarer.
+/// One round in this many queries the site. That is rarer, because every node of the site answers.
 const SITE_ROUNDS: u64 = 10;
-/// For so long after the last round answers are waited for.
-const LAST_ANSWERS: Duration = Duration::from_millis(700);
-/// A node says hello more often, and answers several rounds meanwhile.
+/// How long to wait for replies after the last round.
+const FINAL_WAIT: Duration = Duration::from_millis(700);
+/// A node that is silent for this long has left. A running one would have sent a hello and answered several rounds.
 const GONE_AFTER: Duration = Duration::from_millis(1_500);
-/// Pings that are kept: more than ten minutes bring.
+/// The most pings that are recorded, which is enough for a ten-minute test.
 const MAX_KEPT: usize = 1 << 17;
 
-/// All that was seen.
+/// The results of the probe.
 #[derive(Debug, Default)]
-pub(super) struct Sounding {
+pub(super) struct Probe {
     pub(super) nodes: BTreeMap<SocketAddr, Node>,
     /// The first station that was heard by multicast.
     pub(super) stream: Option<Stream>,
-    /// Whether a querier was heard; none if nobody could listen for one.
+    /// Whether a querier was heard; `None` if this process cannot listen for one.
     pub(super) querier: Option<bool>,
-    /// When the last round was over.
+    /// When the last round ended.
     pub(super) ended: Instant,
-    /// Addresses that may be nodes, and the pings sent to each. One with another passphrase never answers, and is no network fault.
+    /// Addresses that may be nodes, and the number of pings sent to each. A node with another passphrase never answers, which is not a
+    /// network fault.
     candidates: BTreeMap<SocketAddr, usize>,
-    /// Pings by number: when, and to whom if not to the group.
+    /// The send time and destination of each ping, by number. The destination is `None` for the group.
     sent: BTreeMap<u64, (Instant, Option<SocketAddr>)>,
 }
 
-/// Another node.
+/// The measurements of another node.
 #[derive(Debug, Default)]
 pub(super) struct Node {
     pub(super) name: String,
     pub(super) http_port: u16,
     heard_at: Instant,
-    /// Its last answer, and when that came.
+    /// Its latest reply, and the time of arrival.
     pub(super) pong: Option<(Pong, Instant)>,
-    /// By which ways it was heard here.
-    pub(super) inbound: Ways,
-    /// By which it has heard this computer.
-    pub(super) outbound: Ways,
-    /// Pings to it alone.
+    /// The paths by which its packets have arrived here.
+    pub(super) inbound: Paths,
+    /// The paths by which it has received this computer's pings.
+    pub(super) outbound: Paths,
+    /// The number of unicast pings sent to it.
     pub(super) pings: usize,
-    /// Of those that it has answered by unicast, by number.
+    /// The round-trip times of the unicast pings that it answered by unicast, by ping number.
     pub(super) round_trips: BTreeMap<u64, Duration>,
 }
 
+/// The paths that work in one direction.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize)]
-pub(super) struct Ways {
+pub(super) struct Paths {
     pub(super) multicast: bool,
     pub(super) unicast: bool,
 }
 
-/// Pings for the `duration`, or until Ctrl-C. Another doctor's pings are answered meanwhile.
-pub(super) fn take(
+/// Probes the network for `duration`, or until Ctrl-C. It also answers the pings of another `doctor`.
+pub(super) fn run(
     session: &mut Session,
     rooms: &Rooms,
     duration: Duration,
-) -> Result<Sounding, AppError> {
-    let mut sounding = Sounding::default();
+) -> Result<Probe, AppError> {
+    let mut probe = Probe::default();
     let mut queries = QueryWatch::open(session.group.ip(), session.sockets.interface()).ok();
-    let (first_number, end) = (random::seed()? >> 1, session.clock.now() + duration);
+    let first_number = random::seed()? >> 1;
+    let end = session.clock.now() + duration;
     for at in rooms.addresses() {
-        sounding.add_candidate(scoped(at, session.sockets.interface()));
+        probe.add_candidate(scoped(at, session.sockets.interface()));
     }
     // Even where broadcast fails, the leader's answer to a query says whether the station is meant to use multicast.
-    (session.search.hosts.remembered).extend(rooms.leader.map(|leader| leader.ip()));
+    session
+        .search
+        .hosts
+        .remembered
+        .extend(rooms.leader.map(|leader| leader.ip()));
     for round in 0.. {
         if session.clock.now() >= end || session.signals.stop_asked() {
             break;
@@ -105,23 +113,28 @@ pub(super) fn take(
         if round % SITE_ROUNDS == 0 {
             session.query_site();
         }
-        (session.responders().iter()).for_each(|at| sounding.add_candidate(*at));
-        let each = sounding.nodes.keys().chain(sounding.candidates.keys());
+        for at in session.responders() {
+            probe.add_candidate(*at);
+        }
+        let each = probe.nodes.keys().chain(probe.candidates.keys());
         let each = each.copied().map(Some);
         for to in each.chain(to_all.then_some(None)).collect::<Vec<_>>() {
-            let number = first_number + sounding.sent.len() as u64;
-            sounding.ping(session, to, Ping { number, to_all });
+            let number = first_number + probe.sent.len() as u64;
+            probe.ping(session, to, Ping { number, to_all });
         }
-        sounding.listen(session, ROUND.max(FOR_EACH * sounding.nodes.len() as u32));
-        sounding.querier = queries.as_mut().map(QueryWatch::has_heard);
+        probe.listen(
+            session,
+            ROUND.max(ROUND_PER_NODE * probe.nodes.len() as u32),
+        );
+        probe.querier = queries.as_mut().map(QueryWatch::has_heard);
     }
-    sounding.ended = session.clock.now();
+    probe.ended = session.clock.now();
     session.send_notice(&Notice::Query);
-    sounding.listen(session, LAST_ANSWERS);
-    Ok(sounding)
+    probe.listen(session, FINAL_WAIT);
+    Ok(probe)
 }
 
-impl Sounding {
+impl Probe {
     pub(super) fn has_listener_at(&self, address: IpAddr) -> bool {
         let mut there = self.nodes.iter().filter(|(at, _)| at.ip() == address);
         there.any(|(_, node)| node.pong.as_ref().is_some_and(|(pong, _)| pong.listens))
@@ -146,7 +159,9 @@ impl Sounding {
                 }
                 session.send_to(to, &Message::Ping(ping));
             }
-            None => _ = session.send_control(&Message::Ping(ping)),
+            None => {
+                let _ = session.send_control(&Message::Ping(ping));
+            }
         }
     }
 
@@ -156,7 +171,11 @@ impl Sounding {
             session.sockets.wait(&session.waiter, Some(until));
             let mut pings = Vec::new();
             session.drain(|datagram| {
-                pings.extend(datagram.ok().and_then(|datagram| self.hear(&datagram)))
+                pings.extend(
+                    datagram
+                        .ok()
+                        .and_then(|datagram| self.handle_datagram(&datagram)),
+                )
             });
             for (from, ping) in pings {
                 session.answer_ping(from, ping, 0, false);
@@ -165,8 +184,8 @@ impl Sounding {
         }
     }
 
-    /// Takes note of a datagram. Returns it if it is somebody else's ping.
-    fn hear(&mut self, datagram: &Datagram<'_>) -> Option<(SocketAddr, Ping)> {
+    /// Records a datagram. If it is another computer's ping, returns the ping and its sender.
+    fn handle_datagram(&mut self, datagram: &Datagram<'_>) -> Option<(SocketAddr, Ping)> {
         let Datagram {
             channel,
             from,
@@ -174,13 +193,15 @@ impl Sounding {
             bytes,
         } = *datagram;
         if channel == Channel::Media {
-            (self.stream.as_mut()?).handle_media(&MediaPacket::parse(bytes).ok()?, arrived);
+            self.stream
+                .as_mut()?
+                .handle_media(&MediaPacket::parse(bytes).ok()?, arrived);
             return None;
         }
         let (name, http_port, pong) = match Message::parse(bytes).ok()? {
             Message::Ping(ping) => return Some((from, ping)),
             Message::Pong(pong) => (pong.name.clone(), pong.http_port, Some(pong)),
-            // Without a station it may be a command, which is gone in a moment.
+            // A hello without a station may come from a short-lived command.
             Message::Hello(hello) if hello.station.is_some() => {
                 (hello.name, hello.standing.http_port, None)
             }
@@ -198,7 +219,8 @@ impl Sounding {
         }
         let node = self.nodes.entry(from).or_default();
         node.pings += self.candidates.remove(&from).unwrap_or(0);
-        (node.name, node.http_port) = (name, http_port);
+        node.name = name;
+        node.http_port = http_port;
         node.heard_at = arrived;
         node.inbound.note(channel == Channel::Unicast);
         let pong = pong?;
@@ -215,13 +237,13 @@ impl Sounding {
 }
 
 impl Node {
-    /// Whether it has answered, and then was heard in no way up to the `end`. Of another doctor that is to be expected.
+    /// Whether the node answered, but had fallen silent by `end`. Another `doctor` does not count, since it is expected to exit.
     pub(super) fn has_left(&self, end: Instant) -> bool {
         self.pong.is_some() && self.http_port != 0 && end.since(self.heard_at) > GONE_AFTER
     }
 }
 
-impl Ways {
+impl Paths {
     fn note(&mut self, is_unicast: bool) {
         self.unicast |= is_unicast;
         self.multicast |= !is_unicast;

@@ -9,7 +9,7 @@ use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, StationId};
 
-/// Frames that are kept: more than ten minutes bring.
+/// The most frames that are recorded, which is enough for a ten-minute test.
 const MAX_FRAMES: usize = 1 << 17;
 /// A frame that arrives this long after the one before it was held back. An access point's shortest hold is one beacon, 102 ms.
 const HELD_AFTER: Duration = Duration::from_millis(80);
@@ -21,18 +21,18 @@ const MIN_HOLDS: usize = 3;
 pub(super) struct Stream {
     station: StationId,
     pub(super) buffer: Duration,
-    /// What its heartbeats say was sent while they were heard.
+    /// The range of frames that were sent during the test, according to the heartbeats.
     sent: (FrameIndex, FrameIndex),
     arrived: BTreeMap<FrameIndex, Instant>,
 }
 
 impl Stream {
-    /// The stream of this heartbeat's station, from here on.
+    /// Starts to record the stream of this heartbeat's station.
     pub(super) fn new(beat: &Heartbeat) -> Stream {
         Stream {
             station: beat.station,
             buffer: Duration::from_millis(beat.buffer_ms.into()),
-            // The sockets are read in turn, so frames may have been read before this.
+            // Leave a margin of two frames: the sockets are read in turn, so later frames may have been read before this heartbeat.
             sent: (beat.next.plus(2), beat.next),
             arrived: BTreeMap::new(),
         }
@@ -51,7 +51,7 @@ impl Stream {
         }
     }
 
-    /// How many frames were sent, and how many of them have come.
+    /// The number of frames that were sent, and the number of those that arrived.
     pub(super) fn frames(&self) -> (usize, usize) {
         let (first, end) = self.sent;
         (

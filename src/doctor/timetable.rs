@@ -27,7 +27,7 @@ struct SiteClock {
 
 /// Reports where the site's time comes from, if the site has rules.
 pub(super) fn judge(session: &mut Session, findings: &mut Findings) {
-    // The network checks have said why a node does not answer.
+    // The network checks have already reported any node that does not answer.
     let answer = client::ask(session, "/api/v1/schedule", None).unwrap_or_default();
     let schedule = answer.and_then(|bytes| serde_json::from_slice::<Schedule>(&bytes).ok());
     let Some(Schedule { clock, .. }) = schedule.filter(|schedule| !schedule.rules.is_empty())

@@ -8,35 +8,35 @@ use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::cached;
 use lanradio_wire::keys::Password;
 
-/// What is to be done.
+/// An action of the `key` command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Print the passphrase; make one if there is none.
+    /// Print the passphrase, creating one if there is none.
     Show,
-    /// Ask for one, and keep it in place of all others.
+    /// Prompt for a passphrase, and store it in place of all others.
     Enter,
-    /// Print the second one; make it if there is none.
+    /// Print the second passphrase, creating one if there is none.
     Next,
-    /// Ask for the second one.
+    /// Prompt for the second passphrase.
     EnterNext,
-    /// Let the two change places.
+    /// Swap the two passphrases.
     Switch,
-    /// Drop the second one.
+    /// Remove the second passphrase.
     Retire,
-    /// Print a password that is derived from the first.
+    /// Print a password that is derived from the first passphrase.
     Password(Password),
 }
 
-/// Does it with the key file at `path`, or with the one that is used unasked. Returns what is to be printed.
+/// Runs `action` on the key file at `path`, or on the default key file. Returns the text to print.
 ///
 /// # Errors
-/// If the file cannot be read or written, or lacks the passphrase that this is about.
+/// If the file cannot be read or written, or lacks the passphrase that the action needs.
 pub fn run(
     action: Action,
     path: Option<PathBuf>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
-    // Who may not read the machine's gets one of his own.
+    // `enter` uses a per-user key file if the system's is unreadable.
     let found = || {
         key_file::find().filter(|found| action != Action::Enter || key_file::read(found).is_ok())
     };
@@ -47,7 +47,7 @@ pub fn run(
         .map(|before| (before.first, before.second))
         .unwrap_or_default();
 
-    let (first, second, then) = match (action, second) {
+    let (first, second, next_step) = match (action, second) {
         (Action::Show, _) if !is_new => return Ok(first + "\n"),
         (Action::Next, Some(second)) => return Ok(second + "\n"),
         (Action::Password(of), second) => {
@@ -68,7 +68,7 @@ pub fn run(
             "Enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
         ),
         (Action::Enter, _) => (
-            typed(console)?,
+            prompt(console)?,
             None,
             "If lanradio is already running here without a passphrase, restart it",
         ),
@@ -79,7 +79,7 @@ pub fn run(
         ),
         (Action::EnterNext, _) => (
             first,
-            Some(typed(console)?),
+            Some(prompt(console)?),
             "When all computers have it, run `lanradio key switch` on each",
         ),
         (Action::Switch, Some(second)) => (
@@ -97,7 +97,7 @@ pub fn run(
     key_file::write(&path, &phrases)?;
     cached(&phrases)?;
     console.note(&format!(
-        "the passphrase is stored in {}. {then}",
+        "the passphrase is stored in {}. {next_step}",
         path.display()
     ));
     Ok(match action {
@@ -107,7 +107,7 @@ pub fn run(
     })
 }
 
-fn typed(console: &mut dyn Console) -> Result<String, AppError> {
+fn prompt(console: &mut dyn Console) -> Result<String, AppError> {
     let phrase = key_file::ask(true)?;
     if !key_file::is_drawn(&phrase) {
         console.warn("this is not a six-word passphrase from `lanradio key`; check for typing errors. A passphrase of your own works, but may be easier to guess");

@@ -12,36 +12,36 @@ use lanradio_sys::system::files::{private, settings_folders};
 use lanradio_sys::terminal;
 use lanradio_sys::thread::ThreadError;
 
-/// What the file is called, beside the settings.
+/// The key file's name, in the settings folder.
 const NAME: &str = "lanradio.key";
-/// A longer file is something else.
+/// A larger file cannot be a key file.
 const MAX_BYTES: u64 = 4_096;
-/// What the services get from systemd where the machine has no such file.
+/// The placeholder credential that systemd passes to the services if the system has no key file.
 const NO_CREDENTIAL: &[u8] = b"#";
 
-/// 7,772 words, a line each: six of them are 77 bits.
+/// 7,772 words, one a line. Six of them have 77 bits of entropy.
 const WORDS: &str = include_str!("../../assets/words.txt");
 const WORDS_IN_PHRASE: usize = 6;
 
-/// What a key file says: words in lower case, with one blank between them.
+/// The passphrases of a key file, normalised to lower-case words that are separated by single spaces.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Phrases {
-    /// The one that is used.
+    /// The passphrase that is used for sending.
     pub first: String,
-    /// One that is accepted, too.
+    /// A second passphrase that is also accepted.
     pub second: Option<String>,
 }
 
-/// Why there is no key.
+/// A failure to obtain or store the passphrase.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The file cannot be read.
     #[error("cannot read the passphrase in {}: {}; choose another file with --key-file, or run `lanradio key enter`", .0.display(), .1)]
     Read(PathBuf, io::Error),
-    /// It is no key file.
+    /// The file is not a key file.
     #[error("{} is not a key file: expected a passphrase on the first line, and optionally another on the second (see `lanradio help key`)", .0.display())]
     Malformed(PathBuf),
-    /// It cannot be written.
+    /// The file cannot be written.
     #[error("cannot save the passphrase in {}: {}; choose another file with --key-file", .0.display(), .1)]
     Write(PathBuf, io::Error),
     /// This user has no folder for settings.
@@ -55,12 +55,12 @@ pub enum KeyError {
     /// Argon2 has failed.
     #[error("cannot derive a key from the passphrase: {0}")]
     Derive(argon2::Error),
-    /// The system gives no thread.
+    /// A thread cannot be spawned.
     #[error(transparent)]
     Thread(#[from] ThreadError),
 }
 
-/// The user's own key file, which need not be there.
+/// The path of the user's own key file, which need not exist.
 ///
 /// # Errors
 /// If this user has no folder for settings.
@@ -69,7 +69,7 @@ pub fn of_user() -> Result<PathBuf, KeyError> {
     Ok(user.ok_or(KeyError::NoHome)?.join(NAME))
 }
 
-/// The key file that is used unasked: a service's credential, else the user's, else the machine's.
+/// Finds the default key file: a service's credential, or else the user's file, or else the system's.
 pub fn find() -> Option<PathBuf> {
     let [machine, user] = settings_folders();
     let service = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
@@ -79,14 +79,14 @@ pub fn find() -> Option<PathBuf> {
         .into_iter()
         .flatten()
         .map(|folder| folder.join(NAME));
-    // A link that leads nowhere is an error, not an open station.
+    // A dangling symlink must cause an error, not an open station.
     paths.find(|path| path.symlink_metadata().is_ok())
 }
 
-/// Reads a key file, whichever editor has saved it. Lines that begin with `#` are comments.
+/// Reads a key file, in whatever encoding an editor saved it. Lines that begin with `#` are comments.
 ///
 /// # Errors
-/// If it cannot be read, or has not one or two passphrases.
+/// If the file cannot be read, or does not hold one or two passphrases.
 pub fn read(path: &Path) -> Result<Phrases, KeyError> {
     let bytes = read_short(path).map_err(|error| KeyError::Read(path.into(), error))?;
     let text = as_text(&bytes);
@@ -99,17 +99,17 @@ pub fn read(path: &Path) -> Result<Phrases, KeyError> {
     }
 }
 
-/// Writes one, for its owner alone. It is there whole or as before, whenever the machine stops.
+/// Writes a key file that only its owner can read. The file is replaced atomically, so a crash leaves the old or the new one.
 ///
 /// # Errors
-/// What the system says.
+/// If the file cannot be written.
 pub fn write(path: &Path, phrases: &Phrases) -> Result<(), KeyError> {
     let lines = std::iter::once(&phrases.first).chain(&phrases.second);
     let text: String = lines.flat_map(|phrase| [phrase, "\n"]).collect();
     write_private(path, text.as_bytes())
 }
 
-/// The beginning of a file: one byte more than any of ours has.
+/// Reads at most one byte more than `MAX_BYTES`, so that the caller can detect an oversized file.
 pub(crate) fn read_short(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?
@@ -130,12 +130,13 @@ pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<(), KeyError> {
         fs::rename(&new, path)
     };
     replace().map_err(|error| {
-        let _never_made = fs::remove_file(&new);
+        // The temporary file may never have been created.
+        let _ = fs::remove_file(&new);
         KeyError::Write(path.into(), error)
     })
 }
 
-/// A new passphrase.
+/// Generates a random passphrase.
 ///
 /// # Errors
 /// If the system has no random numbers.
@@ -148,26 +149,27 @@ pub fn draw() -> Result<String, RandomError> {
         .join(" "))
 }
 
-/// Whether [`draw`] can have made this one. If not, it is mistyped, or somebody's own idea.
+/// Whether [`draw`] could have generated `phrase`. If not, it is mistyped or was chosen by the user.
 pub fn is_drawn(phrase: &str) -> bool {
     let mut words = phrase.split(' ');
     words.clone().count() == WORDS_IN_PHRASE
         && words.all(|word| WORDS.lines().any(|known| known == word))
 }
 
-/// Asks for one at the terminal, without an echo; or takes the first line of a pipe, if that `may_be_piped`.
+/// Prompts for a passphrase on the terminal, without echo. If `may_be_piped` and standard input is a pipe, reads its first line instead.
 ///
 /// # Errors
-/// If none comes.
+/// If no passphrase is entered.
 pub fn ask(may_be_piped: bool) -> Result<String, KeyError> {
-    let typed = match may_be_piped && !terminal::stdin_is_terminal() {
-        true => io::stdin()
+    let typed = if may_be_piped && !terminal::stdin_is_terminal() {
+        io::stdin()
             .lock()
             .take(MAX_BYTES / 4)
             .lines()
             .next()
-            .and_then(Result::ok),
-        false => rpassword::prompt_password("Passphrase: ").ok(),
+            .and_then(Result::ok)
+    } else {
+        rpassword::prompt_password("Passphrase: ").ok()
     };
     typed
         .as_deref()
@@ -175,7 +177,8 @@ pub fn ask(may_be_piped: bool) -> Result<String, KeyError> {
         .ok_or(KeyError::NotTyped)
 }
 
-/// What is read aloud is the same in capitals, and with dashes between its words.
+/// Normalises case and separators, so that a passphrase that was read aloud can be typed in any style. Returns `None` for a comment or an
+/// empty line.
 fn normalize(line: &str) -> Option<String> {
     let words =
         line.split(|c: char| c.is_whitespace() || matches!(c, '-' | ',' | '"' | '\u{feff}'));

@@ -14,21 +14,21 @@ use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::keys::{Key, Keyring};
 
-/// OWASP's minimum, which the smallest Raspberry Pi can afford. Other values would be other keys.
+/// OWASP's minimum, which the smallest Raspberry Pi can afford. Changing these parameters would change every key.
 const MEMORY_KIB: u32 = 19_456;
 const PASSES: u32 = 2;
-/// Asked for, and not touched. After freeing a block of up to 32 MiB, glibc would keep that much from the system for good.
+/// Reserved but never written beyond `MEMORY_KIB`. After freeing a block of up to 32 MiB, glibc would never return that much to the system.
 const RESERVED_KIB: usize = 33 << 10;
-/// Nodes share nothing else before they meet, and nearly all have the same group.
+/// The salt is fixed, because nodes share nothing else before they meet. The group would not help, since nearly all use the default.
 const SALT: &[u8] = b"lanradio 2026 passphrase";
 
-/// How often a running node looks at its key file.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// How often a running node rereads its key file.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
-/// In the state directory: the keys that were last made of a file, each with a hash that says of which passphrase.
+/// The file in the state folder that caches the derived keys. Each has a hash that identifies its passphrase.
 const CACHE: &str = "keys";
 
-/// This computer's keys, as they are now. Clones have the same.
+/// A handle to this computer's current keys. Clones share them.
 #[derive(Clone, Debug)]
 pub struct Passphrase {
     keys: watch::Receiver<Keyring>,
@@ -36,52 +36,57 @@ pub struct Passphrase {
 }
 
 impl Passphrase {
-    /// Those of the file at `path`, which is read again whenever it changes. If it goes or is spoilt, the last keys stay.
+    /// Loads the keys from the file at `path`, and reloads them whenever it changes. If the file vanishes or becomes invalid, the last keys
+    /// stay in use.
     ///
     /// # Errors
-    /// If it cannot be read now, or the system gives no thread.
+    /// If the file cannot be read now, or a thread cannot be spawned.
     pub fn of_file(path: PathBuf) -> Result<Passphrase, KeyError> {
         let mut known = key_file::read(&path)?;
         if !path.is_file() {
             return Passphrase::of(&known); // a pipe
         }
-        let ((tell, keys), (complain, trouble)) = (watch::channel(cached(&known)?), bounded(1));
-        let mut follow = move |tell: &watch::Sender<Keyring>| {
+        let (key_sender, keys) = watch::channel(cached(&known)?);
+        let (error_sender, trouble) = bounded(1);
+        let mut reload = move |key_sender: &watch::Sender<Keyring>| {
             let phrases = key_file::read(&path)?;
             if phrases != known {
-                tell.send_replace(cached(&phrases)?);
+                key_sender.send_replace(cached(&phrases)?);
                 known = phrases;
             }
             Ok(())
         };
         thread::spawn("passphrase", move || {
             let mut failures = 0_u64;
-            for _ in tick(LOOK_EVERY).iter().take_while(|_| !tell.is_closed()) {
-                let error = follow(&tell).err();
+            for _ in tick(RELOAD_INTERVAL)
+                .iter()
+                .take_while(|_| !key_sender.is_closed())
+            {
+                let error = reload(&key_sender).err();
                 failures = if error.is_some() { failures + 1 } else { 0 };
-                // The first time, an editor may be at work.
-                let _told = error
-                    .filter(|_| failures == 2)
-                    .map(|error| complain.try_send(error));
+                // Report only the second failure in a row: during the first, an editor may be saving the file.
+                if let Some(error) = error.filter(|_| failures == 2) {
+                    let _ = error_sender.try_send(error);
+                }
             }
         })?;
         Ok(Passphrase { keys, trouble })
     }
 
-    /// Those of passphrases that are not to be written anywhere.
+    /// Derives the keys of `phrases`, without caching them on disk.
     ///
     /// # Errors
-    /// If Argon2 refuses one.
+    /// If Argon2 rejects a passphrase.
     pub fn of(phrases: &Phrases) -> Result<Passphrase, KeyError> {
         keyring(phrases, stretch).map(Passphrase::from)
     }
 
-    /// The keys.
+    /// The current keys.
     pub fn keys(&self) -> Keyring {
         self.keys.borrow().clone()
     }
 
-    /// Why the file cannot be read any more, once.
+    /// Takes the error that keeps the file from being reloaded. Each failure is returned once.
     pub fn take_trouble(&self) -> Option<KeyError> {
         self.trouble.try_recv().ok()
     }
@@ -96,10 +101,10 @@ impl From<Keyring> for Passphrase {
     }
 }
 
-/// The keys of a key file. They are kept for the next start, if that is possible: Argon2id takes longer than tuning in.
+/// Derives the keys of a key file. They are cached for the next start if possible, because Argon2id takes longer than tuning in.
 ///
 /// # Errors
-/// If Argon2 refuses a passphrase.
+/// If Argon2 rejects a passphrase.
 pub fn cached(phrases: &Phrases) -> Result<Keyring, KeyError> {
     let path = state_folder().map(|folder| folder.join(CACHE));
     let before = path
@@ -120,7 +125,8 @@ pub fn cached(phrases: &Phrases) -> Result<Keyring, KeyError> {
         Ok(secret)
     })?;
     if let Some(path) = path.filter(|_| after != before) {
-        let _made_again = key_file::write_private(&path, &after);
+        // Without the cache, the next start derives the keys again.
+        let _ = key_file::write_private(&path, &after);
     }
     Ok(keys)
 }
@@ -137,7 +143,8 @@ fn keyring(
 }
 
 fn stretch(phrase: &str) -> argon2::Result<[u8; 32]> {
-    let (mut memory, mut secret) = (Vec::with_capacity(RESERVED_KIB), [0; 32]);
+    let mut memory = Vec::with_capacity(RESERVED_KIB);
+    let mut secret = [0; 32];
     memory.resize(MEMORY_KIB as usize, Block::default());
     let argon2 = Argon2::new(
         Algorithm::Argon2id,

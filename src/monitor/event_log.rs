@@ -24,7 +24,7 @@ pub struct EventLog {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Working,
-    /// An error was reported; `half_line` if the file now ends in the middle of one.
+    /// An error has been reported. `half_line` is true if the file now ends in the middle of a line.
     Failing {
         half_line: bool,
     },
@@ -34,20 +34,20 @@ enum State {
 /// The event log cannot be opened or written.
 #[derive(Debug, thiserror::Error)]
 pub enum EventLogError {
-    /// At the start.
+    /// The log cannot be opened.
     #[error("opening the event log {}: {source}{}", path.display(), remedy(path, source))]
     Open {
-        /// As the user gave it.
+        /// The path, as the user gave it.
         path: PathBuf,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
-    /// Later; said once.
+    /// A write has failed. Only the first failure is reported.
     #[error("writing the event log {}: {source}; events are lost until space is available again", path.display())]
     Write {
-        /// As the user gave it.
+        /// The path, as the user gave it.
         path: PathBuf,
-        /// Why.
+        /// The system's error.
         source: io::Error,
     },
 }
@@ -79,8 +79,8 @@ impl EventLog {
         }
     }
 
-    /// Appends `line` (without its line end) in one write. Each later failure after the first is [`Written::Lost`];
-    /// [`Written::Closed`] when stdout's reader left.
+    /// Appends `line` and a newline in one write. Only the first failure is an error; later ones return [`Written::Lost`]. Returns
+    /// [`Written::Closed`] once the reader of standard output has gone.
     pub fn write_line(&mut self, line: &str) -> Result<Written, EventLogError> {
         let half_line = match self.state {
             State::Closed => return Ok(Written::Closed),
@@ -144,7 +144,7 @@ fn write_once(out: &mut File, bytes: &[u8]) -> io::Result<usize> {
     loop {
         match out.write(bytes) {
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            // A FIFO, or a pipe that somebody who shares it has made non-blocking.
+            // The file is a FIFO, or a pipe that another process has made non-blocking.
             Err(error) if error.kind() == ErrorKind::WouldBlock => until_writable(out),
             result => return result,
         }

@@ -20,24 +20,24 @@ use lanradio_sys::thread::ThreadError;
 use lanradio_wire::Term;
 use lanradio_wire::report::Lately;
 
-/// Writes events, or nothing if nobody asked for them.
+/// The event writer. It discards events unless `--events` is set.
 pub struct Events {
     lines: Option<Lines>,
     clock: Clock,
-    /// What people are told of the same comes first.
-    said: Option<Marker>,
+    /// The console's queue. An event is written only after the console messages that precede it.
+    console: Option<Marker>,
     closed: Arc<AtomicBool>,
     /// The first failure to write.
     trouble: Receiver<EventLogError>,
 }
 
-/// There can be no events.
+/// The event stream cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum EventsError {
-    /// Their file cannot be opened.
+    /// The file cannot be opened.
     #[error(transparent)]
     Log(#[from] EventLogError),
-    /// The system gives no thread that writes them.
+    /// The writer thread cannot be spawned.
     #[error(transparent)]
     Thread(#[from] ThreadError),
 }
@@ -46,7 +46,7 @@ impl Events {
     /// Opens the file (or standard output, for `-`).
     ///
     /// # Errors
-    /// If it cannot be opened for appending, or the system gives no thread.
+    /// If the file cannot be opened for appending, or the writer thread cannot be spawned.
     pub fn open(path: Option<&Path>, clock: Clock) -> Result<Events, EventsError> {
         let closed = Arc::new(AtomicBool::new(false));
         let (reporter, trouble) = bounded(1);
@@ -57,7 +57,9 @@ impl Events {
                     match log.write_line(line) {
                         Ok(Written::Closed) => closed.store(true, Ordering::Relaxed),
                         Ok(Written::Done | Written::Lost) => {}
-                        Err(error) => _ = reporter.try_send(error),
+                        Err(error) => {
+                            let _ = reporter.try_send(error);
+                        }
                     }
                 })?)
             }
@@ -66,15 +68,16 @@ impl Events {
         Ok(Events {
             lines,
             clock,
-            said: None,
+            console: None,
             closed,
             trouble,
         })
     }
 
-    /// From now on events are written after what was said before them: whoever acts on one finds it said.
-    pub fn follow(&mut self, said: Option<Marker>) {
-        self.said = said;
+    /// Orders all further events after the console's earlier messages, so that a script that reacts to an event finds its message already
+    /// printed.
+    pub fn follow(&mut self, console: Option<Marker>) {
+        self.console = console;
     }
 
     /// Whether the reader of standard output has gone.
@@ -82,7 +85,7 @@ impl Events {
         self.closed.load(Ordering::Relaxed)
     }
 
-    /// The first failure to write, once.
+    /// Takes the first write error, if there was one.
     pub fn take_trouble(&mut self) -> Option<EventLogError> {
         self.trouble.try_recv().ok()
     }
@@ -90,12 +93,12 @@ impl Events {
     /// Writes one event: `fields` must be a JSON object.
     pub fn write(&mut self, event: &str, fields: Value) {
         let Some(lines) = &mut self.lines else { return };
-        let after = self.said.as_ref().and_then(Marker::mark);
+        let after = self.console.as_ref().and_then(Marker::mark);
         let line = line(self.clock, event, fields);
-        lines.write(line, after, |count| missed(self.clock, count));
+        lines.write(line, after, |count| dropped_notice(self.clock, count));
     }
 
-    /// `warning`.
+    /// Writes a `warning` event.
     pub fn warning(&mut self, text: &str) {
         self.write("warning", json!({ "text": text }));
     }
@@ -104,7 +107,7 @@ impl Events {
 impl Drop for Events {
     fn drop(&mut self) {
         if let Some(lines) = &mut self.lines {
-            lines.finish(|count| missed(self.clock, count));
+            lines.finish(|count| dropped_notice(self.clock, count));
         }
     }
 }
@@ -123,13 +126,13 @@ fn line(clock: Clock, event: &str, fields: Value) -> String {
     Value::Object(object).to_string()
 }
 
-/// What stands in the place of events that were dropped.
-fn missed(clock: Clock, count: u64) -> String {
+/// The warning that replaces dropped events.
+fn dropped_notice(clock: Clock, count: u64) -> String {
     let text = format!("{count} events were dropped because they were not read in time");
     line(clock, "warning", json!({ "text": text }))
 }
 
-/// The once-a-second `stats`: totals since start, the state of the buffer, and who leads.
+/// The fields of the `stats` event, which is written once a second: the totals since the start, the buffer's state, and the leader.
 pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
     let mut stats = json!(Counters::of(
         &statistics.report(Lately::default()),
@@ -150,23 +153,23 @@ pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
     stats
 }
 
-/// What `stats` says beside the counters.
+/// The fields of the `stats` event other than the counters.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StatsState {
     /// Play-out delay in milliseconds.
     pub buffer_ms: u64,
     /// Inter-arrival jitter (RFC 3550 section 6.4.1) in milliseconds.
     pub jitter_ms: f64,
-    /// Rate of the station's clock against the sound device's (without one, against this machine's), in parts per million; none while
+    /// The drift of the station's clock against the sound device's (or the system's, without a device), in parts per million. `None` while
     /// nothing plays.
     pub drift_ppm: Option<f64>,
-    /// How much later than they should samples leave the device, in microseconds; none while nothing plays.
+    /// The playback timing error in microseconds; positive means late. `None` while nothing plays.
     pub sync_us: Option<f64>,
-    /// The term that is followed.
+    /// The term of the leader that this node follows.
     pub term: Option<Term>,
 }
 
-/// A term as every event writes it.
+/// A term in the JSON form that all events use.
 pub fn term_json(term: Term) -> Value {
     json!({ "counter": term.counter, "leader": term.leader.to_string() })
 }

@@ -8,16 +8,16 @@ use super::status::Health;
 use lanradio_core::playout::histogram::BURST_BUCKETS;
 use lanradio_wire::FRAME;
 
-/// Blanks before each line.
+/// The indentation of each line, in columns.
 const INDENT: usize = 4;
-/// A usual terminal.
+/// Lines are wrapped to the width of a standard terminal.
 const COLUMNS: usize = 80;
 
-/// The figures that are not in the table, each kind of them on a line of its own.
+/// Formats the statistics that the table omits, with one line for each category.
 pub(crate) fn lines(health: &Health) -> String {
     let counters = &health.counters;
     let mut out = String::new();
-    // What was on air before a listener tuned in is fetched like a repair, and was never lost.
+    // Repairs are shown only after a loss, because the frames that a listener fetches when it tunes in also count as repaired.
     let has_lost = counters.longest_burst != Some(0);
     let repaired = |part: Option<String>| part.filter(|_| has_lost);
     let gaps = match counters.concealed {
@@ -74,13 +74,13 @@ pub(crate) fn lines(health: &Health) -> String {
     out
 }
 
-/// So many of something; nothing if there is none.
+/// Formats a count with its label. Returns `None` if the count is missing or zero.
 fn counted(count: Option<u64>, what: &str) -> Option<String> {
     let count = count.filter(|count| *count > 0)?;
     Some(format!("{count} {what}"))
 }
 
-/// Minutes and seconds, with hours if there are any.
+/// Formats a time as minutes and seconds, with hours if there are any.
 pub fn clock(time: Duration) -> String {
     let seconds = time.as_secs();
     match seconds / 3600 {
@@ -89,12 +89,12 @@ pub fn clock(time: Duration) -> String {
     }
 }
 
-/// The length of a track, which may have given its last frame to the next one.
+/// Formats a track's length. One frame is added, because the track's last frame may count towards the next track.
 pub fn of_length(length: Duration) -> String {
     clock(length + FRAME)
 }
 
-/// A time with two digits or so: 4.2 ms, 34 ms, 1.3 s.
+/// Formats milliseconds with about two significant digits: 4.2 ms, 34 ms, 1.3 s.
 pub fn of_ms(ms: f64) -> String {
     if ms < 9.95 {
         format!("{ms:.1} ms")
@@ -105,10 +105,10 @@ pub fn of_ms(ms: f64) -> String {
     }
 }
 
-/// A time that is early or late, with as many digits as matter: +0.04 ms, -34 ms, +1.3 s.
+/// Formats milliseconds with a sign: +0.04 ms, -34 ms, +1.3 s.
 pub fn of_signed_ms(ms: f64) -> String {
     if ms.abs() < 9.995 {
-        // What is rounded to nothing is not negative.
+        // Adding zero turns -0.0 into +0.0.
         let hundredths = (ms * 100.0).round() + 0.0;
         format!("{:+.2} ms", hundredths / 100.0)
     } else if ms.abs() < 999.5 {
@@ -118,7 +118,7 @@ pub fn of_signed_ms(ms: f64) -> String {
     }
 }
 
-/// A line of a label and what there is, broken where it would be too long; nothing if there is nothing.
+/// Formats a label and its parts, wrapped to `COLUMNS`. The result is empty if there are no parts.
 fn line(label: &str, parts: impl IntoIterator<Item = Option<String>>) -> String {
     let mut out = String::new();
     let mut column = 0;

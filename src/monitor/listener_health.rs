@@ -8,29 +8,31 @@ use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::report::{Lately, Report};
 
-/// From how much loss on it is worth a word on the live line although it is repaired, in per cent: less is usual on Wi-Fi.
+/// The status line mentions repaired loss from this percentage on. Less is normal on Wi-Fi.
 const NOTABLE_LOSS: f64 = 1.0;
 
-/// The last ten seconds of a node in a few words.
+/// Summarises a node's last ten seconds in a few words.
 pub fn in_words(report: &Report) -> String {
     match severity(report) {
         _ if !report.listens => "not listening".into(),
-        Some(Severity::NoSound) if is_mute(&report.lately) => {
+        Some(Severity::NoSound) if has_no_output(&report.lately) => {
             "no sound: check its sound device or disk".into()
         }
         Some(Severity::NoSound) => "no sound: no audio is arriving".into(),
-        _ => of_sound(&report.lately, ""),
+        _ => describe_sound(&report.lately, ""),
     }
 }
 
-/// What is wrong at this node itself.
+/// This node's own problem, if any, for its status line.
 pub(crate) fn trouble(report: &Report, is_wireless: bool) -> Option<Trouble> {
     let severity = severity(report)?;
     let network = if is_wireless { "Wi-Fi" } else { "the network" };
     let words = match severity {
-        Severity::NoSound if is_mute(&report.lately) => "no sound".into(),
+        Severity::NoSound if has_no_output(&report.lately) => "no sound".into(),
         Severity::NoSound => format!("no sound: {network} is losing every packet"),
-        Severity::Gaps | Severity::Repaired => of_sound(&report.lately, &format!("{network} ")),
+        Severity::Gaps | Severity::Repaired => {
+            describe_sound(&report.lately, &format!("{network} "))
+        }
     };
     Some(Trouble { severity, words })
 }
@@ -50,18 +52,22 @@ fn severity(report: &Report) -> Option<Severity> {
     }
 }
 
-/// Whether nothing comes out of the sound device: then it misses every frame (see [`silenced`]).
-fn is_mute(lately: &Lately) -> bool {
+/// Whether the sound device outputs nothing, which a report encodes as an underrun for every frame (see [`silenced`]).
+fn has_no_output(lately: &Lately) -> bool {
     lately.underruns > 0 && lately.underruns >= lately.frames
 }
 
-/// How much of what was sent was not heard; none if nothing was.
+/// The percentage of frames that were not heard; `None` if no frames were sent.
 fn not_heard_percent(lately: &Lately) -> Option<f64> {
     let percent = lately.concealed_percent()?;
-    Some(if is_mute(lately) { 100.0 } else { percent })
+    Some(if has_no_output(lately) {
+        100.0
+    } else {
+        percent
+    })
 }
 
-/// The last ten seconds of a listener whose sound comes out nowhere, whatever came by the network.
+/// Marks a listener's recent counters as having no output at all, whatever the network delivered.
 pub(crate) fn silenced(lately: Lately) -> Lately {
     let underruns = lately.frames.max(1);
     Lately {
@@ -70,20 +76,20 @@ pub(crate) fn silenced(lately: Lately) -> Lately {
     }
 }
 
-/// What `who` loses, what of it is heard, and whether the sound device keeps up.
-fn of_sound(lately: &Lately, who: &str) -> String {
+/// Describes the packet loss, how much of it is audible, and any underruns. `subject` names what loses the packets, and may be empty.
+fn describe_sound(lately: &Lately, subject: &str) -> String {
     let device = match lately.underruns {
-        0 => return of_frames(lately, who),
+        0 => return describe_frames(lately, subject),
         1 => "the sound device stuttered once".into(),
         times => format!("the sound device stuttered {times} times"),
     };
     match lately.missed.max(lately.concealed) {
         0 => device,
-        _ => format!("{}; {device}", of_frames(lately, who)),
+        _ => format!("{}; {device}", describe_frames(lately, subject)),
     }
 }
 
-fn of_frames(lately: &Lately, who: &str) -> String {
+fn describe_frames(lately: &Lately, subject: &str) -> String {
     let (Some(loss), Some(heard)) = (lately.loss_percent(), lately.concealed_percent()) else {
         return "waiting for music".into();
     };
@@ -91,15 +97,15 @@ fn of_frames(lately: &Lately, who: &str) -> String {
     let [loss, heard] = [loss, heard].map(percent);
     match (lately.missed > lately.concealed, mostly_late) {
         _ if lately.missed.max(lately.concealed) == 0 => "no gaps".into(),
-        _ if lately.concealed == 0 => format!("{who}loses {loss}, all repaired"),
+        _ if lately.concealed == 0 => format!("{subject}loses {loss}, all repaired"),
         (false, true) => format!("{heard} arrives too late"),
-        (false, false) => format!("{who}loses {loss}, heard as gaps"),
-        (true, true) => format!("{who}loses {loss}, {heard} arrives too late"),
-        (true, false) => format!("{who}loses {loss}, {heard} heard as gaps"),
+        (false, false) => format!("{subject}loses {loss}, heard as gaps"),
+        (true, true) => format!("{subject}loses {loss}, {heard} arrives too late"),
+        (true, false) => format!("{subject}loses {loss}, {heard} heard as gaps"),
     }
 }
 
-/// With as many digits as there is something to tell: 12 %, 8 %, 4.8 %.
+/// Formats a percentage with at most two significant digits: 12 %, 8 %, 4.8 %.
 fn percent(value: f64) -> String {
     let tenths = (value * 10.0).round() / 10.0;
     if value >= 9.95 {
@@ -141,12 +147,12 @@ pub(crate) fn health(report: Option<(&Report, f64)>, cuts: u32) -> Health {
     }
 }
 
-/// Parts per billion as parts per million, to a hundredth.
+/// Converts parts per billion to parts per million, rounded to a hundredth.
 fn to_ppm(ppb: i32) -> f64 {
     (f64::from(ppb) / 10.0).round() / 100.0
 }
 
-/// Who listens, and who suffers, as the leader knows it; none on nodes that do not lead.
+/// Counts the station's listeners, and those with degraded sound. Returns `None` unless this node is the leader.
 pub fn audience(node: &Node) -> Option<Audience> {
     node.term()?;
     let me = (node.config().name.as_str(), node.report());
@@ -158,7 +164,7 @@ pub fn audience(node: &Node) -> Option<Audience> {
 
 fn count<'a>(listeners: impl Iterator<Item = (&'a str, Report)>) -> Audience {
     let mut audience = Audience::default();
-    let mut most = None;
+    let mut worst = None;
     for (name, report) in listeners {
         audience.listening += 1;
         if !report.suffers() {
@@ -166,9 +172,9 @@ fn count<'a>(listeners: impl Iterator<Item = (&'a str, Report)>) -> Audience {
         }
         audience.suffering += 1;
         let severity = severity(&report);
-        let how_bad = Some((severity, not_heard_percent(&report.lately)));
-        if how_bad > most {
-            most = how_bad;
+        let badness = Some((severity, not_heard_percent(&report.lately)));
+        if badness > worst {
+            worst = badness;
             audience.worst = sanitize(name);
             audience.worst_is_silent = severity == Some(Severity::NoSound);
         }

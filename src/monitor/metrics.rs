@@ -13,14 +13,14 @@ use lanradio_timetable::bells::{Outcome, Reason};
 use lanradio_wire::report::Report;
 use lanradio_wire::time::Instant;
 
-/// The media type.
+/// The media type of the response.
 pub(crate) const KIND: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Name, help, and where a report has it.
-type OfReport = (&'static str, &'static str, fn(&Report) -> Option<f64>);
+/// A metric's name, its help text, and the function that reads its value from a report.
+type NodeMetric = (&'static str, &'static str, fn(&Report) -> Option<f64>);
 
 #[rustfmt::skip]
-const OF_NODES: [OfReport; 13] = [
+const NODE_METRICS: [NodeMetric; 13] = [
     ("frames_received_total", "Frames of 20 ms that were played from received data.", |r| Some(r.totals.received as f64)),
     ("frames_repaired_total", "Frames that the network lost and that were repaired in time.", |r| Some(r.totals.repaired() as f64)),
     ("frames_late_total", "Frames that arrived too late to be played.", |r| Some(r.totals.late as f64)),
@@ -36,7 +36,7 @@ const OF_NODES: [OfReport; 13] = [
     ("replica_ratio", "Fraction of the queue that this node has copied.", |r| Some(f64::from(r.replica_percent) / 100.0)),
 ];
 
-/// What has become of the bells of this node's speaker since it started.
+/// The outcomes of this room's bells since the node started.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct BellCounts {
     rung: u64,
@@ -55,7 +55,7 @@ impl BellCounts {
         }
     }
 
-    /// Their metrics.
+    /// Formats the counts as metrics.
     pub(crate) fn text(self) -> String {
         let mut out = String::new();
         let total = |count| [(String::new(), count as f64)];
@@ -63,7 +63,9 @@ impl BellCounts {
         family(&mut out, "bells_rung_total", help, total(self.rung));
         let help = "Bells that were silent, because this room was muted or the alarm was on.";
         family(&mut out, "bells_muted_total", help, total(self.muted));
-        let missed = (Reason::ALL.into_iter().zip(self.missed))
+        let missed = Reason::ALL
+            .into_iter()
+            .zip(self.missed)
             .map(|(reason, count)| (label("reason", reason.as_str()), count as f64));
         let help = "Bells that this room has missed, by reason.";
         family(&mut out, "bells_missed_total", help, missed);
@@ -71,7 +73,7 @@ impl BellCounts {
     }
 }
 
-/// All metrics of the station; there are some also while nothing is on air.
+/// Formats all metrics of the station. Some exist even while nothing is on air.
 pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant) -> String {
     let node = &engine.node;
     let mut out = String::new();
@@ -165,7 +167,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
     let others = others.filter_map(|(id, peer)| Some((id, &peer.name, peer.report?.0)));
     let all =
         std::iter::once((node.config().node, &node.config().name, node.report())).chain(others);
-    // Ids change with every start, so they only tell listeners of one name apart.
+    // Ids change with every start, so they are used only to distinguish listeners with the same name.
     let mut reports = BTreeMap::new();
     for (id, name, report) in all.filter(|(.., report)| report.listens) {
         let name = label("name", name);
@@ -176,7 +178,7 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
         };
         reports.insert(labels, (id, report));
     }
-    for (name, help, of) in OF_NODES {
+    for (name, help, of) in NODE_METRICS {
         let samples = reports
             .iter()
             .filter_map(|(labels, (_, report))| Some((labels.clone(), of(report)?)));

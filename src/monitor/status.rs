@@ -78,7 +78,7 @@ pub enum Reason {
     FileMissing,
     /// The leader cannot copy the encoded song from any computer.
     NoCopy,
-    /// A reason of a later release.
+    /// A reason that only a later release knows.
     #[serde(other)]
     Other,
 }
@@ -106,7 +106,7 @@ pub struct Unavailable {
 }
 
 impl Unavailable {
-    /// The counts with their remedies; none if all songs are available.
+    /// Describes the counts, each with its remedy. Returns `None` if all songs are available.
     pub fn in_words(&self) -> Option<String> {
         let reasons = [
             (
@@ -175,13 +175,13 @@ pub enum Delivery {
     Multicast,
     /// In packets addressed to this room alone.
     Unicast,
-    /// A way of a later release.
+    /// A method that only a later release knows.
     #[serde(other)]
     Other,
 }
 
 impl Delivery {
-    /// What `node` knows of the node `id`. `None` for the leader, and for older releases, which do not report it.
+    /// The delivery to the node `id`, as far as `node` knows it. `None` for the leader, and for older releases, which do not report it.
     pub(crate) fn of(node: &Node, id: NodeId) -> Option<Delivery> {
         node.delivery_of(id).map(|delivery| match delivery {
             delivery::Delivery::Multicast => Delivery::Multicast,
@@ -236,7 +236,7 @@ pub(crate) struct Health {
     pub(crate) report_age_s: Option<f64>,
 }
 
-/// What a node has counted since it started. The `stats` event has the same fields.
+/// A node's counters since it started. The `stats` event has the same fields.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Counters {
@@ -269,7 +269,8 @@ pub(crate) struct RepairedBy {
 
 impl Counters {
     pub(crate) fn of(report: &Report, cuts: u64) -> Counters {
-        let (totals, repair) = (&report.totals, report.repair);
+        let totals = &report.totals;
+        let repair = report.repair;
         let bursts = BURST_BUCKETS
             .map(String::from)
             .into_iter()
@@ -298,7 +299,7 @@ impl Counters {
     }
 }
 
-/// Microseconds as milliseconds, to a hundredth.
+/// Converts microseconds to milliseconds, rounded to a hundredth.
 pub(crate) fn to_ms(us: u32) -> f64 {
     (f64::from(us) / 10.0).round() / 100.0
 }
@@ -328,16 +329,17 @@ impl Missing {
         Missing {
             node: absence.node.to_string(),
             name: sanitize(&absence.name),
-            reason: match absence.is_silent {
-                true => MissingReason::Silent,
-                false => MissingReason::Lost,
+            reason: if absence.is_silent {
+                MissingReason::Silent
+            } else {
+                MissingReason::Lost
             },
             since: clock.wall_before(absence.for_s).to_string(),
             for_s: absence.for_s,
         }
     }
 
-    /// A sentence with the remedy. The time is by this computer's clock, because the leader may have none.
+    /// Describes the absence, with a remedy. The time comes from this computer's clock, because the leader's may not be set.
     pub(crate) fn in_words(&self) -> String {
         let name = sanitize(&self.name);
         let since = local_time(Clock::new().wall_before(self.for_s));

@@ -12,16 +12,16 @@ use super::status::{NodeStatus, SongSummary, StationStatus};
 use crate::console::title_of;
 use lanradio_sys::terminal::sanitize;
 
-/// The columns of the table. The first one marks those that have trouble.
+/// The column headings. The first column marks the listeners with problems.
 const COLUMNS: [&str; 8] = [
     "", "name", "role", "delivery", "copied", "buffer", "sync", "health",
 ];
-/// Blanks after each of them.
+/// The number of spaces after each column.
 const GAPS: [usize; COLUMNS.len()] = [1, 2, 2, 2, 2, 2, 2, 0];
-/// Of what comes so many titles are named, unless everything is asked for.
+/// The number of upcoming titles that are listed without `-v`.
 pub(crate) const TITLES: usize = 5;
 
-/// The status for people; with `everything`, all figures of all listeners.
+/// Formats the status as text. With `everything`, it includes all titles and the statistics of every listener.
 pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
     let mut out = match &status.playing {
         None => "nothing is playing\n".into(),
@@ -62,7 +62,8 @@ pub(crate) fn table(status: &StationStatus, everything: bool) -> String {
         out += &format!("! {} (or run lanradio dismiss)\n", missing.in_words());
     }
     if everything {
-        let (station, term) = (sanitize(&status.station), status.term.counter);
+        let station = sanitize(&status.station);
+        let term = status.term.counter;
         out += &format!("station {station}, term {term}, quorum {}\n", status.quorum);
     }
     out + "\n" + &node_table(status.nodes.iter().collect(), everything)
@@ -72,11 +73,11 @@ fn title(song: &SongSummary) -> String {
     title_of(&sanitize(&song.title), &sanitize(&song.artist))
 }
 
-/// How many listen, and how many of them have trouble; nothing if nobody has reported.
+/// Summarises how many nodes listen, and how many of them have problems. It is empty if no listener has reported.
 fn summary(status: &StationStatus) -> String {
     let count = |is: fn(&NodeStatus) -> bool| status.nodes.iter().filter(|node| is(node)).count();
     let missing = status.missing.len();
-    match (count(listens), count(suffers)) {
+    match (count(listens), count(is_degraded)) {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
         (listening, 0) if status.unavailable.songs > 0 => format!(" · {listening} listening"),
@@ -89,26 +90,32 @@ fn listens(node: &NodeStatus) -> bool {
     node.health.listens == Some(true)
 }
 
-fn suffers(node: &NodeStatus) -> bool {
+fn is_degraded(node: &NodeStatus) -> bool {
     node.health.suffers == Some(true)
 }
 
-/// A row for each node, and figures below those that have trouble. These come first, the worst on top.
+/// Formats a row for each node. Nodes with problems come first, the worst on top, and have their statistics below them.
 fn node_table(mut nodes: Vec<&NodeStatus>, everything: bool) -> String {
-    let explains = |node| suffers(node) || everything && listens(node);
-    let rank = |node: &NodeStatus| (suffers(node), node.health.concealed_percent.unwrap_or(0.0));
+    let explains = |node| is_degraded(node) || everything && listens(node);
+    let rank = |node: &NodeStatus| {
+        (
+            is_degraded(node),
+            node.health.concealed_percent.unwrap_or(0.0),
+        )
+    };
     nodes.sort_by(|a, b| rank(b).partial_cmp(&rank(a)).unwrap_or(Ordering::Equal));
     let mut rows = vec![COLUMNS.map(String::from)];
     rows.extend(nodes.iter().map(|node| row(node)));
-    let explained =
-        (nodes.iter()).map(|node| explains(node).then(|| health_details::lines(&node.health)));
+    let explained = nodes
+        .iter()
+        .map(|node| explains(node).then(|| health_details::lines(&node.health)));
     let lines = aligned(&rows, GAPS).zip(std::iter::once(None).chain(explained));
     lines
         .map(|(line, explained)| line + &explained.unwrap_or_default())
         .collect()
 }
 
-/// A line for each row, in columns with so many blanks after them.
+/// Aligns `rows` in columns, and returns a line for each. `gaps` is the number of spaces after each column.
 pub(crate) fn aligned<const N: usize>(
     rows: &[[String; N]],
     gaps: [usize; N],
@@ -130,7 +137,7 @@ fn row(node: &NodeStatus) -> [String; COLUMNS.len()] {
     let or_dash = |cell: Option<String>| cell.unwrap_or_else(|| "–".into());
     let place = node.rank.map(|rank| format!(" {}", rank.saturating_add(1)));
     [
-        if suffers(node) { "!" } else { "" }.into(),
+        String::from(if is_degraded(node) { "!" } else { "" }),
         sanitize(&node.name),
         node.role.name().to_owned() + &place.unwrap_or_default(),
         or_dash(node.delivery.map(|delivery| delivery.name().into())),
