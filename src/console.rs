@@ -7,49 +7,50 @@ use std::time::Duration;
 use lanradio_core::playout::statistics::Statistics;
 use lanradio_sys::lines::Marker;
 
-/// Where lines for people go.
+/// The destination of messages for the user.
 pub trait Console {
-    /// A line that is worth its place: what is on air, which interface.
+    /// Shows an informational message, such as the current song or the interface in use.
     fn note(&mut self, text: &str);
-    /// A line for those who asked for more (`-v`).
+    /// Shows a message only with `-v`.
     fn detail(&mut self, text: &str);
-    /// Something went wrong and playing goes on; also shown with `-q`.
+    /// Shows a problem that does not end the command. It appears even with `-q`.
     fn warn(&mut self, text: &str);
-    /// The state of the command, once a second; the console decides how often it shows it.
+    /// Updates the status line. It is called once a second, and the console decides how often to show it.
     fn status(&mut self, status: &Status<'_>);
-    /// Nothing more comes: finish the live line.
+    /// Removes the status line, because the command is ending.
     fn finish(&mut self);
-    /// Marks what was said so far: an event that tells scripts the same is written after it. None where nothing waits to be read.
+    /// A marker for the queued messages, with which an event can be ordered after its console message. `None` if the console does not queue
+    /// its output.
     fn marker(&self) -> Option<Marker> {
         None
     }
 }
 
-/// What the live line and the plain line show.
+/// The contents of the status line, on a terminal or in a log.
 #[derive(Clone, Debug)]
 pub struct Status<'a> {
-    /// `title – artist`, or what is waited for.
+    /// `title – artist`, or what the command is waiting for.
     pub title: &'a str,
-    /// Place in the track.
+    /// The position in the track.
     pub position: Duration,
-    /// Its length, if known.
+    /// The track's length, if known.
     pub length: Option<Duration>,
-    /// Who leads; empty where nobody does or it is not known.
+    /// The leader's name; empty if there is none or it is unknown.
     pub leader: &'a str,
-    /// The title of what plays after it; empty if nothing does.
+    /// The title of the next track; empty if there is none.
     pub next: &'a str,
-    /// What is wrong with what is heard here; none if nothing is.
+    /// The problem with this room's sound, if any.
     pub trouble: Option<Trouble>,
-    /// Who listens, where this node leads.
+    /// The station's listeners, if this node is the leader.
     pub audience: Option<Audience>,
-    /// What the command adds of its own.
+    /// The command-specific part.
     pub kind: Kind<'a>,
 }
 
-/// How bad it is for who listens, from the least to the worst.
+/// The effect of a problem on the listener, from mildest to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// The network loses music, and all of it is replaced in time.
+    /// Packets are lost, but all are repaired in time.
     Repaired,
     /// There are gaps in the sound.
     Gaps,
@@ -57,59 +58,58 @@ pub enum Severity {
     NoSound,
 }
 
-/// What is wrong with what is heard here.
+/// A problem with this room's sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trouble {
-    /// How bad it is.
+    /// The effect on the listener.
     pub severity: Severity,
-    /// The same with its cause, in a few words.
+    /// A short description, including the cause.
     pub words: String,
 }
 
 /// The listeners of a station, as its leader knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Audience {
-    /// How many there are.
+    /// The number of listeners.
     pub listening: usize,
-    /// How many of them heard a gap in the last ten seconds, or nothing.
+    /// The number of listeners that had gaps or no sound in the last ten seconds.
     pub suffering: usize,
-    /// The one for whom it is worst; empty if there is none.
+    /// The name of the worst-affected listener; empty if there is none.
     pub worst: String,
-    /// It hears nothing at all.
+    /// That listener has no sound at all.
     pub worst_is_silent: bool,
 }
 
-/// The part of the status in which the commands differ.
+/// The command-specific part of the status.
 #[derive(Clone, Debug)]
 pub enum Kind<'a> {
-    /// `send`: frames sent, how far the encoder is ahead, and how what is heard here is in step.
+    /// `send`: the frames sent, the encoder's lead, and the local sync error.
     Send {
         /// Frames sent.
         sent: u64,
-        /// Encoded and not sent yet.
+        /// The audio that is encoded but not yet sent.
         ahead: Duration,
         /// The encoder has nothing more to do.
         encoded: bool,
-        /// How much later than it should what is heard leaves the device, in microseconds; none where it is not known, and
-        /// without `--listen`.
+        /// The playback timing error in microseconds; positive means late. `None` if it is unknown, or without `--listen`.
         sync_us: Option<f64>,
     },
-    /// `listen`: how full the buffer is, and the counters.
+    /// `listen`: the buffer level and the counters.
     Listen {
-        /// Sound in the buffer.
+        /// The audio in the buffer.
         held: Duration,
-        /// Size of the buffer.
+        /// The buffer's target length.
         buffer: Duration,
-        /// The size follows the network.
+        /// The length adapts to the network.
         adapts: bool,
-        /// How much later than it should what is heard leaves the device, in microseconds, if that is known.
+        /// The playback timing error in microseconds, if known; positive means late.
         sync_us: Option<f64>,
         /// Counters since start.
         statistics: &'a Statistics,
     },
 }
 
-/// `title – artist`, or what there is of it.
+/// Formats `title – artist`, omitting an empty part.
 pub(crate) fn title_of(title: &str, artist: &str) -> String {
     match (title, artist) {
         ("", one) | (one, "") => one.to_owned(),

@@ -10,22 +10,24 @@ use crate::output::wav::MAX_FILE_BYTES;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_wire::{FrameIndex, StationId};
 
-/// A new station, drawn at random, and its first frame index.
+/// Returns a random id for a new station, and its first frame index.
 ///
 /// # Errors
 /// If the system has no random numbers.
 #[cfg(not(debug_assertions))]
-pub(crate) fn found() -> Result<(StationId, FrameIndex), RandomError> {
+pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
     Ok((StationId(random::ssrc()?), FrameIndex(0)))
 }
 
-/// A new station, drawn at random, and its first frame index: 0, unless `LANRADIO_DEBUG_WRAP_IN=K` asks for one at which the
-/// sequence number wraps in exactly K frames and the timestamp in the second half of them.
+/// Returns a random id for a new station, and its first frame index.
+///
+/// The index is 0, unless `LANRADIO_DEBUG_WRAP_IN=K` is set. The sequence number then wraps after exactly K frames, and the timestamp wraps
+/// in the second half of them.
 ///
 /// # Errors
 /// If the system has no random numbers.
 #[cfg(debug_assertions)]
-pub(crate) fn found() -> Result<(StationId, FrameIndex), RandomError> {
+pub(crate) fn new_station() -> Result<(StationId, FrameIndex), RandomError> {
     let asked = std::env::var("LANRADIO_DEBUG_WRAP_IN")
         .ok()
         .and_then(|text| text.parse::<u16>().ok());
@@ -34,8 +36,8 @@ pub(crate) fn found() -> Result<(StationId, FrameIndex), RandomError> {
         let Some(frames) = asked.filter(|&frames| frames > 1) else {
             return Ok((station, FrameIndex(0)));
         };
-        // 65,536 frames move the timestamp by 15·2²² ticks: a station has 1,024 places to begin at, and about one in
-        // sixty has a fitting one at K = 100.
+        // 65,536 frames advance the timestamp by 15·2²² ticks, so each station id has 1,024 candidate indices. At K = 100, about one id in
+        // sixty has one that fits.
         if let Some(first) = before_both_wraps(station, frames) {
             return Ok((station, first));
         }
@@ -48,7 +50,7 @@ pub(crate) fn wav_limit() -> u64 {
     MAX_FILE_BYTES
 }
 
-/// The size in bytes at which a WAV file is full: what its format can say, unless `LANRADIO_DEBUG_WAV_BYTES` asks for less.
+/// The size in bytes at which a WAV file is full: the format's limit, unless `LANRADIO_DEBUG_WAV_BYTES` overrides it.
 #[cfg(debug_assertions)]
 pub(crate) fn wav_limit() -> u64 {
     std::env::var("LANRADIO_DEBUG_WAV_BYTES")
@@ -57,11 +59,11 @@ pub(crate) fn wav_limit() -> u64 {
         .unwrap_or(MAX_FILE_BYTES)
 }
 
-/// Nothing.
+/// Does nothing in a release build.
 #[cfg(not(debug_assertions))]
 pub(crate) fn encoded(_frames: u64) {}
 
-/// Panics in the encoder's thread, if `LANRADIO_DEBUG_PANIC_AFTER` asks for it after so many frames of a file.
+/// Panics in the encoder's thread after `LANRADIO_DEBUG_PANIC_AFTER` frames of a file, if that is set.
 #[cfg(debug_assertions)]
 pub(crate) fn encoded(frames: u64) {
     let asked = std::env::var("LANRADIO_DEBUG_PANIC_AFTER").ok();
@@ -71,26 +73,26 @@ pub(crate) fn encoded(frames: u64) {
     );
 }
 
-/// The rate in Hz at which a sound device is opened; `None`: its own.
+/// The rate in Hz at which to open a sound device. `None` selects the device's own rate.
 #[cfg(not(debug_assertions))]
 pub(crate) fn device_hz() -> Option<u32> {
     None
 }
 
-/// The rate in Hz at which a sound device is opened: its own, unless `LANRADIO_DEBUG_DEVICE_HZ` asks for another.
+/// The rate in Hz at which to open a sound device, from `LANRADIO_DEBUG_DEVICE_HZ`. `None` selects the device's own rate.
 #[cfg(debug_assertions)]
 pub(crate) fn device_hz() -> Option<u32> {
     let asked = std::env::var("LANRADIO_DEBUG_DEVICE_HZ").ok()?;
     asked.parse().ok()
 }
 
-/// How often the membership of the groups is renewed; `None`: as often as is good.
+/// The interval for renewing multicast memberships. `None` selects the default.
 #[cfg(not(debug_assertions))]
 pub(crate) fn renewal() -> Option<Duration> {
     None
 }
 
-/// How often the membership of the groups is renewed: as often as is good, unless `LANRADIO_DEBUG_RENEW_MS` asks for more.
+/// The interval for renewing multicast memberships, from `LANRADIO_DEBUG_RENEW_MS`. `None` selects the default.
 #[cfg(debug_assertions)]
 pub(crate) fn renewal() -> Option<Duration> {
     let asked = std::env::var("LANRADIO_DEBUG_RENEW_MS").ok()?;

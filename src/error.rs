@@ -18,7 +18,7 @@ use lanradio_sys::signals::SignalError;
 use lanradio_sys::sockets::SocketError;
 use lanradio_sys::thread::ThreadError;
 
-/// Why nothing can be asked of a station behind a bridge.
+/// The error for a request to a station that is received through a bridge.
 pub(crate) const BY_A_BRIDGE: &str = "this network receives the station through a bridge, for listening only; run this command on the sender's network";
 
 /// Why a command could not do its work.
@@ -33,10 +33,10 @@ pub enum AppError {
     /// The event file cannot be opened.
     #[error(transparent)]
     Events(#[from] EventsError),
-    /// The WAV file cannot be made.
+    /// The WAV file cannot be created.
     #[error(transparent)]
     Wav(#[from] WavError),
-    /// The sound device cannot be meant.
+    /// The chosen sound device cannot be used.
     #[error(transparent)]
     Sound(#[from] SoundError),
     /// Standard output cannot be used.
@@ -48,54 +48,54 @@ pub enum AppError {
     /// The system has no random numbers.
     #[error(transparent)]
     Random(#[from] RandomError),
-    /// No more threads.
+    /// A thread cannot be spawned.
     #[error(transparent)]
     Thread(#[from] ThreadError),
-    /// Nothing can serve.
+    /// The servers' event loop cannot be started.
     #[error(transparent)]
     EventLoop(#[from] EventLoopError),
-    /// The node API cannot be had.
+    /// The HTTP server cannot be started.
     #[error(transparent)]
     Http(#[from] HttpError),
-    /// Apps for MPD cannot be served.
+    /// The MPD server cannot be started.
     #[error(transparent)]
     Mpd(#[from] MpdError),
     /// Signals cannot be handled.
     #[error(transparent)]
     Signals(#[from] SignalError),
-    /// There is no key.
+    /// The passphrase is unavailable.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// Fewer listen than `--expect` says.
+    /// There are fewer listeners than `--expect` requires.
     #[error("{0}")]
     TooFew(String),
-    /// Anything else of the operating system.
+    /// Any other error of the operating system.
     #[error("{action}: {source}")]
     Os {
-        /// What was being done.
+        /// The action that failed.
         action: &'static str,
-        /// What the system said.
+        /// The system's error.
         source: std::io::Error,
     },
-    /// Somebody else is on air.
+    /// Another station is on air on this group.
     #[error("{0}")]
     Busy(String),
-    /// What is to be sent is no music.
+    /// The arguments do not name playable music.
     #[error(transparent)]
     Music(#[from] MusicError),
-    /// Files that could not be played; they were named when it happened.
+    /// Some files could not be played. Each was reported when it failed.
     #[error("{0}")]
     Files(String),
-    /// A node did not do what it was asked to.
+    /// A request was refused.
     #[error("{0}")]
     Refused(String),
-    /// No station within `--timeout`.
+    /// No station was heard within `--timeout`.
     #[error(
         "nothing is on air on this station (waited {timeout:?}). If music should be playing, check that the sender uses the same \
          network and group as this computer: {interface} and {group} (see --interface, --group)"
     )]
     NoStation {
-        /// How long was waited.
+        /// How long the command waited.
         timeout: std::time::Duration,
         /// The group.
         group: std::net::SocketAddr,

@@ -74,7 +74,8 @@ impl EventLoop {
                 }
             })
         });
-        let _gone_only_if_it_panicked = self.servers.send(begin);
+        // This fails only if the event loop's thread has panicked.
+        let _ = self.servers.send(begin);
         Running {
             _stop: stop,
             _event_loop: self.clone(),

@@ -30,7 +30,7 @@ pub(crate) use timetable::TimetableNotice;
 pub(crate) enum Notice {
     /// A line for the console only.
     Note(String),
-    /// Something about the timetable.
+    /// A report about the timetable.
     Timetable(TimetableNotice),
     /// A line for the console only, shown with `-v`.
     Detail(String),
@@ -67,8 +67,8 @@ pub(crate) enum Notice {
     /// The number of songs that cannot play has changed.
     Unavailable {
         now: Unavailable,
-        /// The user has been warned already. The counts change often while a folder disappears or returns. The last song to return is
-        /// worth a line only after a warning.
+        /// The user has already been warned. This avoids repeated warnings while a folder disappears or returns, and the all-clear is
+        /// printed only after a warning.
         is_known: bool,
     },
     Volume(Volume),
@@ -341,7 +341,8 @@ impl Notice {
             Notice::Stats(stats) => {
                 let mut fields = stats_json(&stats.statistics, stats.state);
                 if let Some((sent, skipped)) = stats.sending {
-                    (fields["sent"], fields["skipped"]) = (json!(sent), json!(skipped));
+                    fields["sent"] = json!(sent);
+                    fields["skipped"] = json!(skipped);
                 }
                 ("stats", fields)
             }

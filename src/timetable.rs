@@ -11,7 +11,8 @@ pub(crate) fn find_zone(name: &str) -> Option<TimeZone> {
     find_zone_in(jiff::tz::db(), name)
 }
 
-/// Browsers report old names such as `Asia/Calcutta`, which Debian 13 has only in an optional package.
+/// Falls back to the bundled database, because browsers report old names such as `Asia/Calcutta`, which Debian 13 has only in an optional
+/// package.
 fn find_zone_in(system: &TimeZoneDatabase, name: &str) -> Option<TimeZone> {
     let from_bundle = |_| TimeZoneDatabase::bundled().get(name);
     system.get(name).or_else(from_bundle).ok()

@@ -1,8 +1,8 @@
-//! The version that tells one build from another.
+//! The version string that identifies a build.
 
 /// This build's version. In an optimised build from a git checkout, the commit follows after a `+`.
 pub(crate) const VERSION: &str = env!("BUILD_VERSION");
-/// What the releases 6c19b42, b316df9 and 16134ff4 all call themselves. Their beacons have no version.
+/// The version that the releases 6c19b42, b316df9 and 16134ff4 all report. Their beacons have no version field.
 pub(crate) const EARLY_RELEASES: &str = "0.1.0";
 
 /// A version without its commit.

@@ -48,7 +48,7 @@ pub(crate) struct Driver<'a> {
     pub(crate) participant: Participant,
     pub(crate) session: Session,
     pub(crate) speaker: Option<Loudspeaker>,
-    /// What the last turn has for the other side of a bridge.
+    /// The output of the last turn for the other side of a bridge.
     pub(crate) crossings: Vec<Crossing>,
     console: &'a mut dyn Console,
     servers: Servers,
@@ -57,7 +57,7 @@ pub(crate) struct Driver<'a> {
     fetched: Receiver<Fetched>,
     keys: Option<Keys>,
     relays: relays::Connections,
-    publicity: publicity::Publicity,
+    advertiser: publicity::Advertiser,
     config: NodeConfig,
     /// The site and the parts below outlast the participant, which is replaced when the room moves to another station.
     site: Site,
@@ -89,7 +89,7 @@ impl<'a> Driver<'a> {
         let client = Client::new(session.target.passphrase.clone());
         let (fetcher, fetched) =
             Fetcher::start(client, session.waiter.waker(), COPY_BYTES_PER_SECOND)?;
-        let (site, link) = site::join(&session, (&config.site, config.speaker.as_ref()), &role)?;
+        let (site, link) = site::join(&session, &config.site, config.speaker.as_ref(), &role)?;
         let library =
             library::LibraryLink::start(&session, &config.site.library, link.storage.as_ref())?;
         let servers = Servers::start(&session, &config.remotes, library.handle())?;
@@ -111,7 +111,7 @@ impl<'a> Driver<'a> {
             fetched,
             keys: None,
             relays: relays::Connections::new(),
-            publicity: publicity::Publicity::default(),
+            advertiser: publicity::Advertiser::default(),
             config,
             site,
             link,
@@ -162,7 +162,7 @@ impl<'a> Driver<'a> {
         self.session.wait(until, self.participant.is_media_urgent());
     }
 
-    /// Handles all input, then the deadlines, then all output. A node that has stalled thus reads what happened before it speaks.
+    /// Handles all input, then the deadlines, then all output. A node that has stalled thus catches up before it sends anything.
     pub(crate) fn turn(&mut self) {
         self.receive();
         if !self.session.has_news && self.short_turn() {
@@ -173,7 +173,7 @@ impl<'a> Driver<'a> {
         }
         self.take_contacts();
         self.refresh();
-        // Before the sources: Ctrl-C also ends a recording program, which is no failure then.
+        // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
         if self.is_asked_to_stop() {
             self.participant.handle_stop(self.now());
         }
@@ -189,7 +189,8 @@ impl<'a> Driver<'a> {
         self.run_site();
         self.run_hosts();
         let now = self.now();
-        (self.participant).watch_listeners(|| site::has_tuned_room(&self.site), now);
+        self.participant
+            .watch_listeners(|| site::has_tuned_room(&self.site), now);
         if !self.session.sockets.is_behind(now) {
             self.participant.handle_timeout(now);
         }
@@ -229,11 +230,12 @@ impl<'a> Driver<'a> {
             self.report(&Notice::Warning(text));
         }
         self.participant.into_outcome()?;
-        match has_failed {
-            true => Err(AppError::Files(
+        if has_failed {
+            Err(AppError::Files(
                 "the recording is incomplete, see above".into(),
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 
@@ -278,14 +280,15 @@ impl<'a> Driver<'a> {
     }
 
     fn receive(&mut self) {
-        let (participant, clock) = (&mut self.participant, self.session.clock);
+        let participant = &mut self.participant;
+        let clock = self.session.clock;
         self.session.drain(|datagram| match datagram {
             Ok(datagram) => participant.handle_datagram(&datagram, clock.now()),
             Err(reason) => participant.member.engine.refuse(reason),
         });
     }
 
-    /// Returns false if the turn has more to do than the work of a steady stream.
+    /// Tries the fast path for a steady stream. Returns false if a full turn is needed.
     fn short_turn(&mut self) -> bool {
         let now = self.now();
         let is_enough = self.session.sockets.is_on_time(now)
@@ -298,7 +301,8 @@ impl<'a> Driver<'a> {
     }
 
     fn take_from_threads(&mut self) {
-        let (participant, clock) = (&mut self.participant, self.session.clock);
+        let participant = &mut self.participant;
+        let clock = self.session.clock;
         while let Some(key) = self.keys.as_ref().and_then(Keys::typed) {
             participant.handle_key(key, clock.now());
         }
@@ -323,11 +327,14 @@ impl<'a> Driver<'a> {
         });
     }
 
-    /// A reader of the events or the sound that goes away stops the command, as Ctrl-C does.
+    /// Whether to stop. A closed pipe for the events or the audio stops the command, as Ctrl-C does.
     fn is_asked_to_stop(&self) -> bool {
         self.session.signals.stop_asked()
             || self.session.events.is_closed()
-            || (self.speaker.as_ref()).is_some_and(|speaker| speaker.output.is_closed())
+            || self
+                .speaker
+                .as_ref()
+                .is_some_and(|speaker| speaker.output.is_closed())
     }
 
     fn carry_out_all(&mut self) {
@@ -387,13 +394,17 @@ impl<'a> Driver<'a> {
         self.refresh();
         if let Some(moved) = moved {
             self.site.handle_network(self.session.clock.now());
-            let (member, now) = (&mut self.participant.member, self.session.clock.now());
+            let member = &mut self.participant.member;
+            let now = self.session.clock.now();
             member.handle_moved(&moved, now);
             if moved.left.is_some_and(|left| left.was_loopback) {
                 self.session.search.handle_network(now);
                 self.session.flush_search();
             }
-            (member.engine.node).set_http_port(self.servers.api_port(member.network.addr.ip()));
+            member
+                .engine
+                .node
+                .set_http_port(self.servers.api_port(member.network.addr.ip()));
         }
     }
 
@@ -407,9 +418,9 @@ impl<'a> Driver<'a> {
                 self.keys = keys;
                 self.console.note("press ? for keyboard shortcuts");
             }
-            Err(error) => {
-                (self.console).detail(&format!("keyboard shortcuts are unavailable: {error}"))
-            }
+            Err(error) => self
+                .console
+                .detail(&format!("keyboard shortcuts are unavailable: {error}")),
         }
     }
 }

@@ -13,21 +13,21 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::key::passphrase::Passphrase;
-use connection::Way;
+use connection::Route;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{random, thread};
 use lanradio_wire::signature::{ANSWER_TAG, Signed, sign};
 use lanradio_wire::time::Instant;
 
-/// Where clients get what they sign with.
+/// The path at which a client gets the nonce for signing its requests.
 pub(crate) const NONCE: &str = "/nonce";
-/// For how long a server's nonce is used: well within its life.
+/// How long a server's nonce is reused. This is well within its lifetime.
 const NONCE_KEPT: Duration = Duration::from_secs(15);
 
-/// Requests that wait.
+/// The most requests that can be queued.
 const MAX_JOBS: usize = 16;
-/// Bytes that are read between two pauses.
+/// The rate limiter pauses after each chunk of this size.
 const CHUNK_BYTES: u64 = 64 << 10;
 /// The size of a connection's buffers, which must hold the headers. ureq's default is 128 KiB each.
 const BUFFER_BYTES: usize = 16 << 10;
@@ -42,24 +42,24 @@ struct ErrorBody {
     error: String,
 }
 
-/// One request.
+/// An HTTP request.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// Comes back with the answer.
+    /// Identifies the request, and is returned with its result.
     pub key: u64,
-    /// Whom to ask.
+    /// The server's address.
     pub addr: SocketAddr,
     /// Path and query.
     pub path: String,
-    /// None: GET; else POST with this body.
+    /// The body of a POST, or `None` for a GET.
     pub body: Option<Vec<u8>>,
-    /// More bytes than this are an error.
+    /// The maximum size of the response's body.
     pub limit_bytes: usize,
-    /// How long it may take in all.
+    /// The timeout for the whole request.
     pub patience: Duration,
 }
 
-/// Who asks: an answer gets in by the ports of its station, whatever else a firewall drops.
+/// The local end of a request. Connections use the station's ports, so that a firewall that allows those lets the response in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Home {
     /// This node's own address, on the interface by which others are reached.
@@ -68,54 +68,54 @@ pub struct Home {
     pub media_port: u16,
 }
 
-/// Its answer.
+/// The result of a `Job`.
 #[derive(Debug)]
 pub struct Fetched {
-    /// That of the job.
+    /// The job's key.
     pub key: u64,
-    /// The body, or why there is none.
+    /// The response's body, or the error.
     pub result: Result<Vec<u8>, FetchError>,
 }
 
-/// Why there is no answer.
+/// The failure of a request.
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
-    /// Nobody is there, or it took too long.
+    /// The connection failed or timed out, or the response was invalid.
     #[error("cannot request {path} from {addr}: {why}")]
     Failed {
-        /// Who was asked.
+        /// The server's address.
         addr: SocketAddr,
-        /// What for.
+        /// The requested path.
         path: String,
-        /// What happened.
+        /// The cause.
         why: String,
     },
-    /// The node said no.
+    /// The server answered with an error status.
     #[error("{addr} refused the request for {path}: {why} (HTTP {status})")]
     Refused {
-        /// Who was asked.
+        /// The server's address.
         addr: SocketAddr,
-        /// What for.
+        /// The requested path.
         path: String,
         /// The HTTP status.
         status: u16,
-        /// What it said.
+        /// The server's error message.
         why: String,
     },
-    /// More than was asked for.
+    /// The response exceeded the job's size limit.
     #[error("{addr} sent more than {limit_bytes} bytes for {path}")]
     TooLong {
-        /// Who was asked.
+        /// The server's address.
         addr: SocketAddr,
-        /// What for.
+        /// The requested path.
         path: String,
-        /// What is taken at most.
+        /// The limit.
         limit_bytes: usize,
     },
 }
 
 impl FetchError {
-    /// What happened, or what the node said, without who was asked and for what.
+    /// The cause alone, without the address and the path.
     pub fn why(&self) -> &str {
         match self {
             FetchError::Failed { why, .. } | FetchError::Refused { why, .. } => why,
@@ -124,17 +124,17 @@ impl FetchError {
     }
 }
 
-/// A thread that asks; it ends when this is dropped.
+/// A thread that runs requests. It ends when this handle is dropped.
 #[derive(Debug)]
 pub struct Fetcher {
     jobs: Sender<(Home, Job)>,
 }
 
 impl Fetcher {
-    /// Starts it. Answers come by the receiver, and `waker` says when; no more than `bytes_per_second` are read.
+    /// Starts the thread, which reads at most `bytes_per_second`. Results arrive on the receiver, and `waker` fires after each.
     ///
     /// # Errors
-    /// If the system gives no thread.
+    /// If the thread cannot be spawned.
     pub fn start(
         mut client: Client,
         waker: Waker,
@@ -163,7 +163,7 @@ impl Fetcher {
     /// Queues a request.
     ///
     /// # Errors
-    /// Its failure, if too many requests are waiting.
+    /// If the queue is full. The error is the request's failed result.
     pub fn submit(&self, home: Home, job: Job) -> Result<(), Fetched> {
         self.jobs.try_send((home, job)).map_err(|refused| {
             let (_, job) = refused.into_inner();
@@ -176,24 +176,24 @@ impl Fetcher {
     }
 }
 
-/// Asks once, from any port, and waits for the answer.
+/// Makes one unsigned request from an arbitrary port, and waits for the response.
 ///
 /// # Errors
-/// Says who did not answer what, and why.
+/// If the request fails. The error names the server, the path and the cause.
 pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
     exchange(None, job, None, bytes_per_second)
 }
 
-/// Asks as a node: from its ports, and with its key if it has one.
+/// A node's client, which connects from the station's ports, and signs its requests if there is a passphrase.
 #[derive(Debug, Default)]
 pub struct Client {
     passphrase: Option<Passphrase>,
-    /// The nonce of the server that answered last, and when it came.
+    /// The address and nonce of the server that answered last, and when the nonce was fetched.
     nonce: Option<(SocketAddr, u128, Instant)>,
 }
 
 impl Client {
-    /// One that signs its requests, and takes only signed answers, if there is a passphrase.
+    /// Creates a client. With a passphrase, it signs its requests and accepts only signed responses.
     pub fn new(passphrase: Option<Passphrase>) -> Client {
         Client {
             passphrase,
@@ -201,10 +201,10 @@ impl Client {
         }
     }
 
-    /// Asks, and waits for the answer.
+    /// Makes a request, and waits for the response.
     ///
     /// # Errors
-    /// Says who did not answer what, and why.
+    /// If the request fails. The error names the server, the path and the cause.
     pub fn fetch(
         &mut self,
         home: Home,
@@ -235,11 +235,11 @@ impl Client {
     }
 }
 
-/// What the server at `addr` wants requests to be signed with. Everybody may ask that.
+/// Fetches the nonce with which requests to `addr` must be signed. This request needs no signature.
 ///
 /// # Errors
-/// If it does not answer; the first release answers 404.
-pub fn nonce(home: Home, addr: SocketAddr, patience: Duration) -> Result<u128, FetchError> {
+/// If the request fails. The first release answers 404.
+pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, FetchError> {
     let key = random::seed().unwrap_or_default();
     let job = Job {
         key,
@@ -247,7 +247,7 @@ pub fn nonce(home: Home, addr: SocketAddr, patience: Duration) -> Result<u128, F
         path: NONCE.into(),
         body: None,
         limit_bytes: 32,
-        patience,
+        patience: timeout,
     };
     let text = exchange(Some(home), &job, None, u32::MAX)?;
     u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
@@ -280,26 +280,27 @@ fn exchange(
         .input_buffer_size(BUFFER_BYTES)
         .output_buffer_size(BUFFER_BYTES + job.path.len())
         .build();
-    let way = Way {
+    let route = Route {
         home,
         to: job.addr,
-        turn: job.key,
+        port_seed: job.key,
     };
-    let agent = ureq::Agent::with_parts(config, way, way);
-    // A URL has no place for the interface that an IPv6 address of one link needs; the connection knows it.
+    let agent = ureq::Agent::with_parts(config, route, route);
+    // A URL cannot hold the scope of a link-local IPv6 address, so only the connection gets it.
     let host = SocketAddr::new(job.addr.ip(), job.addr.port());
     let url = format!("http://{host}{}", target.as_ref().unwrap_or(&job.path));
     let response = match &job.body {
         None => agent.get(&url).header("connection", "close").call(),
         Some(body) => agent.post(&url).header("connection", "close").send(body),
     };
-    let mut response = response.map_err(|error| failed(why(error)))?;
+    let mut response = response.map_err(|error| failed(describe(error)))?;
     let status = response.status().as_u16();
     if status != 200 {
-        let mut said = String::new();
+        let mut text = String::new();
         let reader = response.body_mut().as_reader();
-        let _partial = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut said);
-        let why = serde_json::from_str(&said).map(|body: ErrorBody| body.error);
+        // A partial body fails to parse below, which gives the default reason.
+        let _ = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut text);
+        let why = serde_json::from_str(&text).map(|body: ErrorBody| body.error);
         return Err(FetchError::Refused {
             addr: job.addr,
             path: job.path.clone(),
@@ -331,7 +332,7 @@ fn read_body(
         let mut chunk = reader.by_ref().take(CHUNK_BYTES);
         let read = chunk
             .read_to_end(&mut bytes)
-            .map_err(|error| job.failed(why(error.into())))?;
+            .map_err(|error| job.failed(describe(error.into())))?;
         if read == 0 {
             return Ok(bytes);
         }
@@ -346,18 +347,18 @@ fn read_body(
     }
 }
 
-/// What has gone wrong, without the names that the library has for it.
-fn why(error: ureq::Error) -> String {
+/// Describes an error without ureq's jargon.
+fn describe(error: ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => "the request timed out".into(),
         error => error.into_io().to_string(),
     }
 }
 
-/// As long as so many bytes may take.
+/// Sleeps for the time that `bytes` take at the given rate.
 fn pause(bytes: usize, bytes_per_second: u32) {
     let micros = bytes as u64 * 1_000_000 / u64::from(bytes_per_second.max(1));
-    // Nothing comes by a channel that nobody sends to: this is a wait that ends by its time.
+    // Waiting on a channel that never delivers is a plain sleep.
     let never = crossbeam_channel::never::<()>();
-    let _timed_out = never.recv_timeout(Duration::from_micros(micros));
+    let _ = never.recv_timeout(Duration::from_micros(micros));
 }

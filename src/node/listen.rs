@@ -17,38 +17,38 @@ use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{BufferChoice, Config};
 use lanradio_wire::room::MAX_VOLUME;
 
-/// What to do about a device that is not there.
+/// The remedy for a missing device.
 const NO_DEVICE: &str = "choose another device with --output; `lanradio devices` lists them";
 
-/// What `listen` was asked to do.
+/// The configuration of `listen`.
 #[derive(Clone, Debug)]
 pub struct ListenConfig {
-    /// What all commands share.
+    /// The settings that all commands share.
     pub common: CommonConfig,
     /// Where the sound goes.
     pub output: OutputConfig,
-    /// In percent.
+    /// The volume, in per cent.
     pub volume: u16,
-    /// Exit when the programme ends.
+    /// Exit when the music ends.
     pub once: bool,
     /// Give up if nothing is heard in this time.
     pub timeout: Option<Duration>,
     /// The station's buffer, or this listener's own.
     pub buffer: BufferChoice,
-    /// It is heard so many microseconds later than the others.
+    /// How much later than the other rooms to play, in microseconds.
     pub delay_us: i64,
-    /// It takes over if it has to.
+    /// Take over if the leader drops out.
     pub standby: bool,
-    /// Its place among heirs that are as good; higher goes first.
+    /// The takeover priority among equally ready standbys; higher goes first.
     pub priority: i16,
-    /// Memory for the copy of the programme, in bytes.
+    /// The memory for the copy of the music, in bytes.
     pub cache_bytes: u64,
 }
 
-/// Runs until Ctrl-C, the end of a programme with `once`, or a failure.
+/// Listens until Ctrl-C or a failure, or with `once` until the music ends.
 ///
 /// # Errors
-/// If it cannot begin, if no station was heard in time, or if the output failed on the way.
+/// If the node cannot start, no station is heard in time, or the output fails.
 pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
     in_room(
         config,
@@ -59,10 +59,10 @@ pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppEr
     )
 }
 
-/// The same, controlled by `remotes`, in a room whose volume has limits and is kept for the next time.
+/// Like `run`, with a choice of station, remote controls, and a room whose volume is limited and remembered.
 ///
 /// # Errors
-/// As above.
+/// If the node cannot start, no station is heard in time, or the output fails.
 pub fn in_room(
     config: &ListenConfig,
     target: &Target,
@@ -75,14 +75,15 @@ pub fn in_room(
         delay_us: (config.delay_us != 0).then_some(config.delay_us),
         ..SiteOptions::default()
     };
-    in_site(config, target, (room, site), remotes, console)
+    in_site(config, target, room, site, remotes, console)
 }
 
-/// The same with the settings that only the command line has.
+/// Like `in_room`, with the site options that only the command line can set.
 pub(crate) fn in_site(
     config: &ListenConfig,
     target: &Target,
-    (room, site): (Room, SiteOptions),
+    room: Room,
+    site: SiteOptions,
     remotes: &Remotes,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
@@ -157,7 +158,7 @@ pub(crate) fn in_site(
     driver.run()
 }
 
-/// Tells an output from the others of this computer. Speaker ids are derived from it, so it must not change.
+/// Distinguishes an output from the others on this computer. Speaker ids are derived from the label, so it must not change.
 fn label(output: &OutputConfig) -> String {
     match output {
         OutputConfig::Device(_) => output.name().unwrap_or_default().into(),

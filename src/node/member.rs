@@ -42,7 +42,7 @@ use lanradio_wire::presence::Ping;
 use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
 
-/// What the driver has to do.
+/// An action for the driver to perform.
 #[derive(Debug)]
 pub(crate) enum Output {
     /// Send this RTP packet to the group.
@@ -77,7 +77,7 @@ pub(crate) enum Output {
     PrepareSpeaker,
     /// Pass this to the loudspeaker.
     Play(player::Output),
-    /// The same for the stream of another program.
+    /// Pass this to the loudspeaker, for the RTP stream of another program.
     PlayForeign(external_rtp::Output),
     /// Set the loudspeaker's volume.
     Volume(Volume),
@@ -87,11 +87,11 @@ pub(crate) enum Output {
     Interrupt,
     /// Report this on the console and in the event file.
     Notice(Notice),
-    /// A second has passed: do the periodic work, and show the live line.
+    /// A second has passed: do the periodic work, and show the status line.
     Tick,
 }
 
-/// This node's place in the network, as the driver last saw it.
+/// This node's addresses and network state, as the driver last saw them.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) group: SocketAddr,
@@ -118,7 +118,7 @@ pub(crate) struct MemberConfig {
     pub(crate) engine: engine::Config,
     /// Memory for encoded frames.
     pub(crate) cache_bytes: u64,
-    /// What clients may do that are not members.
+    /// The permissions of clients that are not members.
     pub(crate) control: Control,
     /// The quorum that the user asked for.
     pub(crate) quorum: Option<u16>,
@@ -126,7 +126,7 @@ pub(crate) struct MemberConfig {
     pub(crate) seed: u64,
 }
 
-/// See the module.
+/// A node's protocol engine, together with the audio that it holds.
 pub(crate) struct Member {
     pub(crate) engine: Engine,
     pub(crate) library: Library,
@@ -138,14 +138,14 @@ pub(crate) struct Member {
     pub(crate) mixer: RefCell<Mixer>,
     /// The files from which this node's own songs are encoded, except those that it looks up in `site_library`.
     pub(crate) files: BTreeMap<EntryId, Item>,
-    /// The packets that were encoded here, and are dropped once the node has no use for them.
+    /// The encodings that this node has produced. Each is dropped once the node no longer needs it.
     pub(crate) encodings: BTreeSet<TrackId>,
     pub(crate) network: Network,
     /// The songs on disk; `None` unless the node is resident.
     pub(crate) song_cache: Option<SongCache>,
     /// For the metrics; `None` without a speaker.
     pub(crate) bells: Option<BellCounts>,
-    /// An own encoding whose beginning was dropped while it played, and a frame from which on it is held.
+    /// One of this node's encodings whose beginning was evicted while it played, and a frame from which it is still held.
     truncated: Option<(TrackId, u64)>,
     /// Where the next check of `files` against the queue continues.
     last_checked_file: Option<EntryId>,
@@ -186,11 +186,13 @@ impl Member {
     }
 
     pub(crate) fn handle_timeout(&mut self, now: Instant) {
-        (self.engine).handle_timeout(now, &Desk(&self.library, &self.mixer));
+        self.engine
+            .handle_timeout(now, &Desk(&self.library, &self.mixer));
     }
 
     pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
-        (self.engine).handle_short_turn(now, &Desk(&self.library, &self.mixer))
+        self.engine
+            .handle_short_turn(now, &Desk(&self.library, &self.mixer))
     }
 
     /// Carries out an output of the engine's node. Returns the events whose meaning depends on the command.
@@ -217,11 +219,12 @@ impl Member {
     /// Tells the user that this node has put the station on air from its disk.
     pub(crate) fn report_resumed(&mut self) {
         let queue = self.engine.node.plan().queue();
-        let (songs, is_paused) = (queue.len(), queue.is_paused());
+        let songs = queue.len();
+        let is_paused = queue.is_paused();
         self.notify(Notice::Restored { songs, is_paused });
     }
 
-    /// The work of each second.
+    /// Does the periodic work. Call it once a second.
     pub(crate) fn tick(&mut self) {
         self.compare_quorum();
         if !self.network.is_cut_off {

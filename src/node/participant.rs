@@ -66,29 +66,29 @@ pub(crate) enum Role {
 }
 
 impl Role {
-    /// Whether the command came to send something.
+    /// Whether the command brings audio of its own.
     pub(crate) fn sends(&self) -> bool {
         matches!(self, Role::Send | Role::Add(_) | Role::Announce)
     }
 }
 
-/// How far a command is from its end.
+/// The stage of a command's life.
 enum Phase {
     Running,
-    /// Asked to stop during its announcement, which is played to its end first.
+    /// The command was asked to stop during its announcement, which first plays to its end.
     FinishingAnnouncement,
     /// The station of `listen --once` has ended. A leader still has to tell the others, or to cover for its successor.
     StationEnded,
     /// The node is leaving, and may be waiting for others to copy its music.
     Leaving {
         was_follower: bool,
-        /// When the user was last told what it waits for.
+        /// When the user was last told why the node is waiting.
         reminded_at: Instant,
     },
     Done(Result<(), AppError>),
 }
 
-/// See the module.
+/// The state machine of a running command.
 pub(crate) struct Participant {
     pub(crate) member: Member,
     /// The loudspeaker as the driver last saw it; `None` without one.
@@ -102,10 +102,10 @@ pub(crate) struct Participant {
     idle_pause: idle_pause::IdlePause,
     /// When the program started, which may be long before it had a network.
     started: Instant,
-    /// By then, a station that is on air has been heard.
+    /// By this time, any station that is on air has been heard.
     knows_stations_at: Instant,
     next_tick: Instant,
-    /// Since when all of this node's own music has been sent.
+    /// When the last of this node's own music was sent.
     own_end: Option<Instant>,
     /// A pick that keeps this node from leaving, because it needs one of its files.
     needed_by: Option<EntryId>,
@@ -164,7 +164,9 @@ impl Participant {
         let member = &mut self.member;
         match &mut self.role {
             Role::Bridge(side) => side.handle_datagram(datagram, member, now),
-            _ => (member.engine).handle_datagram(datagram, &mut member.library, now),
+            _ => member
+                .engine
+                .handle_datagram(datagram, &mut member.library, now),
         }
     }
 
@@ -177,7 +179,7 @@ impl Participant {
         }
     }
 
-    /// Does what is due.
+    /// Handles the deadlines that have passed.
     pub(crate) fn handle_timeout(&mut self, now: Instant) {
         self.now = now;
         self.yield_to_locked_station();
@@ -192,7 +194,7 @@ impl Participant {
         self.member.handle_timeout(now);
     }
 
-    /// Does only the work of a steady stream. Returns false if a full turn has to follow.
+    /// The fast path for a steady stream. Returns false if a full turn has to follow.
     pub(crate) fn handle_short_turn(&mut self, now: Instant) -> bool {
         self.now = now;
         // The sources' threads do not wake the driver, so busy sources are polled with every frame.
@@ -264,7 +266,7 @@ impl Participant {
         matches!(self.phase, Phase::Done(Err(_)))
     }
 
-    /// The next thing to do, in order.
+    /// The next action for the driver.
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
         // Housekeeping comes after the frames, which have deadlines.
         self.next_output().or_else(|| {
@@ -286,7 +288,10 @@ impl Participant {
             self.timeout().map(|timeout| self.started + timeout),
             bridge,
         ];
-        (deadlines.into_iter().flatten()).fold(self.next_tick, Instant::min)
+        deadlines
+            .into_iter()
+            .flatten()
+            .fold(self.next_tick, Instant::min)
     }
 
     /// Whether a media packet must wake the driver, instead of waiting in its socket for the next turn.
@@ -301,7 +306,8 @@ impl Participant {
 
     /// Whether the station that was heard has ended without anybody stopping it.
     pub(crate) fn has_music_run_out(&self) -> bool {
-        (self.end_reason).is_some_and(|reason| reason != EndReason::Stopped)
+        self.end_reason
+            .is_some_and(|reason| reason != EndReason::Stopped)
     }
 
     /// Whether the node may move to another multicast group.
@@ -331,7 +337,7 @@ impl Participant {
         if self.role.sends() {
             self.tick();
         } else {
-            self.reported.owes_stats = true;
+            self.reported.final_stats_due = true;
         }
         if let Phase::Done(Ok(())) = self.phase {
             self.member.engine.say_goodbye();
@@ -342,7 +348,7 @@ impl Participant {
     /// The command's result.
     ///
     /// # Errors
-    /// If no station was heard in time, another one is in the way, a source has failed, or no room has heard `add` or `announce`.
+    /// If no station was heard in time, another station occupies the group, a source has failed, or no room has heard `add` or `announce`.
     pub(crate) fn into_outcome(self) -> Result<(), AppError> {
         let audience = self.check_audience();
         if let Phase::Done(outcome) = self.phase {
@@ -351,10 +357,10 @@ impl Participant {
         self.sources.outcome().and(audience)
     }
 
-    /// Runs once all outputs are taken: does the work of each second, and decides whether the command ends.
+    /// Runs once all outputs are taken: does the periodic work, and decides whether the command ends.
     fn advance(&mut self) {
         if self.is_done() {
-            if std::mem::take(&mut self.reported.owes_stats) {
+            if std::mem::take(&mut self.reported.final_stats_due) {
                 self.report_stats();
             }
             return;
@@ -394,8 +400,8 @@ impl Participant {
         self.member.emit(Output::Tick);
     }
 
-    /// A sender without a passphrase does not talk over a station that has one, unless it has a site of its own: the locked station then
-    /// belongs to another site. A sender with a passphrase yields to nobody.
+    /// Ends a sender without a passphrase if a station with one is on air. The exception is a sender with a site of its own, because the
+    /// locked station then belongs to another site. A sender with a passphrase never yields.
     fn yield_to_locked_station(&mut self) {
         let network = &self.member.network;
         if let Some(stranger) = network.stranger
@@ -410,7 +416,7 @@ impl Participant {
         }
     }
 
-    /// Leaves at once, or says what it waits for.
+    /// Starts to leave the station, and tells the user if that has to wait for other nodes.
     fn leave(&mut self) {
         if matches!(self.phase, Phase::Leaving { .. } | Phase::Done(_)) {
             return;
@@ -427,9 +433,10 @@ impl Participant {
             let reason = self
                 .still_to_copy()
                 .map_or_else(String::new, |reason| reason + "; ");
-            let remedy = match leads {
-                true => HANDING_OVER,
-                false => "press Ctrl-C again to leave now",
+            let remedy = if leads {
+                HANDING_OVER
+            } else {
+                "press Ctrl-C again to leave now"
             };
             self.member.note(format!("{reason}{remedy}"));
         }
@@ -455,9 +462,10 @@ impl Participant {
             .own_end
             .is_some_and(|since| self.now.since(since) >= heard_after)
         {
-            match leads {
-                true => self.leave(),
-                false => self.end(Ok(())),
+            if leads {
+                self.leave();
+            } else {
+                self.end(Ok(()));
             }
         }
     }

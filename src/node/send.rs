@@ -34,38 +34,38 @@ use lanradio_sys::{host, random, system};
 use lanradio_wire::TrackId;
 use lanradio_wire::room::MAX_VOLUME;
 
-/// The remedy for a missing device. A sender knows only the default one.
+/// The remedy for a missing device. A sender can use only the default device.
 const NO_DEVICE: &str = "to send without playing here, omit --listen; to use another device, also run `lanradio listen --output NAME`";
 
-/// What `send` was asked to do.
+/// The configuration of `send`.
 #[derive(Clone, Debug)]
 pub struct SendConfig {
-    /// What all commands share.
+    /// The settings that all commands share.
     pub common: CommonConfig,
     /// Files in order; `-` is standard input.
     pub files: Vec<PathBuf>,
-    /// Play the list for ever.
+    /// Repeat the files for ever.
     pub looped: bool,
-    /// Bitrate and effort.
+    /// The encoder's bitrate and complexity.
     pub encoder: EncoderConfig,
     /// The station's buffer.
     pub buffer: Duration,
-    /// What is on air is played here, too.
+    /// Also play the station on this computer.
     pub listens: bool,
 }
 
-/// The settings beyond [`SendConfig`], which cannot grow because programs build it by its fields.
+/// The settings beyond [`SendConfig`], which cannot gain fields because other programs construct it.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Its music replaces the music of senders that are gone.
+    /// Replace the music of senders that have left.
     pub replaces: bool,
-    /// All songs are brought to the same loudness.
+    /// Normalise the loudness of all songs.
     pub levels: bool,
-    /// Sound that comes before the queue.
+    /// A live input, which takes precedence over the queue.
     pub live: Option<Input>,
     /// Files that play when there is nothing else.
     pub fallback: Vec<PathBuf>,
-    /// The volume here, if it listens.
+    /// The local volume settings, if the sender also listens.
     pub room: Room,
     /// The web page and MPD.
     pub remotes: Remotes,
@@ -84,13 +84,13 @@ impl Options {
 /// The settings of `send` beyond [`Options`], which is released and cannot gain fields either.
 #[derive(Clone, Debug)]
 pub(crate) struct Extras {
-    /// What plays after [`SendConfig::files`], which cannot hold what playlists say about their entries.
+    /// The songs that follow [`SendConfig::files`]. Unlike those paths, they carry the metadata from playlists.
     pub(crate) items: Vec<Item>,
-    /// The same for [`Options::fallback`].
+    /// The songs that follow [`Options::fallback`], with their metadata.
     pub(crate) fallback: Vec<Item>,
     /// The folders from which the items came, as canonical paths.
     pub(crate) folders: Vec<PathBuf>,
-    /// The same for the fallback.
+    /// The folders from which the fallback came, as canonical paths.
     pub(crate) fallback_folders: Vec<PathBuf>,
     /// The items are in random order.
     pub(crate) is_shuffled: bool,
@@ -100,7 +100,7 @@ pub(crate) struct Extras {
     pub(crate) live_idle: Duration,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
-    /// Its part in the site. The limit of [`Options::room`] applies if this has none.
+    /// The site options. If they have no volume limit, that of [`Options::room`] applies.
     pub(crate) site: SiteOptions,
 }
 
@@ -123,15 +123,15 @@ impl Default for Extras {
 /// Runs until the music has been heard to its end, or until Ctrl-C.
 ///
 /// # Errors
-/// If it cannot start, if another station is in the way, or if a file could not be played.
+/// If the node cannot start, another station occupies the group, or a file cannot be played.
 pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppError> {
     run_with(config, &Target::default(), &Options::default(), console)
 }
 
-/// The same with all options.
+/// Like `run`, with a choice of station and further options.
 ///
 /// # Errors
-/// As above.
+/// If the node cannot start, another station occupies the group, or a file cannot be played.
 pub fn run_with(
     config: &SendConfig,
     target: &Target,
@@ -141,7 +141,7 @@ pub fn run_with(
     run_with_extras(config, target, options, Extras::default(), console)
 }
 
-/// The same with the settings that only the command line has.
+/// Like `run_with`, with the settings that only the command line has.
 pub(crate) fn run_with_extras(
     config: &SendConfig,
     target: &Target,
@@ -153,17 +153,18 @@ pub(crate) fn run_with_extras(
         && extras.items.is_empty()
         && extras.fallback.is_empty()
         && options.live.is_none());
-    let role = match extras.site.offers_folders() && !has_music {
-        true => Role::Library,
-        false => Role::Send,
+    let role = if extras.site.offers_folders() && !has_music {
+        Role::Library
+    } else {
+        Role::Send
     };
-    start(config, target, options, (role, None, extras), console)
+    start(config, target, options, role, None, extras, console)
 }
 
 /// Adds the files to the queue, and returns when other nodes have copied them. If nothing is on air, it starts a station.
 ///
 /// # Errors
-/// As above, and if no room is listening.
+/// As for `run`, and if no room is listening.
 pub fn add(
     config: &SendConfig,
     target: &Target,
@@ -171,30 +172,33 @@ pub fn add(
     place: Place,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    add_with_extras(config, target, options, (place, Extras::default()), console)
+    add_with_extras(config, target, options, place, Extras::default(), console)
 }
 
-/// The same with the settings that only the command line has.
+/// Like `add`, with the settings that only the command line has.
 pub(crate) fn add_with_extras(
     config: &SendConfig,
     target: &Target,
     options: &Options,
-    (place, extras): (Place, Extras),
+    place: Place,
+    extras: Extras,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     start(
         config,
         target,
         options,
-        (Role::Add(place), None, extras),
+        Role::Add(place),
+        None,
+        extras,
         console,
     )
 }
 
-/// Speaks over what is on air, after a chime if it `chimes`, and returns when that has been heard.
+/// Plays an announcement over the music, after a chime if `chimes` is set. Returns once it has played.
 ///
 /// # Errors
-/// As above, and if the station does not accept the announcement or somebody cancels it.
+/// As for `add`, and if the station does not accept the announcement or somebody cancels it.
 pub fn announce(
     config: &SendConfig,
     target: &Target,
@@ -208,7 +212,9 @@ pub fn announce(
         config,
         target,
         options,
-        (Role::Announce, Some(announcement), Extras::default()),
+        Role::Announce,
+        Some(announcement),
+        Extras::default(),
         console,
     )
 }
@@ -217,7 +223,9 @@ fn start(
     config: &SendConfig,
     target: &Target,
     options: &Options,
-    (role, announcement, extras): (Role, Option<Announcement>, Extras),
+    role: Role,
+    announcement: Option<Announcement>,
+    extras: Extras,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let items =
@@ -241,7 +249,8 @@ fn start(
         sources.music.list(songs)?;
     }
     sources.announcement = announcement;
-    let (room, device) = (options.room, OutputConfig::Device(DeviceChoice::Default));
+    let room = options.room;
+    let device = OutputConfig::Device(DeviceChoice::Default);
     let mut memory = config.listens.then(|| room.memory(&device)).flatten();
     let Some(session) =
         Session::await_network(&config.common, target, peers::configured(), None, console)?
@@ -274,7 +283,10 @@ fn start(
             ..player::Config::default()
         }),
         site: SiteOptions {
-            max_volume: (extras.site.max_volume).or((room.most < MAX_VOLUME).then_some(room.most)),
+            max_volume: extras
+                .site
+                .max_volume
+                .or((room.most < MAX_VOLUME).then_some(room.most)),
             ..extras.site
         },
         speaker: speaker.as_ref().map(|_| SpeakerOptions {

@@ -45,24 +45,24 @@ pub(crate) use strangers::Stranger;
 use strangers::Strangers;
 
 /// The delay before another attempt if listing the interfaces fails.
-const UNLISTED: Duration = Duration::from_secs(1);
+const LIST_RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// What users can set on every command.
+/// The settings that every command accepts.
 #[derive(Clone, Debug)]
 pub struct CommonConfig {
     /// Multicast group and media port.
     pub group: SocketAddr,
-    /// Interface by name or address; none: by route.
+    /// The interface's name or address. `None` selects it by route.
     pub interface: Option<String>,
     /// How many routers a packet may cross.
     pub ttl: u8,
-    /// This node's name; none: the host's.
+    /// This node's name. `None` selects the host name.
     pub name: Option<String>,
-    /// Where events go.
+    /// The path of the event log.
     pub events: Option<PathBuf>,
-    /// Where the node API listens; none: at this node's own address, on one of the nodes' ports.
+    /// The address of the node API. `None` selects this node's own address, on one of the nodes' ports.
     pub http: Option<SocketAddr>,
-    /// How many nodes have to agree for one to lead, if this one founds the station; none: 1.
+    /// How many nodes must agree on a leader, if this node founds the station. `None` means 1.
     pub quorum: Option<u16>,
 }
 
@@ -89,11 +89,11 @@ pub struct Session {
     link: Link,
     /// The interface was down at the start, and the user was warned.
     pub began_down: bool,
-    /// This process.
+    /// This node's id.
     pub node: NodeId,
-    /// Its name.
+    /// This node's name.
     pub name: String,
-    /// The group.
+    /// The current multicast group and media port.
     pub group: SocketAddr,
     /// The user chose the loopback interface, so no other computer may reach this node.
     pub only_here: bool,
@@ -118,16 +118,18 @@ pub struct Session {
     pub has_listings: bool,
     /// Another node has asked for this station's listing.
     pub is_queried: bool,
-    /// What was sent to the control port has come back, so this computer's firewall lets it in.
+    /// This node has received its own multicast on the control port, so the local firewall allows it.
     pub hears_itself: bool,
     /// Since the last wait began, something has happened that the engine does not see: a wake-up by another thread or a signal, a
     /// change of the interfaces, or a message of the directory.
     pub(crate) has_news: bool,
+    /// Limits the rate of replies to pings.
     pongs: Bucket,
+    /// Limits the rate of greetings from the node's own socket.
     greetings: Bucket,
 }
 
-/// The groups were joined on another interface, or packets come from another address now.
+/// A change of the interface on which the groups are joined, or of the source address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moved {
     /// The interface was recreated under the same name.
@@ -141,29 +143,28 @@ pub struct Moved {
 /// The interface that was used before.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Left {
-    /// Its name.
+    /// The interface's name.
     pub name: String,
     /// It was the loopback interface, so no other computer has heard this node.
     pub was_loopback: bool,
-    /// Its state.
+    /// The state of its link.
     pub link: Link,
 }
 
 /// The warning for a computer that has no network for this group's IP version.
-fn why_alone(group: IpAddr) -> String {
+fn no_network_warning(group: IpAddr) -> String {
     let text = "there is no network: lanradio reaches only this computer until one is available";
     let ipv6 = IpAddr::from([0xff15, 0, 0, 0, 0, 0, 0, 0x77]);
     let has_ipv6 = interface::choose(ipv6, None).is_ok_and(|choice| !choice.interface.loopback);
-    match group.is_ipv4() && has_ipv6 {
-        true => {
-            format!("{text} (an IPv6-only network needs --group {ipv6} on every computer)")
-        }
-        false => text.into(),
+    if group.is_ipv4() && has_ipv6 {
+        format!("{text} (an IPv6-only network needs --group {ipv6} on every computer)")
+    } else {
+        text.into()
     }
 }
 
-/// `config` with the group that is tried first for `target`.
-fn at_first(config: &CommonConfig, target: &Target) -> CommonConfig {
+/// Returns `config` with the group that is tried first for `target`.
+fn with_first_group(config: &CommonConfig, target: &Target) -> CommonConfig {
     let named = target
         .station
         .name()
@@ -186,8 +187,8 @@ impl Session {
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
         let start = Start::new(config)?;
-        let network = starting::find(&at_first(config, target), join)?;
-        Session::on(start, network, config, target, peers::configured(), console)
+        let network = starting::find(&with_first_group(config, target), join)?;
+        Session::on_network(start, network, config, target, peers::configured(), console)
     }
 
     /// Like [`Session::begin`], but waits up to `timeout` for a network to appear. Returns `None` if the command is stopped meanwhile.
@@ -202,15 +203,19 @@ impl Session {
         console: &mut dyn Console,
     ) -> Result<Option<Session>, AppError> {
         let mut start = Start::new(config)?;
-        let Some(network) =
-            start.await_network(&at_first(config, target), Join::ALL, timeout, console)?
+        let Some(network) = start.await_network(
+            &with_first_group(config, target),
+            Join::ALL,
+            timeout,
+            console,
+        )?
         else {
             return Ok(None);
         };
-        let mut session = Session::on(start, network, config, target, peers, console)?;
+        let mut session = Session::on_network(start, network, config, target, peers, console)?;
         let interface = session.sockets.interface();
         if interface.loopback && config.interface.is_none() {
-            session.warn(console, &why_alone(config.group.ip()));
+            session.warn(console, &no_network_warning(config.group.ip()));
         }
         if !session.clock.is_set() {
             let says = session.clock.wall_local();
@@ -219,7 +224,7 @@ impl Session {
         Ok(Some(session))
     }
 
-    fn on(
+    fn on_network(
         mut start: Start,
         (choice, sockets): Network,
         config: &CommonConfig,
@@ -232,14 +237,16 @@ impl Session {
             .as_deref()
             .map_or_else(host::name, host::node_name);
 
-        let (group, wanted) = (at_first(config, target).group, config.interface.as_deref());
-        let (nonce, own) = (random::seed()?, sockets.local_addr());
+        let group = with_first_group(config, target).group;
+        let wanted = config.interface.as_deref();
+        let nonce = random::seed()?;
+        let own = sockets.local_addr();
         let keys = target
             .passphrase
             .as_ref()
             .map(|passphrase| passphrase.keys());
         let gate = keys.map(|keys| Gate::new(keys, nonce, own, group, start.clock.now()));
-        // The search found a usable interface, but did not check its link.
+        // Start-up found a usable interface, but did not check its link.
         start.watch.look_again(start.clock.now());
         let mut session = Session {
             clock: start.clock,
@@ -324,11 +331,13 @@ impl Session {
         &self.sockets.interface().name
     }
 
-    /// Waits for a datagram, news of the interface, a waker or `until`; for media only if it is urgent.
+    /// Waits for a datagram, a change of the interfaces, a waker or `until`. Media packets end the wait only if `is_media_urgent`.
     pub fn wait(&mut self, until: Instant, is_media_urgent: bool) {
         let until = self.watch.poll_timeout().map_or(until, |at| until.min(at));
         let interfaces = self.watch.poll_fd();
-        let woken = (self.sockets).wait_for(&self.waiter, Some(until), is_media_urgent, interfaces);
+        let woken = self
+            .sockets
+            .wait_for(&self.waiter, Some(until), is_media_urgent, interfaces);
         if woken.by_other {
             self.watch.handle_ready(self.clock.now());
         }
@@ -354,14 +363,14 @@ impl Session {
             Ok(interfaces) => interfaces,
             Err(error) => {
                 // The kernel reports each change only once.
-                self.watch.look_at(now + UNLISTED);
+                self.watch.look_at(now + LIST_RETRY_DELAY);
                 console.detail(&error.to_string());
                 return None;
             }
         };
         let route = interface::kernel_route(self.group.ip());
         self.link = interface::link_of(&interfaces, self.interface(), self.group.ip());
-        let link = (self.selection).review(&interfaces, route, hears_others, now);
+        let link = self.selection.review(&interfaces, route, hears_others, now);
         if let Some(at) = self.selection.poll_timeout() {
             self.watch.look_at(at);
         }
@@ -376,20 +385,22 @@ impl Session {
         Some((link, moved))
     }
 
-    /// True if nothing can be sent, because the cable is out or the interface is down or gone. Unicast would then make the kernel repeat
-    /// its ARP request once a second, and wait for the next reply after the cable is back.
+    /// True if nothing can be sent, because the cable is out or the interface is down or gone. Unicast must be suppressed then: it would
+    /// make the kernel repeat its ARP request only once a second, which delays recovery when the cable is back.
     pub fn is_cut_off(&self) -> bool {
         matches!(self.link, Link::NoCarrier | Link::SwitchedOff | Link::Gone)
     }
 
     /// Joins the groups again, and returns what has changed about the interface or the address.
     pub fn rejoin(&mut self, console: &mut dyn Console) -> Option<Moved> {
-        let (before, from) = (self.sockets.interface().clone(), self.sockets.local_addr());
+        let before = self.sockets.interface().clone();
+        let from = self.sockets.local_addr();
         if let Err(error) = self.sockets.rejoin(self.selection.current()) {
             console.detail(&error.to_string());
         }
-        self.tell_gate();
-        let (here, now) = (self.sockets.interface(), self.sockets.local_addr());
+        self.update_gate();
+        let here = self.sockets.interface();
+        let now = self.sockets.local_addr();
         let is_other = here.name != before.name;
         let moved = Moved {
             remade: here.index != before.index && !is_other,
@@ -403,7 +414,7 @@ impl Session {
         (moved.remade || moved.address.is_some() || moved.left.is_some()).then_some(moved)
     }
 
-    fn tell_gate(&mut self) {
+    fn update_gate(&mut self) {
         if let Some(gate) = &mut self.gate {
             gate.handle_move(self.sockets.local_addr(), self.group);
         }

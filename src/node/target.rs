@@ -4,12 +4,12 @@
 
 use crate::key::passphrase::Passphrase;
 
-/// See the module.
+/// A station, and the keys for it.
 #[derive(Clone, Debug, Default)]
 pub struct Target {
-    /// Which station.
+    /// How the station is selected.
     pub station: Station,
-    /// Its keys; none if it is open.
+    /// The station's keys; `None` for an open station.
     pub passphrase: Option<Passphrase>,
 }
 
@@ -19,9 +19,9 @@ pub enum Station {
     /// Whatever is on the configured group.
     #[default]
     OfGroup,
-    /// By its name, wherever that is.
+    /// The station with this name, on whichever group it uses.
     Named(String),
-    /// For a listener: that of the group, or else the only one with a name. It stays with the first that it hears.
+    /// For a listener: the station on the configured group, or else the only named one. The listener stays with the first that it hears.
     Any,
 }
 

@@ -8,7 +8,7 @@ use lanradio_core::site::Replacement;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::site::{Key, Value};
 
-/// The most fields in one report. A box that returns after a long time may find thousands changed.
+/// The most fields in one report. A node that returns after a long time may find thousands changed.
 const MAX_LISTED: usize = 32;
 
 /// The values that have been replaced since the last report.
@@ -19,7 +19,7 @@ pub(crate) struct Merge {
 }
 
 impl Merge {
-    /// Adds a change. A setting that is given up and then returns with the same value is not reported.
+    /// Adds a change. A setting that ends up with its original value is not reported.
     pub(crate) fn push(&mut self, mut change: Replacement) {
         if let Some(earlier) = self.listed.remove(&change.key) {
             change.before = earlier.before;

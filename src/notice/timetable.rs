@@ -8,7 +8,7 @@ use lanradio_wire::site::time::Source;
 /// One report about the timetable. Whatever deserves a line on the console is reported as a note or a warning as well.
 #[derive(Clone, Debug)]
 pub(crate) enum TimetableNotice {
-    /// This room has dealt with a bell.
+    /// This room has rung, muted or missed a bell.
     Bell {
         rule: RuleId,
         sound: String,
@@ -18,13 +18,13 @@ pub(crate) enum TimetableNotice {
         outcome: &'static str,
         reason: Option<String>,
     },
-    /// This node has applied a rule's music or volume, or ended that.
+    /// This node has applied or ended a rule's music or volume.
     Applied { rule: RuleId, is_end: bool },
     /// The site's time comes from another kind of clock now.
     Clock(Source),
     /// The alarm has begun or ended.
     Alarm(Option<Alarm>),
-    /// An alarm from some computer's disk is not sounded.
+    /// An alarm that was restored from some computer's disk is on hold, and does not sound.
     HeldAlarm(Alarm),
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct BellFile {
     lane: Option<Lane<Done>>,
 }
 
-/// The result of a job. Errors travel inside, because the job matters too.
+/// The result of a job. The error is inside the variant, because the caller needs to know which job failed.
 enum Done {
     Read(Contents, Option<StorageError>),
     Written(Option<StorageError>),
@@ -40,14 +40,21 @@ impl BellFile {
         }
         let is_read = job == Disk::Read;
         let work = move |folder: &Folder| Ok(run(&job, folder));
-        match (self.lane.as_mut()).is_some_and(|lane| lane.submit(now, work)) {
-            true => {}
-            false if is_read => bells.handle_read(&Contents::default()),
-            false => bells.handle_written(false, now),
+        let is_submitted = self
+            .lane
+            .as_mut()
+            .is_some_and(|lane| lane.submit(now, work));
+        if is_submitted {
+            return;
+        }
+        if is_read {
+            bells.handle_read(&Contents::default());
+        } else {
+            bells.handle_written(false, now);
         }
     }
 
-    /// Passes the result of the running job to `bells`, and waits up to `timeout` for it.
+    /// Waits up to `timeout` for the running job, and passes its result to `bells`.
     pub(crate) fn poll(&mut self, bells: &mut Bells, now: Instant, timeout: Duration) {
         let error = match self.lane.as_mut().and_then(|lane| lane.wait(now, timeout)) {
             Some(Ok(Done::Read(contents, error))) => {

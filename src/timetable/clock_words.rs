@@ -1,8 +1,8 @@
-//! Words for clocks, which warnings and `doctor` share.
+//! Phrases about clocks, shared by the node's warnings and the `doctor` command.
 
 use lanradio_wire::site::time::Source;
 
-/// Completes "the time comes from".
+/// Names a clock source, to complete the phrase "the time comes from".
 pub(crate) fn origin(source: Source) -> &'static str {
     match source {
         Source::Ntp => "a time server (NTP)",
@@ -12,11 +12,12 @@ pub(crate) fn origin(source: Source) -> &'static str {
     }
 }
 
-/// Such as "3 minutes ahead of" or "12 seconds behind".
+/// Describes a clock offset, such as "3 minutes ahead of" or "12 seconds behind".
 pub(crate) fn difference(ahead_s: i64) -> String {
     let seconds = ahead_s.unsigned_abs();
     let units = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
-    let (unit_s, unit) = (units.into_iter())
+    let (unit_s, unit) = units
+        .into_iter()
         .find(|(unit_s, _)| seconds >= 2 * unit_s)
         .unwrap_or((1, "seconds"));
     let side = if ahead_s < 0 { "behind" } else { "ahead of" };

@@ -20,7 +20,8 @@ impl Driver<'_> {
     /// # Errors
     /// If the client lacks permission.
     pub(super) fn authorise(&mut self, request: &mut Request) -> Result<(), RequestError> {
-        let (from, now) = (request.from.ip(), self.now());
+        let from = request.from.ip();
+        let now = self.now();
         // Without a passphrase, a computer that runs a node may control all stations, and passes on the commands of its clients.
         let spans_stations = matches!(
             request.kind,
@@ -37,7 +38,10 @@ impl Driver<'_> {
             && spans_stations
             && self.site.neighbours().any(|node| node.addr.ip() == from);
         self.apply_control();
-        if let Some(error) = (self.participant.member).refusal(request, || is_neighbour(from), now)
+        if let Some(error) = self
+            .participant
+            .member
+            .refusal(request, || is_neighbour(from), now)
         {
             return Err(error);
         }
@@ -58,25 +62,29 @@ impl Driver<'_> {
         }
     }
 
-    /// What the client of an authorised request may do.
+    /// The role of an authorised request's client.
     pub(super) fn role(&self, request: &Request) -> Role {
-        (self.participant.member).role(request, || is_neighbour(request.from.ip()), self.now())
+        self.participant
+            .member
+            .role(request, || is_neighbour(request.from.ip()), self.now())
     }
 
-    /// Follows the site's setting. While it starts, a node with `--control guests` turns that on.
+    /// Applies the site's setting for guests. During start-up, a node with `--control guests` turns the setting on.
     pub(super) fn follow_guests(&mut self) {
         let now = self.now();
         if self.link.announces_guests && !self.site.guests().is_on {
-            let _own_flag_still_holds = self.site.handle_edit(NO_TICKET, Edit::Guests(true), now);
+            // If the site refuses the edit, the flag still applies to this node.
+            let _ = self.site.handle_edit(NO_TICKET, Edit::Guests(true), now);
         }
         self.link.announces_guests &= !self.site.is_settled(now);
         self.apply_control();
     }
 
     fn apply_control(&mut self) {
-        let control = match self.site.guests().is_on {
-            true => Control::Guests,
-            false => self.config.remotes.control,
+        let control = if self.site.guests().is_on {
+            Control::Guests
+        } else {
+            self.config.remotes.control
         };
         self.participant.member.set_control(control);
         self.servers
@@ -84,6 +92,7 @@ impl Driver<'_> {
             .set_admits_guests(control != Control::Key);
     }
 
+    /// Restricts a guest's request to a single song, and tags it with a hash of the guest's address.
     fn make_wish(&self, enqueue: &mut Enqueue, guest: IpAddr) -> Result<(), RequestError> {
         const ONE_SONG: RequestError = RequestError::Forbidden(
             "guests can wish for one song at a time; choose a song from the library",
@@ -111,7 +120,9 @@ impl Driver<'_> {
         }
         let hash = blake3::hash(guest.to_string().as_bytes());
         let tag = u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
-        (enqueue.when, enqueue.repeat, enqueue.guest) = (When::Wish, false, Some(tag));
+        enqueue.when = When::Wish;
+        enqueue.repeat = false;
+        enqueue.guest = Some(tag);
         Ok(())
     }
 }

@@ -24,26 +24,26 @@ use lanradio_wire::{FRAME, NodeId, TrackId};
 
 /// The player may write a block this much earlier than the output needs it.
 pub(super) const WRITE_AHEAD: Duration = Duration::from_millis(120);
-/// Requests of each kind that may wait for their answers.
+/// The most requests of each kind that may wait for an answer.
 const MAX_WAITING: usize = 32;
 
 /// The clips of this node, as a room and as an announcer.
 #[derive(Default)]
 pub(super) struct Clips {
-    /// Created when the first clip comes.
+    /// Created for the first clip.
     protocol: Option<Box<clips::Clips>>,
     /// Uploads that wait until the node knows the rooms.
     early: Vec<Request>,
     uploaded: Vec<Uploaded>,
-    /// Cancellations that collect answers, by their numbers.
+    /// Cancellations that are waiting for the rooms' answers, with their command numbers.
     cancelling: Vec<(u64, Request)>,
     deadline: Option<Instant>,
 }
 
-/// An announcement that has arrived by HTTP, or a bell that is tried out.
+/// An announcement that has arrived by HTTP, or a test of a bell.
 struct Uploaded {
     outgoing: Outgoing,
-    /// Its file and its uploader, until the rooms have accepted it.
+    /// The uploaded file and the reply channel, until the rooms have accepted the clip.
     upload: Option<(Spool, Reply)>,
 }
 
@@ -60,14 +60,22 @@ impl Clips {
 }
 
 impl Driver<'_> {
-    /// Does what is due. Call it after the music of the turn has been written, and after the timetable has given the mixer its sounds.
+    /// Runs the mixer and the clip protocol. Call it after the turn's music has been written, and after the timetable has given the mixer
+    /// its sounds.
     pub(super) fn run_clips(&mut self) {
         let now = self.now();
         if let Some(speaker) = &mut self.speaker {
             speaker.output.fill(now);
         }
-        let protocol = (self.clips.protocol.is_some()).then(|| self.run_clip_protocol(now));
-        let filler = (self.speaker.as_ref()).and_then(|speaker| speaker.output.fill_timeout());
+        let protocol = self
+            .clips
+            .protocol
+            .is_some()
+            .then(|| self.run_clip_protocol(now));
+        let filler = self
+            .speaker
+            .as_ref()
+            .and_then(|speaker| speaker.output.fill_timeout());
         self.clips.deadline = protocol.flatten().into_iter().chain(filler).min();
     }
 
@@ -84,7 +92,8 @@ impl Driver<'_> {
             return Err(Refusal::TooManyVoices.into());
         }
         let (sender, receiver) = crossbeam_channel::bounded(1);
-        let _has_room = sender.send(Ok(packets));
+        // The channel has room for this one message.
+        let _ = sender.send(Ok(packets));
         let voice = Voice {
             packets: receiver,
             microphone: None,
@@ -134,7 +143,7 @@ impl Driver<'_> {
         None
     }
 
-    /// Returns the protocol's next deadline.
+    /// Advances the clip protocol, and returns its next deadline.
     fn run_clip_protocol(&mut self, now: Instant) -> Option<Instant> {
         if self.site.is_settled(now) {
             for request in std::mem::take(&mut self.clips.early) {
@@ -159,7 +168,7 @@ impl Driver<'_> {
         encoding.chain(deadlines).flatten().min()
     }
 
-    /// The protocol, with the current state of the loudspeaker.
+    /// Returns the protocol, after updating it with the loudspeaker's current state.
     fn clip_protocol(&mut self) -> &mut clips::Clips {
         let protocol = self.clips.protocol(self.site.process());
         if let Some(speaker) = &self.speaker {
@@ -244,7 +253,8 @@ impl Driver<'_> {
     }
 
     fn flush_clips(&mut self) {
-        let (process, clock) = (self.site.process(), self.session.clock);
+        let process = self.site.process();
+        let clock = self.session.clock;
         while let Some(output) = self.clips.protocol(process).poll_output(clock.now()) {
             match output {
                 Output::Send { to, message } => {

@@ -1,4 +1,4 @@
-//! The settings of a running command, and the member that follows from them.
+//! The settings of a running command, and the construction of its member from them.
 
 use std::time::Duration;
 
@@ -20,12 +20,12 @@ use lanradio_wire::site::time::Source;
 /// The buffer of a station that a node without `--buffer` founds for an upload.
 pub(crate) const DEFAULT_BUFFER: Duration = Duration::from_millis(500);
 
-/// The settings in which the commands' nodes differ.
+/// The settings that differ from command to command.
 #[derive(Clone)]
 pub(crate) struct NodeConfig {
     /// The node keeps a copy of the music, and takes over if it has to.
     pub(crate) standby: bool,
-    /// Its rank among equally good heirs; higher goes first.
+    /// Its takeover priority among equally ready standbys; higher goes first.
     pub(crate) priority: i16,
     /// Memory for encoded frames.
     pub(crate) cache_bytes: u64,
@@ -88,24 +88,24 @@ impl SiteOptions {
     }
 }
 
-/// A command's loudspeaker, as the site has to know it.
+/// A command's loudspeaker, as the site sees it.
 #[derive(Clone, Debug)]
 pub(crate) struct SpeakerOptions {
-    /// Tells it from the other outputs of this computer.
+    /// Distinguishes the output from the others on this computer.
     pub(crate) output: String,
     pub(crate) volume: Volume,
     /// `--volume` was given.
     pub(crate) is_volume_fixed: bool,
 }
 
-/// A member that has yet to find its station. It `sends` if the command came to send something.
+/// Creates a member that has yet to find its station. `sends` is true if the command brings audio of its own.
 pub(super) fn new_member(
     session: &Session,
     servers: &Servers,
     config: &NodeConfig,
     sends: bool,
 ) -> Result<Member, AppError> {
-    let (station, first_frame) = crate::debug::found()?;
+    let (station, first_frame) = crate::debug::new_station()?;
     let node = node::Config {
         node: session.node,
         name: session.name.clone(),
@@ -140,9 +140,10 @@ pub(super) fn new_member(
     Ok(member)
 }
 
-/// This node's place in the network.
+/// A snapshot of this node's addresses and network state.
 pub(super) fn network(session: &Session, servers: &Servers) -> Network {
-    let (addr, interface) = (session.sockets.local_addr(), session.sockets.interface());
+    let addr = session.sockets.local_addr();
+    let interface = session.sockets.interface();
     Network {
         group: session.group,
         addr,

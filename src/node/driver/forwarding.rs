@@ -1,7 +1,7 @@
 //! Requests for other stations, which this node passes on to one of their nodes.
 //!
-//! The site lists a dead node for some seconds, so a request that gets no answer goes to the next one. Its number keeps it from being
-//! carried out twice.
+//! The site lists a dead node for some seconds, so a request that gets no answer goes to the next node. The request's id keeps it from
+//! being executed twice.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -28,7 +28,7 @@ const MAX_TRIED: usize = 3;
 /// The requests that wait for other nodes.
 #[derive(Default)]
 pub(super) struct Forwarder {
-    /// By ticket, each with the nodes that are still to be tried, the best last. The fetcher limits how many there are.
+    /// The requests by ticket, each with the nodes that remain to be tried, the best last. The fetcher limits how many there are.
     waiting: BTreeMap<u64, (Request, Vec<SocketAddr>)>,
     next_ticket: u64,
     /// Started for the first request.
@@ -36,7 +36,7 @@ pub(super) struct Forwarder {
 }
 
 impl Driver<'_> {
-    /// Passes on a request that names a station. Returns all others, and songs that this node is to add itself.
+    /// Forwards a request that names a station. Returns any other request, including one for songs that this node adds itself.
     pub(super) fn take_station_request(&mut self, mut request: Request) -> Option<Request> {
         if let RequestKind::Site(SiteRequest::Forward {
             body: Some(body), ..
@@ -57,10 +57,13 @@ impl Driver<'_> {
         None
     }
 
-    /// Passes on the answers of other stations.
+    /// Passes the answers of other stations to the waiting clients, or tries the next node.
     pub(super) fn take_forwarded(&mut self) {
-        while let Some(fetched) =
-            (self.forwarder.fetcher.as_ref()).and_then(|(_, answers)| answers.try_recv().ok())
+        while let Some(fetched) = self
+            .forwarder
+            .fetcher
+            .as_ref()
+            .and_then(|(_, answers)| answers.try_recv().ok())
         {
             let Some((request, others)) = self.forwarder.waiting.remove(&fetched.key) else {
                 continue;
@@ -83,7 +86,8 @@ impl Driver<'_> {
         }
     }
 
-    /// Whether this node adds songs to `station` itself. A room leaves the start of a named station to a host, which outlasts its moves.
+    /// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away
+    /// later.
     fn adds_to(&self, station: &str) -> bool {
         let own = self.site.presence();
         self.is_tuned_to(station)
@@ -95,7 +99,8 @@ impl Driver<'_> {
         own.is_some_and(|own| is_same_name(own, station)) && !self.tuner.is_moving()
     }
 
-    /// Some nodes that can answer for a station, the best last. One that is off the air can still undo, and a host can start it again.
+    /// The nodes to try for a station, the best last. A node that is off air still qualifies: it can undo, and a host can restart the
+    /// station.
     fn nodes_of(&self, station: &str, is_for_songs: bool) -> Vec<SocketAddr> {
         let own = (!is_for_songs && !self.tuner.is_moving())
             .then(|| (self.session.sockets.local_addr(), self.site.presence()));
@@ -105,7 +110,9 @@ impl Driver<'_> {
             .map(|node| (node.addr, &node.presence));
         let can_answer = |(_, node): &(_, &Presence)| {
             let is_idle_room = node.playback == Playback::Waiting && node.speaker.is_some();
-            (node.station.as_deref()).is_some_and(|name| is_same_name(name, station))
+            node.station
+                .as_deref()
+                .is_some_and(|name| is_same_name(name, station))
                 && node.http_port != 0
                 && !(is_for_songs && is_idle_room)
         };
@@ -148,7 +155,9 @@ impl Driver<'_> {
             limit_bytes: MAX_LIST_BYTES,
             patience: FORWARD_TIMEOUT,
         }) {
-            Ok(()) => drop(self.forwarder.waiting.insert(key, (request, nodes))),
+            Ok(()) => {
+                self.forwarder.waiting.insert(key, (request, nodes));
+            }
             Err(error) => request.answer(Answer::Refused(error)),
         }
     }
@@ -163,7 +172,9 @@ impl Driver<'_> {
                 none.insert(started.map_err(|error| RequestError::System(error.to_string()))?)
             }
         };
-        (fetcher.submit(session.home(), job)).map_err(|_| RequestError::TooManyRequests)
+        fetcher
+            .submit(session.home(), job)
+            .map_err(|_| RequestError::TooManyRequests)
     }
 }
 

@@ -47,7 +47,7 @@ struct Host {
     requests: Sender<Request>,
     /// `None` until it has started.
     waker: Option<Waker>,
-    /// Disconnected once it has exited.
+    /// Disconnected once the host has exited.
     messages: Receiver<Message>,
 }
 
@@ -57,18 +57,19 @@ enum Message {
     Warning(String),
 }
 
-/// What a host starts from.
-struct Plan {
+/// Everything that a host needs to start.
+struct HostConfig {
     common: CommonConfig,
     target: Target,
     node: NodeConfig,
     encoding: Encoding,
-    /// The starting node, and its copy of the site's document: the first request may name a playlist.
+    /// The parent node's id, and its copy of the site's document. The host needs that at once, because the first request may name a
+    /// playlist.
     document: (NodeId, Vec<(Key, Field)>),
 }
 
 impl Host {
-    /// Returns its new warnings, and whether it is still running.
+    /// Returns the host's new warnings, and whether it is still running.
     fn poll(&mut self) -> (Vec<String>, bool) {
         let mut warnings = Vec::new();
         loop {
@@ -82,7 +83,7 @@ impl Host {
 }
 
 impl Driver<'_> {
-    /// Has this process's host of the request's station add the songs, and starts one if necessary.
+    /// Passes the songs to this process's host of the request's station, and starts that host if necessary.
     pub(super) fn pass_to_host(&mut self, mut request: Request) {
         let RequestKind::Enqueue(enqueue) = &mut request.kind else {
             return request.answer(Answer::Refused(RequestError::NothingOnAir));
@@ -91,9 +92,19 @@ impl Driver<'_> {
         request.has_key = true;
         self.run_hosts();
         // A host that is leaving takes no requests.
-        for host in (self.hosts.0.iter()).filter(|host| is_same_name(&host.station, &station)) {
+        for host in self
+            .hosts
+            .0
+            .iter()
+            .filter(|host| is_same_name(&host.station, &station))
+        {
             match host.requests.try_send(request) {
-                Ok(()) => return host.waker.iter().for_each(Waker::wake),
+                Ok(()) => {
+                    if let Some(waker) = &host.waker {
+                        waker.wake();
+                    }
+                    return;
+                }
                 Err(TrySendError::Full(request)) => {
                     return request.answer(Answer::Refused(RequestError::TooManyRequests));
                 }
@@ -102,7 +113,8 @@ impl Driver<'_> {
         }
         match self.start_host(&station, &request) {
             Ok(host) => {
-                let _fails_only_if_the_host_has = host.requests.try_send(request);
+                // This fails only if the host has already failed.
+                let _ = host.requests.try_send(request);
                 self.hosts.0.push(host);
             }
             Err(error) => request.answer(Answer::Refused(error)),
@@ -123,15 +135,12 @@ impl Driver<'_> {
     /// Ends the hosts, and gives them time to hand their stations over.
     pub(super) fn end_hosts(&mut self) {
         self.run_hosts();
-        let end = |Host {
-                       requests,
-                       waker,
-                       messages,
-                       ..
-                   }| {
-            drop(requests);
-            waker.iter().for_each(Waker::wake);
-            messages
+        let end = |host: Host| {
+            drop(host.requests);
+            if let Some(waker) = &host.waker {
+                waker.wake();
+            }
+            host.messages
         };
         let leaving: Vec<_> = self.hosts.0.drain(..).map(end).collect();
         let until = self.now() + LEAVES_WITHIN;
@@ -153,15 +162,16 @@ impl Driver<'_> {
             return Err(RequestError::TooManyStations(MAX_HOSTS));
         }
         let station = checked_name(station)?;
-        let plan = self.plan_host(&station);
-        let ((requests, inbox), (outbox, messages)) = (bounded(MAX_WAITING), bounded(MAX_WAITING));
+        let config = self.host_config(&station);
+        let (requests, inbox) = bounded(MAX_WAITING);
+        let (outbox, messages) = bounded(MAX_WAITING);
         let mut console = HostConsole {
             station: station.clone(),
             outbox,
             waker: self.session.waiter.waker(),
         };
         let started = thread::spawn("host", move || {
-            if let Err(error) = run(plan, inbox, &mut console) {
+            if let Err(error) = run(config, inbox, &mut console) {
                 console.warn(&error.to_string());
             }
         });
@@ -174,10 +184,11 @@ impl Driver<'_> {
         })
     }
 
-    fn plan_host(&self, station: &str) -> Plan {
-        let (session, remotes) = (&self.session, &self.config.remotes);
+    fn host_config(&self, station: &str) -> HostConfig {
+        let session = &self.session;
+        let remotes = &self.config.remotes;
         let fields = self.site.document().fields();
-        Plan {
+        HostConfig {
             common: CommonConfig {
                 name: Some(format!("{} (library)", session.name)),
                 events: None,
@@ -223,25 +234,30 @@ impl Driver<'_> {
     }
 }
 
-/// The name of a station that is to be started, as `tune` would accept it.
+/// Validates the name of a new station, by the same rules as `tune`.
 fn checked_name(name: &str) -> Result<String, RequestError> {
     let name = name.trim();
-    match name.len() <= MAX_NAME_BYTES
+    let is_valid = name.len() <= MAX_NAME_BYTES
         && !name.contains(char::is_control)
-        && !is_same_name(name, OFF)
-    {
-        true => Ok(name.into()),
-        false => Err(RequestError::Invalid(format!(
+        && !is_same_name(name, OFF);
+    if is_valid {
+        Ok(name.into())
+    } else {
+        Err(RequestError::Invalid(format!(
             "a station's name has at most {MAX_NAME_BYTES} bytes of plain text, and cannot be {OFF:?}; choose another name"
-        ))),
+        )))
     }
 }
 
-/// A host's thread.
-fn run(plan: Plan, inbox: Receiver<Request>, console: &mut HostConsole) -> Result<(), AppError> {
+/// The body of a host's thread.
+fn run(
+    config: HostConfig,
+    inbox: Receiver<Request>,
+    console: &mut HostConsole,
+) -> Result<(), AppError> {
     let Some(session) = Session::await_network(
-        &plan.common,
-        &plan.target,
+        &config.common,
+        &config.target,
         peers::configured(),
         Some(LEAVES_WITHIN),
         console,
@@ -250,19 +266,20 @@ fn run(plan: Plan, inbox: Receiver<Request>, console: &mut HostConsole) -> Resul
         return Ok(());
     };
     console.send(Message::Started(session.waiter.waker()));
-    let (own, (parent, fields)) = (session.sockets.local_addr(), plan.document);
+    let own = session.sockets.local_addr();
+    let (parent, fields) = config.document;
     let mut driver = Driver::start(
         session,
-        plan.node,
+        config.node,
         Role::Library,
-        Sources::for_uploads(plan.encoding),
+        Sources::for_uploads(config.encoding),
         console,
     )?;
     let mut busy_at = driver.now();
-    let _cannot_be_rejected =
-        driver
-            .site
-            .handle_message(own, parent, Body::Fields(fields), busy_at);
+    // The parent's own fields cannot be rejected.
+    let _ = driver
+        .site
+        .handle_message(own, parent, Body::Fields(fields), busy_at);
     let mut inbox = Some(inbox);
     while !driver.participant.is_done() {
         let now = driver.now();
@@ -297,7 +314,8 @@ struct HostConsole {
 
 impl HostConsole {
     fn send(&self, message: Message) {
-        let _dropped_if_full = self.outbox.try_send(message);
+        // The message is dropped if the channel is full.
+        let _ = self.outbox.try_send(message);
         self.waker.wake();
     }
 }

@@ -1,4 +1,4 @@
-//! The node's part in the library: it tells the library's thread about the site and the cached songs, and hands out copies of those.
+//! The driver's link to the library's thread. It reports the site's nodes and the cached songs, and serves copies of those songs.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,26 +20,27 @@ use lanradio_core::station::queue::SourceId;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, at_port};
 
-/// How often the cached songs are looked at while some volume is away. It needs no deadline, because a node ticks as often.
+/// How often the cached songs are checked while a library volume is offline. This needs no deadline, because the node ticks as often.
 const COPIES_EVERY: Duration = Duration::from_secs(1);
 /// How long a resident that exits waits for its library to be written.
 const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
-/// What the driver keeps beside the library.
+/// The driver's state for the library.
 pub(super) struct LibraryLink {
     library: SiteLibrary,
     /// False if the command holds no library, or uses that of another node.
     is_own: bool,
-    /// The library's thread, until it is needed.
+    /// The library's worker, until its thread is started on first use.
     keeper: Option<Keeper>,
     outputs: Receiver<Output>,
-    /// The site's revision and this node's place when the library was last told about them.
-    told: Option<(u64, Home)>,
+    /// The site's revision and this node's address, as last sent to the library.
+    sent_site: Option<(u64, Home)>,
     beacons: Vec<Beacon>,
     /// The digest in this node's beacon.
     announced: u64,
-    /// The locations of the songs in memory, and the state of the song cache, when the library was last told about them.
+    /// The locations of the songs in memory, and the state of the song cache, as last sent to the library.
     copies: (BTreeSet<u64>, Option<(usize, u64)>),
+    /// When the cached songs are next checked.
     copies_at: Instant,
 }
 
@@ -47,7 +48,7 @@ impl LibraryLink {
     /// Creates the library, and starts its thread if the command offers anything.
     ///
     /// # Errors
-    /// If the system has no thread.
+    /// If a thread cannot be spawned.
     pub(super) fn start(
         session: &Session,
         options: &LibraryOptions,
@@ -71,13 +72,15 @@ impl LibraryLink {
             }
         };
         let is_own = keeper.is_some();
-        (keeper.take_if(|_| library.is_needed())).map_or(Ok(()), Keeper::start)?;
+        if let Some(keeper) = keeper.take_if(|_| library.is_needed()) {
+            keeper.start()?;
+        }
         Ok(LibraryLink {
             library,
             is_own,
             keeper,
             outputs,
-            told: None,
+            sent_site: None,
             beacons: Vec::new(),
             announced: 0,
             copies: Default::default(),
@@ -94,7 +97,7 @@ impl LibraryLink {
         self.announced
     }
 
-    /// Another process has exited in an orderly way.
+    /// Tells the library that another process has exited cleanly.
     pub(super) fn handle_goodbye(&mut self, process: NodeId) {
         if self.is_running() {
             self.library.send(Input::Goodbye(process));
@@ -107,7 +110,7 @@ impl LibraryLink {
 }
 
 impl Drop for LibraryLink {
-    /// Ends the library's threads also if the command has failed.
+    /// Ends the library's threads, even if the command has failed.
     fn drop(&mut self) {
         if self.is_running() {
             self.library.send(Input::Exit(bounded(0).0));
@@ -116,15 +119,17 @@ impl Drop for LibraryLink {
 }
 
 impl Driver<'_> {
-    /// Exchanges news with the library's thread. While there are none, it only compares a few numbers.
+    /// Exchanges updates with the library's thread. If nothing has changed, this only compares a few numbers.
     pub(super) fn run_library(&mut self) {
         if !self.library.is_own {
             return;
         }
         self.describe_site();
         let link = &mut self.library;
-        if let Some(Err(error)) =
-            (link.keeper.take_if(|_| link.library.is_needed())).map(Keeper::start)
+        if let Some(Err(error)) = link
+            .keeper
+            .take_if(|_| link.library.is_needed())
+            .map(Keeper::start)
         {
             self.report(&Notice::Warning(format!(
                 "this computer has no library: {error}"
@@ -133,10 +138,16 @@ impl Driver<'_> {
         while let Ok(output) = self.library.outputs.try_recv() {
             match output {
                 Output::Warning(text) => self.report(&Notice::Warning(text)),
-                Output::Trouble(error) => (self.link.storage.iter())
-                    .for_each(|storage| storage.report(&error, self.now())),
+                Output::Trouble(error) => {
+                    if let Some(storage) = &self.link.storage {
+                        storage.report(&error, self.now());
+                    }
+                }
                 Output::Copy(location, answer) => {
-                    let _asker_has_gone = self.copy_at(location).map(|copy| answer.try_send(copy));
+                    if let Some(copy) = self.copy_at(location) {
+                        // The requester may have gone.
+                        let _ = answer.try_send(copy);
+                    }
                 }
             }
         }
@@ -152,24 +163,26 @@ impl Driver<'_> {
     /// Lets a resident write its last changes.
     pub(super) fn leave_library(&mut self) {
         let (exit, done) = bounded(0);
-        let is_told = self.library.is_running() && self.library.library.send(Input::Exit(exit));
-        if is_told && self.link.storage.is_some() {
-            let _ends_by_disconnecting = done.recv_timeout(LAST_WRITE_WITHIN);
+        let is_exiting = self.library.is_running() && self.library.library.send(Input::Exit(exit));
+        if is_exiting && self.link.storage.is_some() {
+            // The thread signals completion by dropping its end of the channel.
+            let _ = done.recv_timeout(LAST_WRITE_WITHIN);
         }
     }
 
+    /// Sends the site's members and their library digests to the library, if they have changed.
     fn describe_site(&mut self) {
-        let (link, state) = (
-            &mut self.library,
-            (self.site.revision(), self.session.home()),
-        );
-        if link.told.replace(state) == Some(state) {
+        let link = &mut self.library;
+        let state = (self.site.revision(), self.session.home());
+        if link.sent_site.replace(state) == Some(state) {
             return;
         }
         let members = self.site.neighbours().map(|node| node.addr.ip()).collect();
         let home = state.1;
         link.library.set_network(Network { home, members });
-        let holders = (self.site.neighbours())
+        let holders = self
+            .site
+            .neighbours()
             .filter(|node| node.presence.library != 0 && node.presence.http_port != 0);
         let beacons = holders.map(|node| Beacon {
             process: node.process,
@@ -178,15 +191,19 @@ impl Driver<'_> {
         });
         let beacons: Vec<Beacon> = beacons.collect();
         if beacons != link.beacons {
-            match link.library.send(Input::Beacons(beacons.clone())) {
-                true => link.beacons = beacons,
-                false => link.told = None,
+            if link.library.send(Input::Beacons(beacons.clone())) {
+                link.beacons = beacons;
+            } else {
+                link.sent_site = None;
             }
         }
     }
 
+    /// Tells the library which songs this node has cached, as long as some volume is offline.
     fn describe_copies(&mut self) {
-        let (now, link, member) = (self.now(), &mut self.library, &self.participant.member);
+        let now = self.now();
+        let link = &mut self.library;
+        let member = &self.participant.member;
         if now < link.copies_at {
             return;
         }
@@ -221,13 +238,17 @@ impl Driver<'_> {
     /// This node's copy of a song: from memory, or else from its disk.
     fn copy_at(&self, location: u64) -> Option<ReadCopy> {
         let member = &self.participant.member;
-        let is_it = |source: &SourceId| source.location() == location;
+        let is_wanted = |source: &SourceId| source.location() == location;
         let mut held = song_cache::whole_songs(&member.engine.node, &member.library);
-        if let Some((_, entry)) = held.find(|(source, _)| is_it(source)) {
+        if let Some((_, entry)) = held.find(|(source, _)| is_wanted(source)) {
             let song = song_cache::copy_of(entry, &member.library);
             return Some(Box::new(|| song));
         }
-        let (_, name) = (member.song_cache.as_ref()?.songs()).find(|(source, _)| is_it(source))?;
+        let (_, name) = member
+            .song_cache
+            .as_ref()?
+            .songs()
+            .find(|(source, _)| is_wanted(source))?;
         let folder = self.link.storage.as_ref()?.folder();
         Some(Box::new(move || song_files::read(folder.wait(), name)))
     }

@@ -8,13 +8,15 @@ use crate::notice::Notice;
 use lanradio_sys::signals;
 
 /// A failure to send within this time of the previous one is not reported again.
-const SAME_FAILURE: Duration = Duration::from_secs(60);
+const FAILURE_QUIET_TIME: Duration = Duration::from_secs(60);
 
 impl Driver<'_> {
-    /// Does what the participant has asked for.
+    /// Performs the I/O for one output of the participant.
     pub(super) fn carry_out(&mut self, output: Output) {
-        let (session, member) = (&mut self.session, &mut self.participant.member);
-        let (engine, now) = (&mut member.engine, session.clock.now());
+        let session = &mut self.session;
+        let member = &mut self.participant.member;
+        let engine = &mut member.engine;
+        let now = session.clock.now();
         let mut sent = Ok(());
         match (output, &mut self.speaker) {
             (Output::Media(packet), _) => sent = session.send_media(packet),
@@ -75,7 +77,10 @@ impl Driver<'_> {
             (Output::Tick, _) => self.tick(),
         }
         if let Err(error) = sent
-            && (self.send_failed_at.replace(now)).is_none_or(|at| now.since(at) >= SAME_FAILURE)
+            && self
+                .send_failed_at
+                .replace(now)
+                .is_none_or(|at| now.since(at) >= FAILURE_QUIET_TIME)
         {
             self.report(&Notice::Warning(format!(
                 "cannot send on {}: {error}; the music resumes when the network is back",

@@ -10,10 +10,10 @@ use crate::sources::radio::Reach;
 use lanradio_core::site::Saved;
 use lanradio_wire::NodeId;
 
-/// What the participant has been told.
+/// The state that was last passed to the participant.
 #[derive(Default)]
 pub(super) struct Picks {
-    /// The node that has been given the saved radios, and their state then.
+    /// The id of the node that was given the saved radios, and their state at that time.
     radios: Option<(NodeId, Arc<Saved>)>,
 }
 
@@ -23,9 +23,14 @@ impl Driver<'_> {
         if !self.participant.has_orphans() {
             return;
         }
-        let (node, saved, reach) = (self.session.node, self.site.saved(), self.reach());
-        let is_known = (self.picks.radios.as_ref())
-            .is_some_and(|(told, known)| *told == node && Arc::ptr_eq(known, &saved));
+        let node = self.session.node;
+        let saved = self.site.saved();
+        let reach = self.reach();
+        let is_known = self
+            .picks
+            .radios
+            .as_ref()
+            .is_some_and(|(known_node, known)| *known_node == node && Arc::ptr_eq(known, &saved));
         if !is_known {
             self.participant.set_radios(&saved, reach);
             self.picks.radios = Some((node, saved));
@@ -44,7 +49,8 @@ impl Driver<'_> {
             request.answer(Answer::Refused(RequestError::RoomIsOff));
             return None;
         }
-        let (saved, now) = (self.site.saved(), self.now());
+        let saved = self.site.saved();
+        let now = self.now();
         let terms = Terms {
             saved: &saved,
             wish_limit: self.site.guests().wish_limit,

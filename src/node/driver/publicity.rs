@@ -19,32 +19,32 @@ use lanradio_wire::mdns::Service;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{clip, sap};
 
-/// However many ask, a leader answers no more often. The answer goes to all.
+/// The shortest interval between a leader's answers to queries. Each answer reaches all nodes that have asked.
 const ANSWER_EVERY: Duration = Duration::from_millis(50);
 
-/// What was made known.
+/// The state of advertising.
 #[derive(Default)]
-pub(super) struct Publicity {
-    /// While this node leads: what it listed last, and when.
+pub(super) struct Advertiser {
+    /// The latest listing and when it was sent, while this node leads.
     listed: Option<(Listing, Instant)>,
     announce_at: Instant,
-    /// Players were told of the station. They cannot receive one that sends only unicast.
+    /// The station has been announced by SAP. A unicast-only station is not, because players cannot receive it.
     is_announced: bool,
-    /// On which interface and address it was started; none if that has failed.
+    /// The mDNS responder, with the interface index and address that it was started on. The inner `None` means that it failed to start.
     responder: Option<((u32, IpAddr), Option<Responder>)>,
 }
 
-impl Publicity {
-    /// The node has moved on. Its station is the successor's to list, or has been taken off already.
+impl Advertiser {
+    /// Forgets the listing after a move to another station. The successor lists the old station, or it has been withdrawn already.
     pub(super) fn forget_station(&mut self) {
         self.listed = None;
     }
 }
 
 impl Driver<'_> {
-    /// Once a second: a leader lists a new song at once, because the web pages of other stations show it.
+    /// Requests a new listing if the song has changed, because the web pages of other stations show it. Call it once a second.
     pub(super) fn check_listing(&mut self) {
-        if let Some((listed, _)) = &self.publicity.listed {
+        if let Some((listed, _)) = &self.advertiser.listed {
             let playing = self.participant.member.engine.node.playing();
             let title = playing
                 .as_ref()
@@ -53,55 +53,56 @@ impl Driver<'_> {
         }
     }
 
-    /// Lists and announces the station if this node leads it and that is due, and takes it off when it is over.
+    /// Lists and announces the station when due, if this node leads it. Withdraws the listing when the station ends.
     pub(super) fn advertise(&mut self) {
-        let (node, now) = (&self.participant.member.engine.node, self.now());
+        let node = &self.participant.member.engine.node;
+        let now = self.now();
         if !matches!(node.state(), Some(State::Playing | State::Idle)) {
-            // After a hand-over it goes on, and is the successor's to announce.
+            // After a handover the station continues, and the successor announces it.
             let has_ended = node.state().is_some() || node.followed_term().is_none();
-            if let Some((listing, _)) = self.publicity.listed.take().filter(|_| has_ended) {
+            if let Some((listing, _)) = self.advertiser.listed.take().filter(|_| has_ended) {
                 let listing = Listing {
                     is_over: true,
                     ..listing
                 };
-                publish(&listing, self.publicity.is_announced, &mut self.session);
+                publish(&listing, self.advertiser.is_announced, &mut self.session);
                 self.session.send_listing(Destination::Broadcast, &listing);
             }
             return;
         }
-        let listed_at = self.publicity.listed.as_ref().map(|(_, at)| *at);
-        let is_due = listed_at.is_none() || now >= self.publicity.announce_at;
+        let listed_at = self.advertiser.listed.as_ref().map(|(_, at)| *at);
+        let is_due = listed_at.is_none() || now >= self.advertiser.announce_at;
         if is_due || self.session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY)
         {
             let listing = self.listing();
-            self.publicity.is_announced = !self.participant.member.engine.is_unicast_only();
+            self.advertiser.is_announced = !self.participant.member.engine.is_unicast_only();
             publish(
                 &listing,
-                is_due && self.publicity.is_announced,
+                is_due && self.advertiser.is_announced,
                 &mut self.session,
             );
-            (self.publicity.listed, self.session.is_queried) = (Some((listing, now)), false);
+            self.advertiser.listed = Some((listing, now));
+            self.session.is_queried = false;
         }
         if is_due {
-            self.publicity.announce_at = now + LIST_EVERY;
+            self.advertiser.announce_at = now + LIST_EVERY;
         }
     }
 
-    /// Once a second: tells phones what there is here.
+    /// Advertises this node's services by mDNS. Call it once a second.
     pub(super) fn offer_services(&mut self) {
         let session = &self.session;
-        if !self.servers.is_for_people() || session.sockets.interface().loopback {
-            self.publicity.responder = None;
+        if !self.servers.has_remote_controls() || session.sockets.interface().loopback {
+            self.advertiser.responder = None;
             return;
         }
-        let (interface, address) = (
-            session.sockets.interface(),
-            session.sockets.local_addr().ip(),
-        );
-        let (here, (instance, services)) = ((interface.index, address), self.services());
-        self.publicity.responder.take_if(|(at, _)| *at != here);
-        let (_, responder) = self.publicity.responder.get_or_insert_with(|| {
-            let tell = |error| {
+        let interface = session.sockets.interface();
+        let address = session.sockets.local_addr().ip();
+        let here = (interface.index, address);
+        let (instance, services) = self.services();
+        self.advertiser.responder.take_if(|(at, _)| *at != here);
+        let (_, responder) = self.advertiser.responder.get_or_insert_with(|| {
+            let report = |error| {
                 self.console.detail(&format!(
                     "phones will not discover this computer automatically: {error}"
                 ))
@@ -109,7 +110,7 @@ impl Driver<'_> {
             (
                 here,
                 Responder::start(&self.servers.event_loop, interface, address)
-                    .map_err(tell)
+                    .map_err(report)
                     .ok(),
             )
         });
@@ -118,16 +119,12 @@ impl Driver<'_> {
         }
     }
 
-    /// What the station is called; empty if nothing.
+    /// The station's name; empty for the unnamed station.
     fn station_name(&self) -> &str {
         let session = &self.session;
-        let listed = {
-            session.directory.name_of(
-                session.group,
-                self.participant.member.engine.node.config().station,
-            )
-        };
-        // As its founder spelt it: players would take another spelling for another station.
+        let station = self.participant.member.engine.node.config().station;
+        let listed = session.directory.name_of(session.group, station);
+        // Prefer the founder's spelling, because players would take a different one for another station.
         match (session.target.station.name(), listed) {
             (Some(chosen), Some(listed)) if is_same_name(chosen, listed) => listed,
             (chosen, listed) => chosen.or(listed).unwrap_or_default(),
@@ -157,10 +154,8 @@ impl Driver<'_> {
 
     fn services(&self) -> (String, Vec<Service>) {
         let session = &self.session;
-        let (node, own) = (
-            &self.participant.member.engine.node,
-            session.sockets.local_addr().ip(),
-        );
+        let node = &self.participant.member.engine.node;
+        let own = session.sockets.local_addr().ip();
         let name = sanitize(self.station_name());
         let instance = format!(
             "{} on {}",
@@ -180,7 +175,7 @@ impl Driver<'_> {
             format!("key={}", session.target.passphrase.is_some()),
         ];
         let page = self.servers.page().local_addr();
-        // The first one settles a conflict of names, so it is the one that is always there.
+        // The first service is used to resolve name conflicts, so it must be the one that always exists.
         let all = [
             ("_http._tcp.local", Some(page), vec!["path=/".into()]),
             (
@@ -215,7 +210,8 @@ fn publish(listing: &Listing, to_players: bool, session: &mut Session) {
             listing.is_over,
         );
         for to in sap::destinations(listing.group) {
-            let _players_wait_for_the_next = session.sockets.send_to(to, &announcement);
+            // If this fails, players get the next announcement.
+            let _ = session.sockets.send_to(to, &announcement);
         }
     }
 }

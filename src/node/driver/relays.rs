@@ -18,17 +18,17 @@ use lanradio_wire::control::Message;
 use lanradio_wire::keys::Key;
 use lanradio_wire::relay::{MAX_TARGET_BYTES, Relaying, cipher};
 
-/// After so many failures in a row a standby lets another one try. Icecast holds the mount of a source that vanished for 10 s.
-const TRIES: u32 = 15;
-/// The end of a relay is said so often: if it is lost, a standby goes on.
-const ENDS: usize = 3;
+/// After this many consecutive failures, a standby lets another one try. Icecast holds the mount of a vanished source for 10 s.
+const MAX_FAILURES: u32 = 15;
+/// How many times the end of a relay is sent. If all copies are lost, a standby takes the relay over.
+const END_REPEATS: usize = 3;
 
-/// The connections, by their mounts.
+/// The connections, by the hash of their mount.
 pub(super) type Connections = BTreeMap<u64, Connection>;
 
 pub(super) struct Connection {
     mount: Mount,
-    /// What is said of it, if this node was started for it.
+    /// The message that announces the relay, if this node was started with `lanradio relay`.
     origin: Option<Relaying>,
     states: Receiver<State>,
     failures: u32,
@@ -36,10 +36,10 @@ pub(super) struct Connection {
 }
 
 impl Driver<'_> {
-    /// Relays the station from now on.
+    /// Starts to relay the station to `mount`.
     ///
     /// # Errors
-    /// If the address is too long to be told to standbys.
+    /// If the address is too long for the message that passes it to the standbys.
     pub(crate) fn begin_relay(&mut self, mount: &Mount) -> Result<(), AppError> {
         let session = &self.session;
         let target = target_of(mount, session.node, session);
@@ -66,7 +66,8 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// After Ctrl-C, tells the standbys not to go on with what this node was started for. A computer that shuts down has dropped out.
+    /// After Ctrl-C, tells the standbys not to take over the relays that this node started. Any other exit, such as a shutdown, counts as
+    /// dropping out.
     pub(super) fn end_relays(&mut self) {
         let session = &mut self.session;
         for own in self
@@ -84,16 +85,19 @@ impl Driver<'_> {
                 ends: true,
                 ..own.clone()
             });
-            (0..ENDS).for_each(|_| _ = session.send_control(&message));
+            for _ in 0..END_REPEATS {
+                let _ = session.send_control(&message);
+            }
         }
     }
 
-    /// Connects and hangs up as is this node's to do, and tells how that goes.
+    /// Opens and closes connections to match the relays that are assigned to this node, and reports their state.
     ///
     /// # Errors
     /// If the server refuses the password that this node was started with.
     pub(super) fn run_relays(&mut self) -> Result<(), AppError> {
-        let (session, member) = (&self.session, &mut self.participant.member);
+        let session = &self.session;
+        let member = &mut self.participant.member;
         let now = session.clock.now();
         self.relays.retain(|name, connection| {
             connection.origin.is_some() || member.engine.relays.own().any(|own| own.mount == *name)
@@ -105,9 +109,11 @@ impl Driver<'_> {
             connection.report(&state, member)?;
             let relays = &mut member.engine.relays;
             match (&connection.origin, state) {
-                // Only a password that is right takes the place of one that standbys have.
+                // Replace the standbys' password only once the server has accepted this one.
                 (Some(own), State::Connected | State::Taken) => relays.begin(own.clone(), now),
-                (None, _) if connection.failures >= TRIES => relays.handle_failed(*name, now),
+                (None, _) if connection.failures >= MAX_FAILURES => {
+                    relays.handle_failed(*name, now)
+                }
                 _ => {}
             }
         }
@@ -127,11 +133,14 @@ impl Driver<'_> {
     }
 
     fn connect(&mut self, name: u64, mount: Mount, origin: Option<Relaying>) {
-        let ((to, states), node, server) = (bounded(8), self.servers.handle.clone(), mount.clone());
-        let task = self
-            .servers
-            .event_loop
-            .run(|| server.relay(node, move |state| _ = to.try_send(state)));
+        let (to, states) = bounded(8);
+        let node = self.servers.handle.clone();
+        let server = mount.clone();
+        let task = self.servers.event_loop.run(|| {
+            server.relay(node, move |state| {
+                let _ = to.try_send(state);
+            })
+        });
         self.relays.insert(
             name,
             Connection {
@@ -145,16 +154,21 @@ impl Driver<'_> {
     }
 }
 
-/// With the key that is sent with now: standbys may have dropped the one with which the relay began.
+/// Encrypts the mount's address with the current key, because standbys may have retired the key that the relay started with.
 fn target_of(mount: &Mount, origin: NodeId, session: &Session) -> Vec<u8> {
-    let keys = (session.target.passphrase.as_ref()).map(|passphrase| passphrase.keys());
+    let keys = session
+        .target
+        .passphrase
+        .as_ref()
+        .map(|passphrase| passphrase.keys());
     let key = keys.as_ref().map(|keys| &keys.first);
     cipher(mount.in_full().as_bytes(), origin, key)
 }
 
-fn mount_of(said: &Relaying, session: &Session) -> Option<Mount> {
+/// Decrypts the mount of a `Relaying` message, with whichever key fits.
+fn mount_of(relaying: &Relaying, session: &Session) -> Option<Mount> {
     let read = |key: Option<&Key>| {
-        String::from_utf8(cipher(&said.target, said.origin, key))
+        String::from_utf8(cipher(&relaying.target, relaying.origin, key))
             .ok()?
             .parse()
             .ok()

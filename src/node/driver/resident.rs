@@ -19,7 +19,7 @@ use lanradio_wire::time::Instant;
 /// How long a node that exits waits for each of its last writes.
 const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
-/// What outlasts a move to another station.
+/// The state for resuming stations, which survives a move to another station.
 pub(super) struct Residence {
     /// `None` while the node is on no known station.
     resumer: Option<Resumer>,
@@ -32,13 +32,14 @@ pub(super) struct Residence {
 struct Disk {
     storage: Storage,
     queue: Lane<queue_files::Outcome>,
-    /// The jobs in `queue`, and how many of them belong to a station that the node has left.
+    /// The number of jobs in `queue`.
     queued: usize,
+    /// How many of those jobs belong to a station that the node has left.
     outdated: usize,
     song_writes: Lane<SongDone>,
     song_reads: Lane<SongDone>,
     cache_bytes: Option<u64>,
-    /// The song cache, between two participants.
+    /// Holds the song cache while the participant is being replaced.
     parked: Option<SongCache>,
 }
 
@@ -91,7 +92,8 @@ impl Residence {
     }
 
     fn history(&mut self, site: &Site) -> History {
-        let (document, Some(resumer)) = (site.document(), &self.resumer) else {
+        let document = site.document();
+        let Some(resumer) = &self.resumer else {
             return History::default();
         };
         let known = self
@@ -120,7 +122,8 @@ impl Driver<'_> {
     fn run_resumer(&mut self, now: Instant) {
         if self.residence.resumer.as_ref().map(Resumer::name) != self.current_station() {
             self.leave_station_name();
-            let (process, is_resident) = (self.site.process(), self.residence.disk.is_some());
+            let process = self.site.process();
+            let is_resident = self.residence.disk.is_some();
             let resumer = |name| Resumer::new(name, process, is_resident, now);
             self.residence.resumer = self.current_station().map(resumer);
         }
@@ -143,7 +146,7 @@ impl Driver<'_> {
         if let Some(resumer) = &mut self.residence.resumer {
             resumer.handle_message(process, &message, now);
         }
-        // Two leaders of one station decide within a few heartbeats.
+        // Act on a claim at once, because two leaders of one station resolve their conflict within a few heartbeats.
         if matches!(message, resume::Message::Claim { .. }) && !self.tuner.is_moving() {
             self.run_resumer(now);
         }
@@ -171,7 +174,7 @@ impl Driver<'_> {
     /// The station on whose group the node is. `None` if the room is off, or has yet to learn which station it has borrowed.
     fn current_station(&self) -> Option<&str> {
         let is_home = self.session.group == self.session.config.group;
-        (self.session.target.station.name()).or(is_home.then_some(""))
+        self.session.target.station.name().or(is_home.then_some(""))
     }
 
     fn leave_station_name(&mut self) {
@@ -180,7 +183,8 @@ impl Driver<'_> {
             resumer.handle_leave(&mut self.participant.member.engine.node, view);
         }
         self.carry_out_resumer(self.now());
-        (self.residence.resumer, self.residence.history) = (None, None);
+        self.residence.resumer = None;
+        self.residence.history = None;
         if let Some(disk) = &mut self.residence.disk {
             disk.outdated = disk.queued;
         }
@@ -224,12 +228,13 @@ impl Driver<'_> {
                 (Output::Resumed, _) => self.participant.member.report_resumed(),
                 (Output::Disk(job), Some(disk)) => {
                     let name = resumer.name().to_owned();
-                    match disk
+                    let is_queued = disk
                         .queue
-                        .submit(now, move |folder| queue_files::run(folder, &name, job))
-                    {
-                        true => disk.queued += 1,
-                        false => resumer.handle_refused_job(now),
+                        .submit(now, move |folder| queue_files::run(folder, &name, job));
+                    if is_queued {
+                        disk.queued += 1;
+                    } else {
+                        resumer.handle_refused_job(now);
                     }
                 }
                 (Output::Disk(_), None) => {}
@@ -238,16 +243,19 @@ impl Driver<'_> {
     }
 
     fn run_song_cache(&mut self, now: Instant) {
-        let (Some(disk), member) = (&mut self.residence.disk, &mut self.participant.member) else {
+        let Some(disk) = &mut self.residence.disk else {
             return;
         };
+        let member = &mut self.participant.member;
         let kept_bytes = member.kept_bytes();
-        let new = || (disk.parked.take()).unwrap_or_else(|| SongCache::new(disk.cache_bytes, now));
-        let (cache, node, library) = (
-            member.song_cache.get_or_insert_with(new),
-            &mut member.engine.node,
-            &mut member.library,
-        );
+        let new = || {
+            disk.parked
+                .take()
+                .unwrap_or_else(|| SongCache::new(disk.cache_bytes, now))
+        };
+        let cache = member.song_cache.get_or_insert_with(new);
+        let node = &mut member.engine.node;
+        let library = &mut member.library;
         if let Some(result) = disk.song_writes.poll(now) {
             cache.handle_written(result, now);
         }

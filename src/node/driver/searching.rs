@@ -9,15 +9,13 @@ use lanradio_wire::search::{Here, SearchMessage};
 impl Driver<'_> {
     /// Tells the engine which leaders were found, and which computers on this network have asked for one.
     pub(super) fn take_contacts(&mut self) {
-        let (engine, now) = (
-            &mut self.participant.member.engine,
-            self.session.clock.now(),
-        );
+        let engine = &mut self.participant.member.engine;
+        let now = self.session.clock.now();
         while let Some((leader, station)) = self.session.search.poll_contact() {
             engine.handle_contact(leader, station, now);
         }
         while let Some(asker) = self.session.poll_asker() {
-            // Only the leader is asked to stop the music, and the check costs a system call.
+            // Only the leader handles requests to stop the music, so other nodes skip this check and its system call.
             if engine.node.term().is_some() && is_neighbour(asker) {
                 engine.note_asker(asker, now);
             }
@@ -26,16 +24,18 @@ impl Driver<'_> {
 
     /// Sends this leader's announcements, each with a listing.
     pub(super) fn announce(&mut self) {
-        let (activity, now) = (self.search_activity(), self.now());
+        let activity = self.search_activity();
+        let now = self.now();
         self.session.search.set_activity(activity, now);
         while let Some((to, here)) = self.session.search.poll_announcement() {
             let listing = self.listing();
-            (self.session).send_search(to, &SearchMessage::Here(here).to_bytes());
+            self.session
+                .send_search(to, &SearchMessage::Here(here).to_bytes());
             self.session.send_listing(to, &listing);
         }
     }
 
-    /// Once a second: remembers the station's computers, and repeats queries and announcements.
+    /// Remembers the station's computers, and repeats queries and announcements. Call it once a second.
     pub(super) fn keep_searching(&mut self) {
         let roster = self.participant.member.engine.node.roster();
         let members = roster.peers().map(|(_, peer)| peer.addr.ip()).collect();

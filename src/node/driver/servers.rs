@@ -21,16 +21,16 @@ use lanradio_wire::at_port;
 
 /// The servers, and the thread that they share.
 pub(super) struct Servers {
-    /// How they reach the node's thread.
+    /// The servers' handle to the node's thread.
     pub(super) handle: NodeHandle,
     pub(super) requests: Receiver<Request>,
     pub(super) event_loop: EventLoop,
     pub(super) api: HttpServer,
-    /// The same routes on a port that people know.
+    /// Serves the same routes as `api`, on a well-known port.
     page: Option<HttpServer>,
     pub(super) mpd: Option<MpdServer>,
     wants_page: bool,
-    /// What the API refused at its earlier addresses.
+    /// The API's refusals at its earlier addresses, by reason.
     earlier_refusals: BTreeMap<&'static str, u64>,
 }
 
@@ -43,10 +43,12 @@ impl Servers {
         let (mut handle, requests) = NodeHandle::new(session.waiter.waker());
         handle.library = library;
         let admits_guests = remotes.control != Control::Key;
-        let handle = (handle.called(&remotes.names))
+        let handle = handle
+            .called(&remotes.names)
             .behind(session.target.passphrase.clone(), admits_guests);
-        let (event_loop, only_here, limits) =
-            (EventLoop::start()?, session.only_here, Limits::default);
+        let event_loop = EventLoop::start()?;
+        let only_here = session.only_here;
+        let limits = Limits::default;
         let api = open_api(&event_loop, session, handle.clone())?;
         let page = match remotes.page {
             ServerAt::OwnPort if session.config.http.is_none() => Some(
@@ -95,11 +97,12 @@ impl Servers {
     }
 
     pub(super) fn release_ports(&mut self) {
-        (self.page, self.mpd) = (None, None);
+        self.page = None;
+        self.mpd = None;
     }
 
     /// Whether there is a web page or an MPD port to advertise.
-    pub(super) fn is_for_people(&self) -> bool {
+    pub(super) fn has_remote_controls(&self) -> bool {
         self.wants_page || self.mpd.is_some()
     }
 
@@ -108,7 +111,7 @@ impl Servers {
         port_for_others(self.api.local_addr(), own)
     }
 
-    /// The server that has the web page.
+    /// The server that serves the web page.
     pub(super) fn page(&self) -> &HttpServer {
         self.page.as_ref().unwrap_or(&self.api)
     }
@@ -135,12 +138,10 @@ impl Servers {
 }
 
 impl Driver<'_> {
-    /// Warns of addresses that other computers may not reach, and says where people find the page and MPD.
+    /// Warns of addresses that other computers may not reach, and prints the addresses of the web page and MPD.
     pub(super) fn report_servers(&mut self) {
-        let (own, api) = (
-            self.session.sockets.local_addr(),
-            self.servers.api.local_addr(),
-        );
+        let own = self.session.sockets.local_addr();
+        let api = self.servers.api.local_addr();
         self.check_port("UDP", own.port());
         if self.session.config.http.is_none() {
             self.check_port("TCP", api.port());
@@ -165,14 +166,14 @@ impl Driver<'_> {
         if let Some(page) =
             page_url::page(self.servers.page_at(own)).filter(|_| self.servers.wants_page)
         {
-            (self.console).note(&format!(
+            self.console.note(&format!(
                 "to control the music: {}",
                 page.trim_end_matches('/')
             ));
         }
         if let Some(mpd) = &self.servers.mpd {
             let at = seen_from_outside(mpd.local_addr(), own);
-            (self.console).note(&format!(
+            self.console.note(&format!(
                 "for MPD clients: host {}, port {}",
                 at.ip(),
                 at.port()
@@ -205,7 +206,8 @@ fn open_api(
     session: &Session,
     node: NodeHandle,
 ) -> Result<HttpServer, HttpError> {
-    let (own, limits) = (session.sockets.local_addr(), Limits::default());
+    let own = session.sockets.local_addr();
+    let limits = Limits::default();
     match session.config.http {
         Some(addr) => HttpServer::start(event_loop, addr, node, limits),
         None => HttpServer::start_as_node(event_loop, own, session.group.port(), node, limits),
@@ -213,8 +215,9 @@ fn open_api(
 }
 
 fn seen_from_outside(at: SocketAddr, own: SocketAddr) -> SocketAddr {
-    match at.ip().is_unspecified() {
-        true => at_port(own, at.port()),
-        false => at,
+    if at.ip().is_unspecified() {
+        at_port(own, at.port())
+    } else {
+        at
     }
 }

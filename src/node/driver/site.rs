@@ -20,16 +20,16 @@ use lanradio_sys::{host, random};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Body, Playback, ReleasedRoom, SpeakerId};
 
-/// What the driver keeps beside the [`Site`].
+/// The driver's state for the [`Site`].
 #[derive(Default)]
 pub(super) struct SiteLink {
     pub(super) storage: Option<Storage>,
     file: Option<SiteFile>,
-    /// What the speaker was last set to.
+    /// The settings that were last applied to the speaker.
     pub(super) settings: Option<Settings>,
     /// The node has `--control guests`, and is still starting.
     pub(super) announces_guests: bool,
-    /// What merges have replaced in this second.
+    /// The values that merges have replaced since the last tick.
     merge: Merge,
     /// The speakers that were last reported as online, with their names, and the site's revision then.
     online: (BTreeMap<SpeakerId, String>, u64),
@@ -38,15 +38,14 @@ pub(super) struct SiteLink {
 /// Creates the node's part of the site. A resident node reads its files first.
 pub(super) fn join(
     session: &Session,
-    (options, speaker): (&SiteOptions, Option<&SpeakerOptions>),
+    options: &SiteOptions,
+    speaker: Option<&SpeakerOptions>,
     role: &Role,
 ) -> Result<(Site, SiteLink), AppError> {
-    let (name, station) = (
-        session.config.name.as_deref(),
-        session.target.station.name(),
-    );
+    let name = session.config.name.as_deref();
+    let station = session.target.station.name();
     let label = Label {
-        command: if role.sends() { "send" } else { "listen" }.into(),
+        command: String::from(if role.sends() { "send" } else { "listen" }),
         output: speaker
             .map(|speaker| speaker.output.clone())
             .unwrap_or_default(),
@@ -77,7 +76,8 @@ pub(super) fn join(
         seed: random::seed()?,
     };
     let now = session.clock.now();
-    let (mut site, mut link) = (Site::new(config, now), SiteLink::default());
+    let mut site = Site::new(config, now);
+    let mut link = SiteLink::default();
     if options.is_resident {
         let open = move || {
             state_folder().map_or_else(Folder::missing, |state| slots::claim(&state, &label))
@@ -95,7 +95,8 @@ impl Driver<'_> {
     pub(super) fn run_site(&mut self) {
         let now = self.now();
         while let Some(message) = self.session.site.poll() {
-            let (from, process) = (message.from, message.process);
+            let from = message.from;
+            let process = message.process;
             match message.body {
                 Body::Resume(resume) => self.handle_resume(from, process, resume),
                 Body::Clip(clip) => self.handle_clip(from, process, clip, message.arrived),
@@ -135,10 +136,10 @@ impl Driver<'_> {
         }
     }
 
-    /// Once a second: updates what this node says about itself, and reports what has changed elsewhere.
+    /// Updates this node's presence, and reports changes elsewhere in the site. Call it once a second.
     pub(super) fn tick_site(&mut self) {
         self.update_activity();
-        // The titles in it come from the directory, which has no revision.
+        // Force a new report: its song titles come from the directory, which has no revision.
         self.requests.published = None;
         self.report_rooms();
         if let Some(merge) = self.link.merge.take() {
@@ -190,7 +191,8 @@ impl Driver<'_> {
     /// Gives the node and the speaker their settings.
     pub(super) fn apply(&mut self, settings: Settings) {
         let before = self.link.settings.replace(settings.clone());
-        let (speaker, engine) = (settings.speaker, &mut self.participant.member.engine);
+        let speaker = settings.speaker;
+        let engine = &mut self.participant.member.engine;
         let was_volume = engine.node.volume();
         engine
             .node
@@ -200,10 +202,10 @@ impl Driver<'_> {
             self.session.name = host::node_name(&settings.name);
             engine.node.set_name(&self.session.name);
         }
-        let is_turned = was_volume.is_some_and(|was| was != speaker.volume);
+        let has_new_volume = was_volume.is_some_and(|was| was != speaker.volume);
         if let Some(loudspeaker) = &mut self.speaker {
             loudspeaker.output.set_channel(speaker.channel);
-            if is_turned {
+            if has_new_volume {
                 loudspeaker.set_volume(speaker.volume);
             }
             if before
@@ -213,7 +215,7 @@ impl Driver<'_> {
                 loudspeaker.realign();
             }
         }
-        if is_turned {
+        if has_new_volume {
             self.report(&Notice::Volume(speaker.volume));
         }
         let shown = |settings: &Settings| {
@@ -235,16 +237,17 @@ impl Driver<'_> {
             return;
         }
         let presences = self.site.neighbours().map(|node| &node.presence);
-        let online: BTreeMap<_, _> = (presences
-            .filter_map(|presence| Some((presence.speaker?.id, presence.name.clone()))))
-        .collect();
+        let online: BTreeMap<_, _> = presences
+            .filter_map(|presence| Some((presence.speaker?.id, presence.name.clone())))
+            .collect();
         let (before, _) = std::mem::replace(
             &mut self.link.online,
             (online.clone(), self.site.revision()),
         );
         for (speakers, others, is_online) in [(&before, &online, false), (&online, &before, true)] {
             for (id, name) in speakers.iter().filter(|(id, _)| !others.contains_key(id)) {
-                let (id, name) = (*id, name.clone());
+                let id = *id;
+                let name = name.clone();
                 self.report(&Notice::Room {
                     id,
                     name,
@@ -258,13 +261,17 @@ impl Driver<'_> {
 /// Whether a running speaker is tuned to this node's station.
 pub(super) fn has_tuned_room(site: &Site) -> bool {
     let own = site.presence();
-    let is_here =
-        |station: &str| (own.station.as_deref()).is_some_and(|own| is_same_name(own, station));
+    let is_here = |station: &str| {
+        own.station
+            .as_deref()
+            .is_some_and(|own| is_same_name(own, station))
+    };
     let mut nodes = site.neighbours().map(|node| &node.presence).chain([own]);
     nodes.any(|node| node.speaker.is_some() && node.station.as_deref().is_some_and(is_here))
 }
 
-/// The released listeners in this node's station. Only the current node with the lowest id reports them.
+/// The listeners of older releases in this node's station. Of the nodes of the current release, only the one with the lowest id reports
+/// them.
 fn released_rooms(node: &Node) -> Vec<ReleasedRoom> {
     let peers = || node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
     if peers().any(|(id, _)| id.is_current() && id < node.config().node) {

@@ -19,20 +19,21 @@ use crate::notice::Notice;
 use lanradio_core::site::{Confirmation, Edit};
 use lanradio_timetable::Timetable;
 
-/// The numbers of edits that are remembered, so that a repeated request is carried out once.
-const REMEMBERED: usize = 64;
+/// How many edits are remembered, so that a repeated request is executed only once.
+const MAX_REMEMBERED: usize = 64;
 /// The ticket of an edit that no client waits for.
 pub(super) const NO_TICKET: u64 = 0;
 
-/// The requests that wait for other nodes.
+/// The site's edits that clients have requested.
 #[derive(Default)]
 pub(super) struct SiteRequests {
-    /// By ticket. The site limits how many there are.
+    /// The edits that wait for confirmation, by ticket. The site limits how many there are.
     waiting: BTreeMap<u64, (Remembered, Request)>,
     next_ticket: u64,
     /// The latest edits.
     recent: VecDeque<Remembered>,
-    /// The sum of the revisions of the site, the library and the timetable when the site's report was last published; `None` if that has to be renewed.
+    /// The sum of the revisions of the site, the library and the timetable when the site's report was last published. `None` forces a new
+    /// report.
     pub(super) published: Option<u64>,
 }
 
@@ -41,23 +42,25 @@ pub(super) struct SiteRequests {
 struct Remembered {
     number: u64,
     ticket: u64,
-    /// What it has done to the timetable, if it concerns that.
+    /// Its effect on the timetable, if it is an edit of the timetable.
     edited: Option<Arc<Edited>>,
-    /// `None` while it waits.
+    /// `None` until the site has confirmed it.
     confirmation: Option<Confirmation>,
 }
 
 impl Driver<'_> {
     /// Authorises a request, and passes it to whichever part it concerns.
     pub(super) fn dispatch(&mut self, mut request: Request) {
-        let (from, now) = (request.from.ip(), self.now());
+        let from = request.from.ip();
+        let now = self.now();
         if let Some(edit) = self.as_edit(&request.kind) {
             request.kind = RequestKind::Site(edit);
         }
         if let Err(error) = self.authorise(&mut request) {
             return request.answer(Answer::Refused(error));
         }
-        let request = (self.take_clip_request(request))
+        let request = self
+            .take_clip_request(request)
             .and_then(|request| self.take_station_request(request));
         let Some(mut request) = request else {
             return;
@@ -91,7 +94,9 @@ impl Driver<'_> {
             }
             _ => {
                 if let Some(request) = self.take_pick_request(request) {
-                    (self.participant.member).handle_request(request, || is_neighbour(from), now);
+                    self.participant
+                        .member
+                        .handle_request(request, || is_neighbour(from), now);
                 }
             }
         }
@@ -128,7 +133,8 @@ impl Driver<'_> {
         }
     }
 
-    /// The released volume commands reach only this node's station. Where that falls short, they become edits of the site.
+    /// Converts a volume command to an edit of the site where necessary. The volume commands of older releases reach only this node's
+    /// station.
     fn as_edit(&self, kind: &RequestKind) -> Option<SiteRequest> {
         let node = &self.participant.member.engine.node;
         let (number, edit) = match kind {
@@ -171,7 +177,7 @@ impl Driver<'_> {
 
     fn edit_site(&mut self, number: u64, edit: Edit, request: Request) {
         let rules = match &edit {
-            Edit::Rename(room, name) => self.rules_follow(room, name.as_deref()),
+            Edit::Rename(room, name) => self.rename_in_rules(room, name.as_deref()),
             _ => None,
         };
         let prepare = |driver: &mut Self| {
@@ -189,20 +195,26 @@ impl Driver<'_> {
         }
     }
 
-    /// Makes the edit that `prepare` returns, unless one with this number was made before, and answers once the site has confirmed it.
-    /// Returns whether it has made the edit now.
+    /// Applies the edit that `prepare` returns, unless one with this number was applied before, and answers once the site has confirmed it.
+    /// Returns whether this call applied it.
     pub(super) fn edit_once(
         &mut self,
         number: u64,
         request: Request,
         prepare: impl FnOnce(&mut Self) -> Result<(Edit, Option<Edited>), RequestError>,
     ) -> bool {
-        if let Some(known) = (self.requests.recent.iter()).find(|known| known.number == number) {
+        if let Some(known) = self
+            .requests
+            .recent
+            .iter()
+            .find(|known| known.number == number)
+        {
             request.answer(self.answer_to(known));
             return false;
         }
         self.requests.next_ticket += 1;
-        let (ticket, now) = (self.requests.next_ticket, self.now());
+        let ticket = self.requests.next_ticket;
+        let now = self.now();
         let made = prepare(self).and_then(|(edit, edited)| {
             self.site.handle_edit(ticket, edit, now)?;
             Ok(edited.map(Arc::new))
@@ -214,7 +226,7 @@ impl Driver<'_> {
                 return false;
             }
         };
-        if self.requests.recent.len() >= REMEMBERED {
+        if self.requests.recent.len() >= MAX_REMEMBERED {
             self.requests.recent.pop_front();
         }
         let edit = Remembered {
@@ -241,7 +253,8 @@ impl Driver<'_> {
     }
 
     fn site_report(&self) -> Report {
-        let (session, own) = (&self.session, self.site.presence());
+        let session = &self.session;
+        let own = self.site.presence();
         let here = (self.participant.member.network.page, own.station.as_deref());
         let handle = &self.servers.handle.library;
         let library = report::Library {

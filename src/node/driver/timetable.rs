@@ -68,9 +68,9 @@ impl Timekeeping {
 }
 
 impl Driver<'_> {
-    /// Does what is due. A host leaves the timetable to the node that started it.
+    /// Runs each part of the timetable. A host leaves that to the node that started it.
     pub(super) fn run_timetable(&mut self) {
-        self.record_music_by_hand();
+        self.record_manual_control();
         if self.config.site.is_host() {
             return;
         }
@@ -84,13 +84,13 @@ impl Driver<'_> {
         self.run_timetable_requests();
     }
 
-    /// Renews the snapshot, if the document has another timetable.
+    /// Renews the snapshot if the document's timetable has changed.
     fn read_timetable(&mut self) {
         let document = self.site.document();
         let digest = Timetable::digest(document);
         if std::mem::replace(&mut self.timetable.digest, digest) != digest {
             let mut table = Timetable::of(document, find_zone);
-            // A node that was sounding an alarm continues when the others hold it back.
+            // If this node is already sounding an alarm, it continues even though other nodes have put the alarm on hold.
             if table.alarm.is_none() && table.held_alarm.as_ref() == self.timetable.alarm.current()
             {
                 table.alarm = table.held_alarm.take();

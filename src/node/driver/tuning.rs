@@ -17,25 +17,26 @@ use lanradio_wire::NodeId;
 use lanradio_wire::directory::{self, groups_of, is_same_name};
 use lanradio_wire::time::Instant;
 
-/// By then all stations have answered, and that of the default group would have been heard.
-const ALL_KNOWN: Duration = Duration::from_millis(1_500);
-/// A handover takes about 450 ms. A leader that has found no successor by this time goes anyway, and its heirs take over as after a crash.
+/// Within this time after the start, all stations have answered a query, and one on the default group would have been heard.
+const DISCOVERY_TIME: Duration = Duration::from_millis(1_500);
+/// A handover takes about 450 ms. A leader that has found no successor by this time leaves anyway, and its heirs take over as after a
+/// crash.
 const LEAVE_WITHIN: Duration = Duration::from_millis(550);
 /// An unnamed station that ends this soon was only an announcement or a song, and not the building's own music.
 const INTERRUPTION: Duration = Duration::from_secs(15 * 60);
 /// A room that is off waits on a group of this name, which no station can have.
 const NO_STATION: &str = "\0off";
 
-/// Which station a node wants.
+/// The state of the choice of station.
 #[derive(Debug)]
 pub(super) struct Tuner {
-    /// What the command line says.
+    /// The station that the command line selects.
     default: Station,
-    /// What the site says.
+    /// The station that the site assigns.
     tuning: Tuning,
     /// `None` unless the room has picked a named station by itself.
     loan: Option<Loan>,
-    /// The node is leaving its station, until then at most, for this one. Meanwhile it still speaks under the old station's name.
+    /// The deadline for leaving the current station, and the station to move to. Until then, the node still uses the old station's name.
     moving: Option<(Instant, Station)>,
     /// How many stations the user was last asked to choose from.
     reported_choices: usize,
@@ -90,7 +91,8 @@ impl Driver<'_> {
             Tuning::Station(name) if !name.is_empty() => Station::Named(name.clone()),
             Tuning::Station(_) | Tuning::Off => Station::OfGroup,
         };
-        (self.tuner.tuning, self.tuner.loan) = (tuning, None);
+        self.tuner.tuning = tuning;
+        self.tuner.loan = None;
         self.move_to(station);
     }
 
@@ -99,17 +101,20 @@ impl Driver<'_> {
     /// # Errors
     /// If the system has no random numbers.
     pub(super) fn complete_move(&mut self) -> Result<(), AppError> {
-        let (now, has_left) = (self.now(), self.participant.is_done());
-        let due = (self.tuner.moving).take_if(|(at, _)| has_left || now >= *at);
+        let now = self.now();
+        let has_left = self.participant.is_done();
+        let due = self.tuner.moving.take_if(|(at, _)| has_left || now >= *at);
         let is_running = || !self.is_asked_to_stop() && !self.participant.has_failed();
         let Some((_, station)) = due.filter(|_| is_running()) else {
             return Ok(());
         };
         self.leave_station(false);
         self.relays.clear();
-        self.publicity.forget_station();
+        self.advertiser.forget_station();
         let left = self.participant.member.engine.node.config().station;
-        (self.session.departures).handle_leave(left, self.session.group, now);
+        self.session
+            .departures
+            .handle_leave(left, self.session.group, now);
         let group = self.wanted_group(&station);
         self.session.target.station = station;
         self.session.node = NodeId::current(random::node_id()?);
@@ -131,9 +136,9 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Asks what is on air, if the choice depends on it: after the station of the group has had its chance.
+    /// Queries the directory during start-up, if no station was chosen and none has been heard on the default group.
     pub(super) fn ask_for_stations(&mut self) {
-        let is_early = self.now().since(self.session.started) < 2 * ALL_KNOWN;
+        let is_early = self.now().since(self.session.started) < 2 * DISCOVERY_TIME;
         if self.session.target.station == Station::Any && is_early && self.participant.may_retune()
         {
             self.session.send_notice(&directory::Notice::Query);
@@ -161,7 +166,8 @@ impl Driver<'_> {
     }
 
     fn review_loan(&mut self) {
-        let (directory, now) = (&self.session.directory, self.now());
+        let directory = &self.session.directory;
+        let now = self.now();
         let (station, loan) = match (&self.tuner.loan, directory.listing_of("")) {
             (Some(Loan::Playing), Some(_)) => {
                 let name = self.session.target.station.name().unwrap_or_default();
@@ -206,14 +212,19 @@ impl Driver<'_> {
         }
     }
 
-    /// What the station that is heard is listed as, if it is; none if nothing is heard.
+    /// The listed name of the station that is heard. The outer `None` means that nothing is heard, and the inner that the station is not
+    /// listed.
     fn heard_name(&self) -> Option<Option<&str>> {
         let player = self.participant.member.engine.selector.player();
         let player = player.filter(|player| !player.is_off_air())?;
-        Some((self.session.directory).name_of(self.session.group, player.station()))
+        Some(
+            self.session
+                .directory
+                .name_of(self.session.group, player.station()),
+        )
     }
 
-    /// Where to wait for `name`; none while that is what plays, for all that is known.
+    /// The group on which to wait for `name`. `None` while a station is heard that is not known to have another name.
     fn group_of(&self, name: &str) -> Option<SocketAddr> {
         let is_another =
             |listed: Option<&str>| listed.is_some_and(|listed| !is_same_name(listed, name));
@@ -222,10 +233,11 @@ impl Driver<'_> {
             .then(|| self.session.directory.group_for(name))
     }
 
+    /// Picks a station for a listener that was given none. Returns its group and its name for the console.
     fn choose(&mut self) -> Option<(SocketAddr, String)> {
         let home = self.session.config.group;
         if self.participant.has_heard() {
-            // When its own music is over, a classroom does not go on with the bar's.
+            // Stick to the station that was heard, so that a classroom does not switch to the bar's music when its own ends.
             let name = self
                 .heard_name()
                 .flatten()
@@ -237,7 +249,7 @@ impl Driver<'_> {
             }
             return None;
         }
-        if self.now().since(self.session.started) < ALL_KNOWN || self.residence.is_resuming() {
+        if self.now().since(self.session.started) < DISCOVERY_TIME || self.residence.is_resuming() {
             return None;
         }
         let directory = &self.session.directory;

@@ -20,31 +20,32 @@ use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::reuse_port_at_once;
 use lanradio_wire::at_port;
 
-/// How long a node may take to take a connection.
-const CONNECT: Duration = Duration::from_millis(500);
+/// The timeout for establishing a connection.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// From where to where.
+/// The two ends of a connection. It serves ureq as both resolver and connector.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Way {
+pub(super) struct Route {
     pub(super) home: Option<Home>,
     pub(super) to: SocketAddr,
-    /// Differs from one connection to the next, so that they do not meet what is left of the one before.
-    pub(super) turn: u64,
+    /// Selects the first local port to try. It varies between connections, so that one does not collide with the remains of the previous
+    /// one.
+    pub(super) port_seed: u64,
 }
 
-impl Way {
+impl Route {
     fn connect(&self) -> std::io::Result<TcpStream> {
         let socket = match self.home {
             None => self.connect_from(None)?,
             Some(Home { addr, media_port }) => {
-                let turn = (self.turn % u64::from(ports::OF_STATION)) as u16;
-                let first = media_port.saturating_add(turn);
+                let offset = (self.port_seed % u64::from(ports::OF_STATION)) as u16;
+                let first = media_port.saturating_add(offset);
                 ports::first_free(media_port, first, |port| {
                     self.connect_from((port != 0).then(|| at_port(addr, port)))
                 })?
             }
         };
-        // Nothing is under way when it is closed, and a port that rests for a minute after each answer would soon be missing.
+        // Close with a reset. No data is in flight by then, and a minute of TIME_WAIT after each response would soon exhaust the ports.
         socket.set_linger(Some(Duration::ZERO))?;
         socket.set_tcp_nodelay(true)?;
         Ok(socket.into())
@@ -60,12 +61,12 @@ impl Way {
             reuse_port_at_once(&socket)?;
             socket.bind(&SockAddr::from(own))?;
         }
-        socket.connect_timeout(&SockAddr::from(self.to), CONNECT)?;
+        socket.connect_timeout(&SockAddr::from(self.to), CONNECT_TIMEOUT)?;
         Ok(socket)
     }
 }
 
-impl Resolver for Way {
+impl Resolver for Route {
     fn resolve(
         &self,
         _: &Uri,
@@ -78,7 +79,7 @@ impl Resolver for Way {
     }
 }
 
-impl Connector for Way {
+impl Connector for Route {
     type Out = Connection;
 
     fn connect(
@@ -88,7 +89,7 @@ impl Connector for Way {
     ) -> Result<Option<Connection>, ureq::Error> {
         let config = details.config;
         let buffers = LazyBuffers::new(config.input_buffer_size(), config.output_buffer_size());
-        let stream = Way::connect(self)?;
+        let stream = Route::connect(self)?;
         Ok(Some(Connection { stream, buffers }))
     }
 }
@@ -110,26 +111,26 @@ impl Transport for Connection {
             .set_write_timeout(timeout.not_zero().map(|time| *time))?;
         let output = &self.buffers.output()[..amount];
         let written = self.stream.write_all(output);
-        written.map_err(|error| named(error, timeout))
+        written.map_err(|error| to_ureq_error(error, timeout))
     }
 
     fn await_input(&mut self, timeout: NextTimeout) -> Result<bool, ureq::Error> {
         self.stream
             .set_read_timeout(timeout.not_zero().map(|time| *time))?;
         let read = self.stream.read(self.buffers.input_append_buf());
-        let amount = read.map_err(|error| named(error, timeout))?;
+        let amount = read.map_err(|error| to_ureq_error(error, timeout))?;
         self.buffers.input_appended(amount);
         Ok(amount > 0)
     }
 
-    /// Each one serves one request.
+    /// Connections are never reused.
     fn is_open(&mut self) -> bool {
         false
     }
 }
 
-/// On Unix a socket whose time is over says "temporarily unavailable".
-fn named(error: std::io::Error, timeout: NextTimeout) -> ureq::Error {
+/// Converts an I/O error. On Unix, a socket timeout appears as `WouldBlock` ("temporarily unavailable").
+fn to_ureq_error(error: std::io::Error, timeout: NextTimeout) -> ureq::Error {
     match error.kind() {
         ErrorKind::WouldBlock | ErrorKind::TimedOut => ureq::Error::Timeout(timeout.reason),
         _ => error.into(),

@@ -21,8 +21,9 @@ use lanradio_wire::{PlanDigest, TrackId};
 /// The longest response with frames: one piece, and the block that crosses its end.
 const MAX_FRAMES_BYTES: usize = PIECE_BYTES + (128 << 10);
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
-/// A proposal is reported after this many refusals in a row (1.5 s). The first few are normal: the leader has to hear of this node.
-const REPORTED_REFUSAL: u32 = 3;
+/// A warning is shown after this many consecutive refusals of a proposal (1.5 s). The first few are normal, until the leader has heard of
+/// this node.
+const REFUSALS_BEFORE_WARNING: u32 = 3;
 
 /// The state of copying.
 #[derive(Default)]
@@ -75,8 +76,8 @@ impl Member {
             }
             (Purpose::Plan(_), Err(_)) => {}
             (Purpose::Frames(track), result) => {
-                let came = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
-                self.engine.node.handle_frames(came, now);
+                let has_new_frames = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
+                self.engine.node.handle_frames(has_new_frames, now);
             }
             (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
             (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
@@ -101,7 +102,8 @@ impl Member {
 
     /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.
     pub(super) fn report_copies(&mut self) {
-        let (me, queue) = (self.engine.node.config(), self.engine.node.plan().queue());
+        let me = self.engine.node.config();
+        let queue = self.engine.node.plan().queue();
         let copied = queue
             .encoded()
             .filter(|entry| me.standby && !entry.is_encoded_by(me.node));
@@ -137,7 +139,7 @@ impl Member {
     fn count_refusal(&mut self, error: &FetchError) {
         let copies = &mut self.copies;
         copies.refusals = copies.refusals.saturating_add(1);
-        if copies.refusals == REPORTED_REFUSAL
+        if copies.refusals == REFUSALS_BEFORE_WARNING
             && !std::mem::replace(&mut copies.reported_refusal, true)
         {
             self.warn(format!(
@@ -149,7 +151,8 @@ impl Member {
 
     /// Stores the frames of a response. Returns whether any of them was new.
     fn keep_blocks(&mut self, track: TrackId, bytes: &[u8]) -> bool {
-        let (mut rest, mut came) = (bytes, false);
+        let mut rest = bytes;
+        let mut has_new_frames = false;
         while !rest.is_empty() {
             let block = match Block::parse(rest) {
                 Ok((block, after)) if block.track == track => {
@@ -158,26 +161,26 @@ impl Member {
                 }
                 Ok(_) => {
                     self.engine.node.count_rejected("block_of_another_track");
-                    return came;
+                    return has_new_frames;
                 }
                 Err(error) => {
                     self.engine.node.count_rejected(error.reason());
                     self.detail(error.to_string());
-                    return came;
+                    return has_new_frames;
                 }
             };
             for (k, packet) in (block.first..).zip(&block.packets) {
                 match self.library.keep(track, k, packet) {
-                    Kept::New => came = true,
+                    Kept::New => has_new_frames = true,
                     Kept::Full => {
                         self.report_full();
-                        return came;
+                        return has_new_frames;
                     }
                     Kept::Known | Kept::Refused(_) => {}
                 }
             }
         }
-        came
+        has_new_frames
     }
 
     fn report_full(&mut self) {
@@ -191,9 +194,10 @@ impl Member {
         }
     }
 
-    /// Reports a copy that has grown. A complete one is checked against its hash first, however its frames came.
+    /// Reports a copy that has grown. A complete copy is first checked against its hash, however its frames arrived.
     fn report_copy(&mut self, entry: &Entry) {
-        let (encoding, frames) = (entry.encoding, entry.frames());
+        let encoding = entry.encoding;
+        let frames = entry.frames();
         let held = self.library.held(encoding);
         if self.copies.reported.get(&encoding) == Some(&(held, frames)) {
             return;
@@ -217,10 +221,12 @@ impl Member {
         });
     }
 
-    /// How much of the encoded music to come is held, in per cent. What this node has encoded counts as held.
+    /// The percentage of the upcoming encoded music that this node holds. Its own encodings count as held.
     pub(crate) fn replica_percent(&self) -> u8 {
-        let (node, plan) = (&self.engine.node, self.engine.node.plan());
-        let (mut held, mut total) = (0, 0);
+        let node = &self.engine.node;
+        let plan = self.engine.node.plan();
+        let mut held = 0;
+        let mut total = 0;
         for entry in plan
             .queue()
             .encoded()
@@ -231,9 +237,10 @@ impl Member {
                 .unwrap_or_else(|| self.library.end(entry.encoding))
                 .max(1);
             total += frames;
-            held += match entry.is_encoded_by(node.config().node) {
-                true => frames,
-                false => self.library.held(entry.encoding).min(frames),
+            held += if entry.is_encoded_by(node.config().node) {
+                frames
+            } else {
+                self.library.held(entry.encoding).min(frames)
             };
         }
         (held * 100)

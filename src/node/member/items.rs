@@ -14,22 +14,23 @@ use lanradio_core::station::queue::{Entry, EntryId};
 const FILES_CHECKED: usize = 256;
 
 impl Member {
-    /// The item that this node was given for a song, also if an undo has just restored the song.
+    /// The item that this node was given for a song, even if an undo has just restored the song under a new id.
     pub(crate) fn given_item(&self, song: EntryId) -> Option<&Item> {
-        (self.files.get(&song)).or_else(|| self.files.get(&song.before_restore()))
+        self.files
+            .get(&song)
+            .or_else(|| self.files.get(&song.before_restore()))
     }
 
     /// What to encode for a song, if that is available now.
     pub(crate) fn item(&self, song: EntryId) -> Option<Item> {
-        let (node, catalog) = (&self.engine.node, self.site_library.catalog());
+        let node = &self.engine.node;
+        let catalog = self.site_library.catalog();
         let queue = node.plan().queue();
         let Some(mut item) = self.given_item(song).cloned() else {
             let found = library_song(&catalog, node.song(song)?)?;
             let neighbour = |entry: Option<&Entry>| library_song(&catalog, entry?);
-            let (before, after) = (
-                neighbour(queue.before(song).map(|entry| &**entry)),
-                neighbour(queue.after(song).map(|entry| &**entry)),
-            );
+            let before = neighbour(queue.before(song).map(|entry| &**entry));
+            let after = neighbour(queue.after(song).map(|entry| &**entry));
             // A song may be encoded before the queue shows its neighbours.
             let after = after.or_else(|| neighbour(node.added_after(song).map(|entry| &**entry)));
             let mut item = self.site_library.item(found.id())?;
@@ -37,7 +38,7 @@ impl Member {
                 || after.is_some_and(|after| precedes_on_album(found, after));
             return Some(item);
         };
-        // If an edit of the queue has parted it from its album, it gets a gain of its own.
+        // A song that an edit has separated from its album gets its own gain.
         if let (Some(own), Some(after)) = (queue.get(song), queue.after(song)) {
             let mut neighbours = queue.before(song).into_iter().chain([after]);
             item.is_in_album &= neighbours.any(|other| other.label.album == own.label.album);

@@ -11,9 +11,9 @@ use lanradio_core::station::timeline;
 use lanradio_wire::TrackId;
 use lanradio_wire::asset::Asset;
 
-/// Nothing that may be requested again is dropped below this size: about 50 minutes at 128 kbit/s.
+/// Up to this size, nothing that may be requested again is evicted. It holds about 50 minutes at 128 kbit/s.
 const KEPT_BYTES: u64 = 48 << 20;
-/// At least this much is kept of what has been played of the current song: ten minutes.
+/// At least this many played frames of the current song are kept: ten minutes.
 const KEPT_FRAMES: u64 = 10 * 60 * 50;
 
 impl Member {
@@ -35,7 +35,8 @@ impl Member {
             .handle_encoder(encoding, EncoderEvent::Dropped);
     }
 
-    /// Asks the disk for one of this node's songs, before which `ready` frames can play. Returns whether to wait instead of encoding it.
+    /// Requests one of this node's songs from the disk cache. `ready` is the number of frames that can play before it. Returns true if the
+    /// caller should wait for the disk instead of encoding the song.
     pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
         let cached = self.song_cache.as_mut().zip(self.engine.node.song(song));
         cached.is_some_and(|(cache, entry)| cache.recall(entry, ready, &self.library))
@@ -49,7 +50,7 @@ impl Member {
         entry.is_whole() && entry.assets().all(is_held)
     }
 
-    /// The memory up to which nothing that may be needed again is dropped.
+    /// The cache size up to which nothing that may be needed again is evicted.
     pub(crate) fn kept_bytes(&self) -> u64 {
         KEPT_BYTES.min(self.library.budget_bytes() / 10 * 9)
     }
@@ -62,12 +63,10 @@ impl Member {
         !self.library.is_full()
     }
 
-    /// Drops an own encoding whose beginning was forgotten as soon as its rest is off the air, so that its song is encoded afresh.
+    /// Drops an encoding whose beginning was evicted, as soon as its remainder is off air, so that its song is encoded afresh.
     pub(crate) fn drop_truncated(&mut self) {
-        let (timeline, position) = (
-            &self.engine.node.plan().timeline,
-            self.engine.node.play_position(),
-        );
+        let timeline = &self.engine.node.plan().timeline;
+        let position = self.engine.node.play_position();
         let is_on_air = |(encoding, first_held): (TrackId, u64)| {
             let next = timeline
                 .spans_from(position)
@@ -115,7 +114,7 @@ impl Member {
         }
     }
 
-    /// Drops what is needed least.
+    /// Evicts the least needed encodings until the cache is within its target size.
     fn evict(&mut self) {
         let kept = self.kept_bytes();
         if self.library.bytes_held() <= kept {
@@ -125,7 +124,7 @@ impl Member {
         if node.history().encodings().next().is_some()
             && let Some(needed) = node.needed_encodings()
         {
-            // They are kept only in case of an undo.
+            // Removed songs are kept only in case of an undo, so they go first.
             let removed = node
                 .history()
                 .encodings()
@@ -135,7 +134,7 @@ impl Member {
             }
         }
         let mut spare = node.dispensable(|song| self.can_encode(song));
-        // A song whose beginning is gone cannot be played again anyway, so it goes first.
+        // A song whose beginning is gone cannot be replayed anyway, so it precedes the others.
         spare.sort_by_key(|track| self.library.held_from(*track, 0) > 0);
         for encoding in self.library.drop_tracks(spare, kept) {
             let song = self.engine.node.plan().queue().by_encoding(encoding);
@@ -152,9 +151,10 @@ impl Member {
         }
     }
 
-    /// The current song may be a pipe that never ends.
+    /// Evicts the played part of the current song, which may be a pipe that never ends.
     fn forget_played_part(&mut self) {
-        let (plan, position) = (self.engine.node.plan(), self.engine.node.play_position());
+        let plan = self.engine.node.plan();
+        let position = self.engine.node.play_position();
         let Some(span) = plan.timeline.spans_from(position).next() else {
             return;
         };

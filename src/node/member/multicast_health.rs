@@ -28,7 +28,10 @@ impl Member {
     /// Handles a change of interface or address, which [`Member::network`] already shows.
     pub(crate) fn handle_moved(&mut self, moved: &Moved, now: Instant) {
         let Some(left) = &moved.left else {
-            return (self.engine.multicast).handle_moved(moved.remade, moved.address, now);
+            return self
+                .engine
+                .multicast
+                .handle_moved(moved.remade, moved.address, now);
         };
         self.engine.multicast.handle_network(now);
         if left.was_loopback {
@@ -40,7 +43,8 @@ impl Member {
     }
 
     fn report_multicast(&mut self, told: Told) {
-        let (node, group) = (&self.engine.node, self.network.group);
+        let node = &self.engine.node;
+        let group = self.network.group;
         let leader = sanitize(node.leader_name());
         let situation = Situation {
             interface: &self.network.interface,
@@ -60,12 +64,12 @@ impl Member {
     }
 }
 
-/// What a sentence about multicast names.
+/// The context that a message about multicast refers to.
 struct Situation<'a> {
     interface: &'a str,
     leader: &'a str,
     family: &'a str,
-    /// The leader takes no subscription from this node.
+    /// The leader does not accept a unicast subscription from this node.
     must_poll: bool,
 }
 
@@ -79,11 +83,12 @@ impl Situation<'_> {
         } = self;
         match told {
             Told::Outage => {
-                let remedy = match must_poll {
-                    false => "receiving the music by unicast instead".to_owned(),
-                    true => format!(
+                let remedy = if *must_poll {
+                    format!(
                         "{leader} cannot send by unicast to this computer, so there may be gaps"
-                    ),
+                    )
+                } else {
+                    "receiving the music by unicast instead".to_owned()
                 };
                 format!(
                     "multicast from {leader} is missing, lossy or late on {interface}: {remedy} (lanradio doctor can find the cause)"
@@ -124,7 +129,7 @@ impl Situation<'_> {
     }
 }
 
-/// Says that this node goes on by another interface (its name and address there), or by none.
+/// The message for a change of interface. `to` is the new interface's name and address, or `None` if there is no network.
 fn text_of_move(left: &Left, to: Option<(&str, IpAddr)>) -> String {
     let name = &left.name;
     let why = match left.link {
@@ -141,7 +146,7 @@ fn text_of_move(left: &Left, to: Option<(&str, IpAddr)>) -> String {
     }
 }
 
-/// `3.2 s`, or `75 s` where tenths do not matter.
+/// Formats a time as `3.2 s`, or as `75 s` where tenths do not matter.
 fn seconds(time: Duration) -> String {
     match time.as_secs() {
         0..10 => format!("{:.1} s", time.as_secs_f64()),

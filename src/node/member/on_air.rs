@@ -11,17 +11,18 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME_MICROS, Slot};
 
-/// A frame is waited for so many slots, however short the buffer is: until then it may be covered or repaired.
-const LEAST_BEHIND: u64 = 15;
-/// Who is more slots behind than these goes on with what is heard now.
-const MOST_BEHIND: u64 = KEPT_FRAMES / 2;
+/// A missing frame is awaited for at least this many slots, however short the buffer is, because it may still be covered or repaired.
+const MIN_LAG_SLOTS: u64 = 15;
+/// A client that is more slots behind than this skips to the current slot.
+const MAX_LAG_SLOTS: u64 = KEPT_FRAMES / 2;
 
 impl Member {
-    /// None while no station is known.
+    /// Returns the packets that a client wants, or `None` while no station is known.
     pub(super) fn on_air(&self, wanted: Wanted, now: Instant) -> Option<OnAir> {
         let node = &self.engine.node;
-        let (plan, desk) = (node.plan(), Desk(&self.library, &self.mixer));
-        // It plays on for a buffer after the station has ended, and needs no plan.
+        let plan = node.plan();
+        let desk = Desk(&self.library, &self.mixer);
+        // The player continues for one buffer after the station has ended, and needs no plan.
         let player = self
             .engine
             .selector
@@ -36,13 +37,15 @@ impl Member {
             .station_buffer()
             .or(player.map(|player| player.buffer()))?;
         let heard_us = now_us as i64 - buffer.as_micros() as i64;
-        let (heard, due) = (heard_us.max(0) as u64 / FRAME_MICROS, now_us / FRAME_MICROS);
+        let heard = heard_us.max(0) as u64 / FRAME_MICROS;
+        let due = now_us / FRAME_MICROS;
+        // Slots before this one are final: a frame that is still missing there is replaced with silence.
         let settled = if wanted.ahead > 0 {
             heard
         } else {
-            heard.min(due.saturating_sub(LEAST_BEHIND))
+            heard.min(due.saturating_sub(MIN_LAG_SLOTS))
         };
-        let near = settled.saturating_sub(MOST_BEHIND)..=settled + 2 * KEPT_FRAMES;
+        let near = settled.saturating_sub(MAX_LAG_SLOTS)..=settled + 2 * KEPT_FRAMES;
         let first = wanted
             .from
             .filter(|(of, slot)| *of == station && near.contains(&slot.0))
@@ -55,6 +58,7 @@ impl Member {
             packets: Vec::new(),
             title: None,
         };
+        // The number of packets to return. Silence at the end is cut off unless it is final.
         let mut known = 0;
         for slot in first..settled + wanted.ahead.min(KEPT_FRAMES) {
             let index = player

@@ -16,7 +16,8 @@ use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::time::Instant;
 
 impl Member {
-    /// Answers a request, now or once the leader has. `is_neighbour` tells whether the client is on one of this computer's networks.
+    /// Answers a request, now or once the leader has answered. `is_neighbour` returns whether the client is on one of this computer's
+    /// networks.
     pub(crate) fn handle_request(
         &mut self,
         mut request: Request,
@@ -33,7 +34,8 @@ impl Member {
                 Answer::Refused(RequestError::NothingOnAir)
             }
             &RequestKind::Change { number, change } => {
-                // A pause with this number also ends one for want of listeners, so that the next listener does not resume the music.
+                // If the station is paused for lack of listeners, use the number that ends that idle pause. Otherwise the next listener
+                // would resume the music.
                 let idle_pause = node
                     .plan()
                     .queue()
@@ -71,15 +73,16 @@ impl Member {
                 content(json!({}))
             }
             RequestKind::OnAir(wanted) => Answer::OnAir(self.on_air(*wanted, now)),
-            RequestKind::Metrics => Answer::Content {
-                kind: metrics::KIND,
-                bytes: (metrics::text(&self.engine, self.statistics().rejected, now)
-                    + &self
-                        .bells
-                        .map(metrics::BellCounts::text)
-                        .unwrap_or_default())
-                    .into_bytes(),
-            },
+            RequestKind::Metrics => {
+                let mut text = metrics::text(&self.engine, self.statistics().rejected, now);
+                if let Some(bells) = self.bells {
+                    text += &bells.text();
+                }
+                Answer::Content {
+                    kind: metrics::KIND,
+                    bytes: text.into_bytes(),
+                }
+            }
             kind => answers::answer(&mut self.view(now), kind),
         };
         let has_stopped =
@@ -91,19 +94,20 @@ impl Member {
         request.answer(answer);
     }
 
-    /// Sets what clients may do that are not members.
+    /// Sets the permissions of clients that are not members.
     pub(crate) fn set_control(&mut self, control: Control) {
         self.control = control;
     }
 
-    /// What the client of this request may do.
+    /// The role of this request's client.
     pub(crate) fn role(
         &self,
         request: &Request,
         is_neighbour: impl FnOnce() -> bool,
         now: Instant,
     ) -> Role {
-        let (from, own) = (request.from.ip(), self.network.addr.ip());
+        let from = request.from.ip();
+        let own = self.network.addr.ip();
         match self.control {
             _ if self.is_from_member(request) => Role::Staff,
             _ if !self.engine.may_stop(from, own, now) && !is_neighbour() => Role::Viewer,
@@ -112,7 +116,7 @@ impl Member {
         }
     }
 
-    /// Why the client may not make this request, if it may not.
+    /// Checks the client's permission, and returns the error if the request is forbidden.
     pub(crate) fn refusal(
         &self,
         request: &Request,
@@ -144,7 +148,9 @@ impl Member {
             .commands
             .extract_if(.., |(known, _)| *known == number)
             .collect();
-        if let (true, Err(refusal)) = (waiting.is_empty(), outcome) {
+        if waiting.is_empty()
+            && let Err(refusal) = outcome
+        {
             self.note(refusal.to_string());
         }
         for (_, request) in waiting {
@@ -162,7 +168,7 @@ impl Member {
             || !self.network.has_passphrase && self.engine.may_add(request.from.ip(), own)
     }
 
-    /// Why a client that is not a member may not make this request. Its address is all there is to go by.
+    /// The reason why a non-member may not make this request, if any. Such a client is known only by its address.
     fn objection(
         &self,
         request: &Request,
@@ -170,7 +176,8 @@ impl Member {
         is_neighbour: impl FnOnce() -> bool,
         now: Instant,
     ) -> Option<&'static str> {
-        let (from, own) = (request.from.ip(), self.network.addr.ip());
+        let from = request.from.ip();
+        let own = self.network.addr.ip();
         let may_stop = || self.engine.may_stop(from, own, now);
         match request.kind {
             RequestKind::Timetable(ref kind) if kind.is_for_staff() => (is_guest || !may_stop() && !is_neighbour())

@@ -1,4 +1,4 @@
-//! The place of the songs of `lanradio add`, and whether anybody hears `add` or `announce`.
+//! The queue position for the songs of `lanradio add`, and the check that a room hears `add` or `announce`.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
 /// By this time after its start, a node has heard every room of its station: each announces its volume at least every 6 s.
-const KNOWS_ROOMS: Duration = Duration::from_secs(7);
+const ROOM_DISCOVERY_TIME: Duration = Duration::from_secs(7);
 
 /// Where added songs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
     /// After all others.
     End,
-    /// After the one that plays.
+    /// After the current song.
     Next,
     /// At this position, as `lanradio queue` counts.
     At(usize),
@@ -40,7 +40,7 @@ impl Audience {
     pub(super) fn of(role: &Role, now: Instant) -> Audience {
         match role {
             Role::Add(_) | Role::Announce => Audience::Unknown {
-                until: now + KNOWS_ROOMS,
+                until: now + ROOM_DISCOVERY_TIME,
             },
             _ => Audience::Present,
         }
@@ -48,7 +48,7 @@ impl Audience {
 }
 
 impl Participant {
-    /// Tells the source where the command's songs go. Any place but the end needs the queue of the station that they go into.
+    /// Tells the music source where to insert the command's songs. Any position but the end has to wait for the station's queue.
     pub(super) fn place_songs(&mut self) {
         let node = &self.member.engine.node;
         let place = if let Role::Add(place) = self.role {
@@ -56,7 +56,8 @@ impl Participant {
         } else {
             Place::End
         };
-        let (plan, queue) = (node.plan(), node.plan().queue());
+        let plan = node.plan();
+        let queue = node.plan().queue();
         let has_queue =
             node.term().is_some() || node.followed_term().is_some() && plan.has_whole_queue();
         self.sources.music.set_place(|| match place {
@@ -81,9 +82,10 @@ impl Participant {
         });
     }
 
-    /// `add` leaves once its songs play on without it.
+    /// Ends `add` once its songs can play without this node.
     pub(super) fn leave_when_added(&mut self) {
-        let (node, music) = (&self.member.engine.node, &self.sources.music);
+        let node = &self.member.engine.node;
+        let music = &self.sources.music;
         if let (Role::Add(_), Phase::Running) = (&self.role, &self.phase)
             && !music.is_open()
             && music.playable() > 0
@@ -91,7 +93,8 @@ impl Participant {
             && !node.is_asking()
             && node.is_dispensable()
         {
-            (self.member).note("added; the station no longer needs this computer to play it");
+            self.member
+                .note("added; the station no longer needs this computer to play it");
             self.leave();
         }
     }
@@ -140,7 +143,8 @@ impl Participant {
         }))
     }
 
-    /// Bridges, relays and rooms of the first release report no volume, so only a current leader without one is known not to listen.
+    /// Whether any node may be listening. Bridges, relays and rooms of the first release report no volume, so the only node that is known
+    /// not to listen is a leader of the current release without a volume.
     fn may_be_heard(&self) -> bool {
         let node = &self.member.engine.node;
         let Some(term) = node.followed_term() else {

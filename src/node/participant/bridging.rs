@@ -11,7 +11,7 @@ use lanradio_wire::Channel;
 use lanradio_wire::control::Message;
 use lanradio_wire::time::Instant;
 
-/// See the module.
+/// The state of one side of a bridge.
 pub(crate) struct BridgeSide {
     outlet: Outlet,
     /// The last reported value of [`Outlet::carries`].
@@ -50,8 +50,9 @@ impl BridgeSide {
             self.outlet
                 .handle_control(ends, message, datagram.arrived, now);
         }
-        let crossing =
-            (member.engine).handle_at_bridge(datagram, message, &mut member.library, now);
+        let crossing = member
+            .engine
+            .handle_at_bridge(datagram, message, &mut member.library, now);
         if let Some(crossing) = crossing {
             member.emit(Output::Crossing(crossing));
         }

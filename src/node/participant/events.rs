@@ -83,11 +83,12 @@ impl Participant {
                     self.member.notify(Notice::OnAir { station, term });
                 }
                 self.member.notify(Notice::Leader { term, reason });
-                (self.has_heard, self.end_reason) = (true, None);
+                self.has_heard = true;
+                self.end_reason = None;
             }
             Decision::OffAir { reason } => {
                 self.end_reason = Some(*reason);
-                self.hear_end(reason.as_str());
+                self.handle_playback_end(reason.as_str());
             }
             Decision::Play { index } => {
                 if let Some(packet) = player.and_then(|player| player.payload(*index)) {
@@ -99,26 +100,27 @@ impl Participant {
         self.member.emit(Output::Play(decision));
     }
 
-    /// The same for the RTP stream of another program.
+    /// Like `play`, for the RTP stream of another program.
     fn play_foreign(&mut self, decision: ForeignDecision) {
         match &decision {
             &ForeignDecision::OnAir { source, from } => {
                 self.has_heard = true;
                 self.reported.foreign_title = format!("stream from {from}");
-                (self.member).note(format!("now playing: {}", self.reported.foreign_title));
+                self.member
+                    .note(format!("now playing: {}", self.reported.foreign_title));
                 self.member.notify(Notice::OnAir {
                     station: source,
                     term: None,
                 });
             }
             ForeignDecision::TunedIn { frame } => self.report_tuned_in(*frame),
-            ForeignDecision::OffAir { reason } => self.hear_end(reason.as_str()),
+            ForeignDecision::OffAir { reason } => self.handle_playback_end(reason.as_str()),
             _ => {}
         }
         self.member.emit(Output::PlayForeign(decision));
     }
 
-    fn hear_end(&mut self, reason: &'static str) {
+    fn handle_playback_end(&mut self, reason: &'static str) {
         self.member.notify(Notice::OffAir { reason });
         if let (Role::Listen { once: true, .. }, Phase::Running) = (&self.role, &self.phase) {
             self.phase = Phase::StationEnded;
@@ -193,9 +195,10 @@ impl Participant {
                      computer, or choose a different --group",
                     group.port() + 2
                 );
-                match outlasts_its_music {
-                    true => member.warn(why),
-                    false => self.end(Err(AppError::Busy(why))),
+                if outlasts_its_music {
+                    member.warn(why);
+                } else {
+                    self.end(Err(AppError::Busy(why)));
                 }
             }
             Event::Safe { song, title, artist, nodes, mut addrs } => {
@@ -262,11 +265,14 @@ impl Participant {
             "" => String::new(),
             song => format!(" with \"{song}\""),
         };
-        let effect = match self.sources.is_speaking() {
-            true => "your audio interrupts it",
-            false => "your music joins the queue",
+        let effect = if self.sources.is_speaking() {
+            "your audio interrupts it"
+        } else {
+            "your music joins the queue"
         };
-        (self.member).note(sanitize(&format!("{leader} is on air{song}: {effect}")));
-        (self.member).detail(format!("station {station}, led from {addr}"));
+        self.member
+            .note(sanitize(&format!("{leader} is on air{song}: {effect}")));
+        self.member
+            .detail(format!("station {station}, led from {addr}"));
     }
 }

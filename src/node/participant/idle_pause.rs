@@ -1,7 +1,7 @@
-//! The pause of a hosted station while nobody listens to it.
+//! Automatic pausing of a hosted station while nobody listens.
 //!
-//! A paused station sends no media and encodes nothing, and the first listener hears its queue from where the last one left. Only music
-//! from the library is paused in this way: VLC may be playing a sender's, and it does not report itself.
+//! A paused station sends no media and encodes nothing, and the first listener hears the queue from where the last one left. Only library
+//! music is paused in this way, because VLC, which does not report itself, may be playing a sender's music.
 
 use std::time::Duration;
 
@@ -14,26 +14,31 @@ use lanradio_wire::time::Instant;
 /// A browser or a player of the HTTP stream counts as listening for this long after it has asked for sound.
 const STREAMS_FOR: Duration = Duration::from_secs(15);
 /// How long a pause or a resume may take to show in the queue.
-const TAKES_AT_MOST: Duration = Duration::from_millis(500);
+const COMMAND_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The state of the pause.
 #[derive(Default)]
 pub(super) struct IdlePause {
     /// When a client last asked for sound by HTTP.
     streamed_at: Option<Instant>,
+    /// When this node last issued a pause or a resume.
     commanded_at: Option<Instant>,
 }
 
 impl Participant {
-    /// A client has asked for sound by HTTP.
+    /// Records that a client has requested audio by HTTP.
     pub(crate) fn handle_streaming(&mut self, now: Instant) {
         self.idle_pause.streamed_at = Some(now);
     }
 
-    /// Pauses a host's station when its listeners have gone, and resumes any station that was paused in this way when one comes.
-    /// `has_room` tells whether the site has a room that is tuned to the station.
+    /// Pauses a host's station when its last listener has gone, and resumes any idle-paused station when a listener arrives. `has_room`
+    /// returns whether the site has a room that is tuned to the station.
     pub(crate) fn watch_listeners(&mut self, has_room: impl Fn() -> bool, now: Instant) {
-        if (self.idle_pause.commanded_at).is_some_and(|at| now < at + TAKES_AT_MOST) {
+        if self
+            .idle_pause
+            .commanded_at
+            .is_some_and(|at| now < at + COMMAND_TIMEOUT)
+        {
             return;
         }
         let member = &self.member;
@@ -51,7 +56,7 @@ impl Participant {
             _ => return,
         };
         self.idle_pause.commanded_at = Some(now);
-        (self.member.engine.node).handle_command(number, change, now);
+        self.member.engine.node.handle_command(number, change, now);
     }
 
     fn hears_listeners(&self, now: Instant) -> bool {
@@ -60,14 +65,21 @@ impl Participant {
         peers.any(|(id, peer)| {
             !peer.fell_silent
                 && (peer.volume.is_some()
-                    || (peer.report.as_ref()).is_some_and(|(report, _)| report.listens)
+                    || peer
+                        .report
+                        .as_ref()
+                        .is_some_and(|(report, _)| report.listens)
                     || !id.is_current())
-        }) || (self.idle_pause.streamed_at).is_some_and(|at| now < at + STREAMS_FOR)
+        }) || self
+            .idle_pause
+            .streamed_at
+            .is_some_and(|at| now < at + STREAMS_FOR)
     }
 }
 
 fn plays_from_library(node: &Node) -> bool {
-    let (plan, queue) = (node.plan(), node.plan().queue());
+    let plan = node.plan();
+    let queue = node.plan().queue();
     let song = plan
         .scheduled(node.play_position())
         .next()

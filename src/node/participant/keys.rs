@@ -39,14 +39,19 @@ impl Participant {
             return self.member.note("nothing is on air");
         }
         let number = self.member.command_number();
-        let _dropped_if_too_many =
-            (self.member.engine.node).handle_command(number, change, self.now);
+        // The key press is dropped if too many commands are pending.
+        let _ = self
+            .member
+            .engine
+            .node
+            .handle_command(number, change, self.now);
     }
 
-    /// Changes the volume of this room, or of all rooms if this node has no loudspeaker. `change` is told whether they are muted.
+    /// Changes the volume of this room, or of all rooms if this node has no loudspeaker. `change` receives whether they are muted.
     fn change_volume(&mut self, change: fn(bool) -> VolumeChange) {
         let number = self.member.command_number();
-        let (node, now) = (&mut self.member.engine.node, self.now);
+        let node = &mut self.member.engine.node;
+        let now = self.now;
         if let Some(volume) = node.volume() {
             node.handle_volume(number, node.config().node, change(volume.is_muted), now);
             return;

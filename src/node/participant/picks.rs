@@ -22,7 +22,9 @@ impl Participant {
             return request.answer(Answer::Refused(RequestError::System(why.into())));
         }
         self.match_senders_bitrate();
-        (self.sources.music).handle_request(request, terms, &mut self.member, now);
+        self.sources
+            .music
+            .handle_request(request, terms, &mut self.member, now);
     }
 
     /// Whether some picks have lost their owner. The node then needs [`Participant::set_radios`].
@@ -35,7 +37,7 @@ impl Participant {
             .is_some()
     }
 
-    /// Says which radios are saved, and where this node may connect to in order to adopt them.
+    /// Sets the saved radios, and the addresses that this node may connect to when it adopts one.
     pub(crate) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
         self.sources.music.set_radios(saved, reach);
     }
@@ -45,7 +47,7 @@ impl Participant {
         matches!(self.role, Role::Library)
     }
 
-    /// Whether anything is on air, paused or still to come in this node's station, or is on its way there from here.
+    /// Whether this node's station has music that is playing, paused or queued, or this node is about to add some.
     pub(crate) fn has_music_to_come(&self) -> bool {
         let node = &self.member.engine.node;
         let queue = node.plan().queue();
@@ -63,29 +65,29 @@ impl Participant {
 
     /// Whether a pick that is still to come needs one of this node's files. The queue is searched again only when that pick is over.
     pub(super) fn is_needed_by_picks(&mut self) -> bool {
-        let (node, library) = (&self.member.engine.node, &self.member.site_library);
-        let (plan, position) = (node.plan(), node.play_position());
+        let node = &self.member.engine.node;
+        let library = &self.member.site_library;
+        let plan = node.plan();
+        let position = node.play_position();
         if !self
             .needed_by
             .is_some_and(|pick| plan.is_to_come(pick, position))
         {
-            let (catalog, has_picks) = (
-                library.catalog(),
-                plan.queue().pick_owners().next().is_some(),
-            );
+            let catalog = library.catalog();
+            let has_picks = plan.queue().pick_owners().next().is_some();
             let coming = plan.scheduled(position).chain(plan.queue().upcoming());
             let mut picks = coming
                 .take_while(|_| has_picks)
                 .filter(|entry| entry.is_pick());
-            let needy = picks.find(|pick| {
+            let needing_file = picks.find(|pick| {
                 library_song(&catalog, pick).is_some_and(|song| library.is_offered_here(song.id()))
             });
-            self.needed_by = needy.map(|pick| pick.id);
+            self.needed_by = needing_file.map(|pick| pick.id);
         }
         self.needed_by.is_some()
     }
 
-    /// A listener encodes like the sender whose music it plays. Picks are not measured, or the bitrate could drift.
+    /// Makes a listener encode at the bitrate of the sender whose music it plays. Picks are ignored, or the bitrate could drift.
     fn match_senders_bitrate(&mut self) {
         let node = &self.member.engine.node;
         let current = node

@@ -15,7 +15,7 @@ use lanradio_wire::FRAME;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::time::Instant;
 
-/// See the module.
+/// All audio sources of a node.
 pub(crate) struct Sources {
     pub(crate) music: MusicSource,
     pub(crate) live: Option<LiveSource>,
@@ -26,7 +26,7 @@ pub(crate) struct Sources {
 }
 
 impl Sources {
-    /// No sound yet. Whatever is added or uploaded is encoded with these settings.
+    /// Creates the sources, with no audio yet. Whatever is added or uploaded is encoded with `encoding`.
     pub(crate) fn new(encoding: Encoding, workers: Rc<dyn Workers>) -> Sources {
         Sources {
             music: MusicSource::new(encoding, workers),
@@ -52,7 +52,7 @@ impl Sources {
         let Upload {
             file, name, reply, ..
         } = upload;
-        match (self.music.workers).encode_voice(
+        match self.music.workers.encode_voice(
             file.path().to_owned(),
             name,
             chimes,
@@ -69,7 +69,7 @@ impl Sources {
         }
     }
 
-    /// Feeds all sources. An error ends the command, so those of uploads go to their uploaders instead.
+    /// Feeds all sources. A returned error ends the command, so the errors of uploads go to their uploaders instead.
     pub(super) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
         self.music.feed(member, now)?;
         if let Some(live) = &mut self.live {
@@ -92,9 +92,10 @@ impl Sources {
     }
 
     pub(super) fn poll_timeout(&self, now: Instant) -> Option<Instant> {
-        match self.is_speaking() {
-            true => Some(now + FRAME),
-            false => self.music.poll_timeout(now),
+        if self.is_speaking() {
+            Some(now + FRAME)
+        } else {
+            self.music.poll_timeout(now)
         }
     }
 

@@ -16,12 +16,12 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::FRAME;
 use lanradio_wire::report::Report;
 
-/// How often a node that waits to leave says why.
+/// How often a node that is waiting to leave reminds the user why.
 const REMIND_EVERY: Duration = Duration::from_secs(10);
 /// With a shorter buffer, a takeover may be audible.
 const SAFE_BUFFER: Duration = Duration::from_millis(100);
 
-/// What reports say about the loudspeaker.
+/// The loudspeaker's state, for reports.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SpeakerState {
     pub(crate) underruns: u64,
@@ -43,16 +43,16 @@ pub(super) struct Reported {
     /// The user has been warned of those songs. A resumed queue begins with unavailable songs, and without a warning.
     has_warned_of_unavailable: bool,
     pub(super) waiting_hints: u8,
-    /// The song that a listener hears.
+    /// The title of the song that a listener hears.
     pub(super) title: String,
-    /// The same for the stream of another program.
+    /// The title shown for the RTP stream of another program.
     pub(super) foreign_title: String,
     /// The final counters are due once the player is flushed.
-    pub(super) owes_stats: bool,
+    pub(super) final_stats_due: bool,
 }
 
 impl Participant {
-    /// Warns if the configured buffer, or the most that it may adapt to, is too short for an inaudible takeover.
+    /// Warns if `buffer` is too short for an inaudible takeover. For an adaptive buffer, pass its upper limit.
     pub(crate) fn check_buffer(&mut self, buffer: Duration) {
         if buffer < SAFE_BUFFER {
             self.reported.short_buffer = true;
@@ -62,7 +62,7 @@ impl Participant {
         }
     }
 
-    /// Passes the live line to `show`, if there is one.
+    /// Passes the status line to `show`, if there is one.
     pub(crate) fn show_status(&self, show: impl FnOnce(&Status<'_>)) {
         match self.role {
             Role::Bridge(_) => {}
@@ -103,9 +103,10 @@ impl Participant {
         }
         let player = self.member.engine.selector.player();
         let jitter_us = player.map_or(0, |player| player.jitter_us());
-        let buffer = match self.role.sends() {
-            true => Some(self.buffer()),
-            false => player.map(|player| player.buffer()),
+        let buffer = if self.role.sends() {
+            Some(self.buffer())
+        } else {
+            player.map(|player| player.buffer())
         };
         let report = Report {
             listens: self.speaker.is_some(),
@@ -127,10 +128,8 @@ impl Participant {
         }
         let now = unavailable(node);
         let before = std::mem::replace(&mut self.reported.unavailable, now);
-        let (is_on_air, has_warned) = (
-            node.followed_term().is_some(),
-            self.reported.has_warned_of_unavailable,
-        );
+        let is_on_air = node.followed_term().is_some();
+        let has_warned = self.reported.has_warned_of_unavailable;
         self.reported.has_warned_of_unavailable =
             now.songs > 0 && (has_warned || is_on_air && before.songs == 0);
         if before != now && is_on_air {
@@ -162,13 +161,17 @@ impl Participant {
     }
 
     pub(super) fn report_stats(&mut self) {
-        let (selector, node) = (&self.member.engine.selector, &self.member.engine.node);
-        let (player, foreign) = (selector.player(), selector.foreign());
+        let selector = &self.member.engine.selector;
+        let node = &self.member.engine.node;
+        let player = selector.player();
+        let foreign = selector.foreign();
         let jitter_us = player.map_or(0, |player| player.jitter_us());
         let heard = match player {
             _ if self.role.sends() => Some((self.buffer(), jitter_us, node.followed_term())),
             Some(player) => Some((player.buffer(), jitter_us, player.term())),
-            None => (foreign.is_on_air()).then(|| (foreign.buffer(), foreign.jitter_us(), None)),
+            None => foreign
+                .is_on_air()
+                .then(|| (foreign.buffer(), foreign.jitter_us(), None)),
         };
         let in_step = self.in_step();
         let state = heard.map_or_else(StatsState::default, |(buffer, jitter_us, term)| {
@@ -234,11 +237,12 @@ impl Participant {
             let reason = reason
                 .as_deref()
                 .unwrap_or("the other computers are not ready yet");
-            (self.member).note(format!("{reason}; press Ctrl-C again to leave now"));
+            self.member
+                .note(format!("{reason}; press Ctrl-C again to leave now"));
         }
     }
 
-    /// What would be lost if this node left now.
+    /// Describes the music that would be lost if this node left now, if any.
     pub(super) fn still_to_copy(&self) -> Option<String> {
         if self.sources.music.is_open() {
             return Some("not all songs have been copied yet".into());
@@ -271,7 +275,10 @@ impl Participant {
 
     fn show_listening(&self, show: impl FnOnce(&Status<'_>)) {
         let engine = &self.member.engine;
-        let player = (engine.selector.player()).filter(|player| !player.is_off_air());
+        let player = engine
+            .selector
+            .player()
+            .filter(|player| !player.is_off_air());
         let Some((player, position)) = player.and_then(|player| Some((player, player.position()?)))
         else {
             return;
@@ -322,11 +329,12 @@ impl Participant {
         });
     }
 
-    /// The title for the live line. [`Status`] is released, so it cannot gain a field for the pause.
+    /// The title for the status line, marked if paused. [`Status`] is released API, so it cannot gain a field for the pause.
     fn mark_pause(&self, title: &str) -> String {
-        match self.reported.paused && !self.member.engine.node.plan().timeline.is_live() {
-            true => format!("paused: {title}"),
-            false => title.into(),
+        if self.reported.paused && !self.member.engine.node.plan().timeline.is_live() {
+            format!("paused: {title}")
+        } else {
+            title.into()
         }
     }
 }

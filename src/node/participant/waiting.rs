@@ -8,10 +8,10 @@ const TROUBLESHOOTING: &str = "still nothing on air; bells and announcements wor
  lanradio doctor to find the cause";
 
 impl Participant {
-    /// Says where the listener waits after one second, and what may be wrong after ten.
+    /// After one second, tells the user where the listener is waiting. After ten, suggests what may be wrong.
     pub(super) fn report_waiting(&mut self) {
         let network = &self.member.network;
-        // A warning has then said why the station that is on air is not heard.
+        // In these cases, a warning has already explained why the station on air is not heard.
         let is_explained = network.stranger.is_some() || network.must_choose;
         if self.role.sends()
             || self.is_library_only()
@@ -21,10 +21,8 @@ impl Participant {
         {
             return;
         }
-        let (waited, foreign) = (
-            self.now.since(self.started),
-            self.member.engine.unplayable(),
-        );
+        let waited = self.now.since(self.started);
+        let foreign = self.member.engine.unplayable();
         let hint = match self.reported.waiting_hints {
             0 if waited >= SECOND => format!(
                 "nothing is on air yet; waiting for a station on {} ({})",

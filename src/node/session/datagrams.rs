@@ -1,6 +1,6 @@
 //! Sending and receiving of a command's datagrams.
 //!
-//! With a passphrase they pass through the gate, so the code above never sees authentication tags.
+//! With a passphrase, datagrams pass through the gate, so higher layers never see authentication tags.
 
 use std::io;
 use std::net::SocketAddr;
@@ -18,13 +18,14 @@ use lanradio_wire::presence::{Ping, Pong};
 use lanradio_wire::search::SearchMessage;
 use lanradio_wire::{Channel, seal};
 
-/// Pings that are answered in a second: those of some doctors at a time.
+/// The most pings that are answered per second, which is enough for several `doctor` commands at once.
 const MAX_PONGS_PER_SECOND: u32 = 64;
-/// So many greetings leave from the node's own socket, where a stateful firewall lets the answer in. Three seconds of them fit its buffer.
+/// The most greetings per second from the node's own socket, where a stateful firewall admits the reply. Its buffer holds three seconds'
+/// worth. Further greetings use a temporary socket.
 const MAX_OWN_GREETINGS_PER_SECOND: u32 = 32;
 
 impl Session {
-    /// Hands all that other nodes have sent since the last wait to `take`; of what does not get in, the reason.
+    /// Passes each datagram that other nodes have sent since the last wait to `take`. For a rejected one, it passes the reason.
     pub fn drain(&mut self, mut take: impl FnMut(Result<Datagram<'_>, &'static str>)) {
         let mut buffer = [0; MAX_DATAGRAM];
         while let Some(received) = self.sockets.receive(&mut buffer) {
@@ -46,7 +47,7 @@ impl Session {
             } else if received.truncated {
                 take(Err("oversized"));
             } else if channel == Channel::Directory && SearchMessage::is_one(bytes) {
-                if let Err(reason) = self.hear_search(&datagram) {
+                if let Err(reason) = self.handle_search(&datagram) {
                     take(Err(reason));
                 }
             } else if channel == Channel::Directory
@@ -56,7 +57,7 @@ impl Session {
             } else {
                 match self.admit(&datagram) {
                     Ok(Some(admitted)) if admitted.channel == Channel::Directory => {
-                        if let Err(reason) = self.hear_directory(&admitted.datagram()) {
+                        if let Err(reason) = self.handle_directory(&admitted.datagram()) {
                             take(Err(reason));
                         }
                     }
@@ -67,7 +68,7 @@ impl Session {
                         take(Err("other_group"));
                     }
                     Ok(Some(admitted)) => take(Ok(admitted.datagram())),
-                    // Other stations have every right to be listed.
+                    // Listings of stations with another passphrase are legitimate, so they do not count as rejected.
                     Err(refusal) if channel != Channel::Directory => take(Err(refusal.reason())),
                     Err(Refusal::NoTag) => self.site.handle_mismatch(&datagram, Mismatch::HasNoKey),
                     Err(Refusal::WrongTag) => {
@@ -83,25 +84,25 @@ impl Session {
     /// Sends an RTP packet to the group.
     ///
     /// # Errors
-    /// What the system says.
+    /// If the socket fails to send.
     pub fn send_media(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Media, None, packet);
-        self.unless_expected(self.sockets.send_media(&packet))
+        self.ignore_expected_error(self.sockets.send_media(&packet))
     }
 
-    /// The same with RTCP.
+    /// Sends an RTCP packet to the group.
     ///
     /// # Errors
-    /// As above.
+    /// If the socket fails to send.
     pub fn send_rtcp(&mut self, packet: Vec<u8>) -> io::Result<()> {
         let packet = self.seal(Channel::Rtcp, None, packet);
-        self.unless_expected(self.sockets.send_rtcp(&packet))
+        self.ignore_expected_error(self.sockets.send_rtcp(&packet))
     }
 
-    /// The same with a control message. A hello that asks for a station also looks for one without multicast.
+    /// Sends a control message to the group. A hello that names no station also goes out without multicast.
     ///
     /// # Errors
-    /// As above.
+    /// If the socket fails to send.
     pub fn send_control(&mut self, message: &Message) -> io::Result<()> {
         let datagram = self.seal(Channel::Control, None, message.to_bytes());
         let sent = self.sockets.send_control(&datagram);
@@ -110,14 +111,15 @@ impl Session {
         {
             self.greet_leaders(hello);
         }
-        self.unless_expected(sent)
+        self.ignore_expected_error(sent)
     }
 
-    /// Sends to one node. One that cannot be reached says nothing of the network, and may be of the network before.
+    /// Sends a message to one node. Errors are ignored: one unreachable node does not imply a network fault, and its address may belong to
+    /// a previous network.
     pub fn send_to(&mut self, to: SocketAddr, message: &Message) {
         if !self.is_cut_off() {
             let datagram = self.seal(Channel::Unicast, Some(to), message.to_bytes());
-            let _unreached = self.sockets.send_to(to, &datagram);
+            let _ = self.sockets.send_to(to, &datagram);
         }
     }
 
@@ -126,15 +128,19 @@ impl Session {
         if self.is_cut_off() {
             return;
         }
-        let (plain, now) = (message.to_bytes(), self.clock.now());
-        let sealed = (self.gate.as_mut()).map(|gate| gate.seal_for_each(to, &plain, now));
+        let plain = message.to_bytes();
+        let now = self.clock.now();
+        let sealed = self
+            .gate
+            .as_mut()
+            .map(|gate| gate.seal_for_each(to, &plain, now));
         for (n, to) in to.iter().enumerate() {
             let datagram = sealed.as_ref().map_or(&plain, |sealed| &sealed[n]);
-            let _unreached = self.sockets.send_to(*to, datagram);
+            let _ = self.sockets.send_to(*to, datagram);
         }
     }
 
-    /// Tells a doctor that its ping has come, where this node's API is (0: nowhere), and whether it `listens`.
+    /// Answers the ping of a `doctor` command. The reply gives this node's API port (0 if unreachable), and whether it `listens`.
     pub fn answer_ping(&mut self, from: SocketAddr, ping: Ping, http_port: u16, listens: bool) {
         if !self.pongs.spend(MAX_PONGS_PER_SECOND, self.clock.now()) {
             return;
@@ -149,26 +155,28 @@ impl Session {
         });
         self.send_to(from, &pong);
         if ping.to_all {
-            let _the_doctor_notices = self.send_control(&pong);
+            // If this fails, `doctor` reports the missing multicast.
+            let _ = self.send_control(&pong);
         }
     }
 
     /// Handles a listing, or a message of the site. The error is the reason for rejecting it.
-    fn hear_directory(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
+    fn handle_directory(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
         // The gate may have held it until a greeting came.
         self.has_news = true;
         if is_of_site(datagram.bytes) {
             return self.site.handle_datagram(datagram);
         }
-        self.hear_listing(datagram);
+        self.handle_listing(datagram);
         Ok(())
     }
 
     /// Drops the error of a multicast send on an interface that lacks multicast.
-    fn unless_expected(&self, sent: io::Result<()>) -> io::Result<()> {
-        match self.sockets.interface().lacks_multicast() {
-            true => Ok(()),
-            false => sent,
+    fn ignore_expected_error(&self, sent: io::Result<()>) -> io::Result<()> {
+        if self.sockets.interface().lacks_multicast() {
+            Ok(())
+        } else {
+            sent
         }
     }
 
@@ -190,16 +198,19 @@ impl Session {
                 bytes: bytes.into(),
             }));
         };
-        let (admitted, now) = (gate.handle_datagram(datagram), self.clock.now());
+        let admitted = gate.handle_datagram(datagram);
+        let now = self.clock.now();
         if let Some((to, greeting)) = gate.poll_greeting(now) {
-            let _greeted_again = match self.greetings.spend(MAX_OWN_GREETINGS_PER_SECOND, now) {
-                true => self.sockets.send_to(to, &greeting),
-                false => self.sockets.send_aside(to, &greeting),
+            // If this fails, the gate greets again.
+            let _ = if self.greetings.spend(MAX_OWN_GREETINGS_PER_SECOND, now) {
+                self.sockets.send_to(to, &greeting)
+            } else {
+                self.sockets.send_aside(to, &greeting)
             };
         }
         // The tag covers the group, so a late datagram from the previous one looks like a stranger's.
         let may_be_late = channel == Channel::Unicast && self.departures.is_recent(arrived);
-        // Stations on other groups matter only to who has yet to choose.
+        // Stations on other groups matter only to a listener that has not chosen one yet.
         if let Err(refusal) = admitted
             && !may_be_late
             && (channel != Channel::Directory || self.target.station == Station::Any || is_of_group)

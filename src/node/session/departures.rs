@@ -22,7 +22,7 @@ const MAX_LEFT: usize = 64;
 pub(crate) struct Departures(VecDeque<(StationId, SocketAddr, Instant)>);
 
 impl Departures {
-    /// The node leaves `station` on `group`.
+    /// Records that the node is leaving `station` on `group`.
     pub(crate) fn handle_leave(&mut self, station: StationId, group: SocketAddr, now: Instant) {
         if self.0.len() >= MAX_LEFT {
             self.0.pop_front();
@@ -30,7 +30,7 @@ impl Departures {
         self.0.push_back((station, group, now));
     }
 
-    /// The node has tuned to `group`, whose stations are welcome again.
+    /// Records that the node has tuned to `group`, whose stations are then no longer ignored.
     pub(super) fn handle_arrival(&mut self, group: SocketAddr) {
         self.0.retain(|(_, left, _)| *left != group);
     }

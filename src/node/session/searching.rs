@@ -19,14 +19,14 @@ use lanradio_wire::control::{Hello, Message};
 use lanradio_wire::directory::{Listing, Notice};
 use lanradio_wire::search::SearchMessage;
 
-/// Computers whose queries wait for the driver. The engine remembers no more.
+/// The most queriers that are queued for the driver. The engine would not remember more.
 const MAX_ASKERS: usize = 16;
 
 /// The sources of [`Hosts`], and what the search has learnt for its callers.
 #[derive(Debug, Default)]
 pub(super) struct Searching {
     peers: Peers,
-    /// With the subnet that it belongs to.
+    /// The remembered computers, with the subnet that they belong to.
     remembered: Option<((IpAddr, IpAddr), Remembered)>,
     askers: BTreeSet<IpAddr>,
     responders: BTreeSet<SocketAddr>,
@@ -61,7 +61,8 @@ impl Session {
         if self.sockets.interface().loopback || self.is_cut_off() {
             return;
         }
-        let _repeated_later = match to {
+        // Errors are ignored, because the search repeats its datagrams.
+        let _ = match to {
             Destination::Broadcast => self.sockets.send_broadcast(bytes),
             Destination::Host(host) => self.sockets.send_to_host(host, bytes),
             Destination::Node(node) => self.sockets.send_to(node, bytes),
@@ -129,9 +130,10 @@ impl Session {
     }
 
     /// Handles a datagram of the search; the error is the reason for rejecting it.
-    pub(super) fn hear_search(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
+    pub(super) fn handle_search(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
         let message = SearchMessage::parse(datagram.bytes).map_err(|error| error.reason())?;
-        let (from, searching) = (datagram.from, &mut self.searching);
+        let from = datagram.from;
+        let searching = &mut self.searching;
         match message {
             SearchMessage::Query { .. } if searching.askers.len() < MAX_ASKERS => {
                 searching.askers.insert(from.ip());
@@ -149,7 +151,8 @@ impl Session {
 
     /// The remembered computers of the network that the sockets are on.
     fn remembered(&mut self) -> Option<&mut Remembered> {
-        let (subnet, known) = (self.sockets.subnet()?, &mut self.searching.remembered);
+        let subnet = self.sockets.subnet()?;
+        let known = &mut self.searching.remembered;
         known.take_if(|(network, _)| *network != subnet);
         Some(
             &mut known
@@ -158,7 +161,7 @@ impl Session {
         )
     }
 
-    /// Warns if `peer` lies behind another interface. A VPN is never chosen by itself, and drops packets from other addresses.
+    /// Warns if the route to `peer` uses another interface. A VPN is never chosen automatically, and drops packets from other addresses.
     fn check_route(&mut self, peer: IpAddr, console: &mut dyn Console) {
         let Some(route) = interface::route_to(peer).filter(|route| route.source != peer) else {
             return;
@@ -168,7 +171,8 @@ impl Session {
         if let Some(other) = interfaces.find(|one| one.addresses.contains(&route.source))
             && other.name != self.interface()
         {
-            let (other, used) = (&other.name, self.interface());
+            let other = &other.name;
+            let used = self.interface();
             let text = format!(
                 "the route to the peer {peer} leads through {other}, but lanradio uses {used}; if no station is found, add --interface {other}"
             );

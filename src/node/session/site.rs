@@ -15,9 +15,9 @@ use lanradio_wire::site::{Body, Packet, SiteId};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, NodeId, seal};
 
-/// Messages that wait for the command. Short commands never take them, so the oldest are dropped.
+/// The most messages that are queued for the command. Short-lived commands never take them, so the oldest are dropped.
 const MAX_WAITING: usize = 1_024;
-/// Strangers that are remembered.
+/// The most strangers that are remembered.
 const MAX_STRANGERS: usize = 16;
 
 /// A message of this site that has passed the passphrase check.
@@ -29,19 +29,19 @@ pub(crate) struct SiteMessage {
     pub(crate) arrived: Instant,
 }
 
-/// What has arrived from the site.
+/// The queue of messages received from the site.
 #[derive(Debug)]
 pub(crate) struct SiteInbox {
     id: SiteId,
     messages: VecDeque<SiteMessage>,
     /// Running nodes whose passphrase differs, each with its station. None of that is authenticated.
     pub(crate) strangers: BTreeMap<Stranger, Option<String>>,
-    /// A command whose passphrase differs has asked who is there.
+    /// A command with a different passphrase has queried the site.
     pub(crate) is_asked_by_stranger: bool,
 }
 
 impl SiteInbox {
-    /// For the site whose unnamed station is on the group `home`.
+    /// Creates the inbox for the site whose unnamed station is on the group `home`.
     pub(super) fn new(home: SocketAddr) -> SiteInbox {
         SiteInbox {
             id: SiteId::of(home),
@@ -108,7 +108,8 @@ impl Session {
             match site.poll_output()? {
                 Output::ToNode(to, body) if !self.is_cut_off() => {
                     let sealed = self.seal_for_site(site.process(), body);
-                    let _repeated_later = self.sockets.send_to(to, &sealed);
+                    // Errors are ignored, because the site repeats its messages.
+                    let _ = self.sockets.send_to(to, &sealed);
                 }
                 Output::ToNode(..) => {}
                 Output::ToGroup { body, searches } => {
@@ -134,7 +135,8 @@ impl Session {
     }
 
     fn send_to_site(&self, sealed: &[u8]) {
-        let _repeated_later = self.sockets.send_to(directory_of(self.group), sealed);
+        // Errors are ignored, because the site repeats its messages.
+        let _ = self.sockets.send_to(directory_of(self.group), sealed);
         self.send_search(Destination::Broadcast, sealed);
     }
 

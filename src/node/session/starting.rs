@@ -18,15 +18,15 @@ use lanradio_sys::sockets::{Join, SocketConfig, StationSockets};
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::time::Instant;
 
-/// How often it is tried at least: the kernel says when an address is there, not what is right with it.
+/// The longest interval between attempts. The kernel reports when an address appears, but not when it becomes usable.
 const TRY_EVERY: Duration = Duration::from_secs(1);
-/// An IPv6 address can be used a second or two after it is there; before that nobody is told.
+/// An IPv6 address becomes usable a second or two after it appears, so socket errors are not reported during this time.
 const ADDRESS_SETTLES: Duration = Duration::from_secs(3);
 
-/// Of several networks the one with the default route is taken, and DHCP may answer one of them later than another.
+/// How long to wait for a default route, which decides between several networks. DHCP may configure one network later than another.
 const ROUTE_SETTLES: Duration = Duration::from_secs(10);
 
-/// A command that has begun and has no network yet.
+/// The resources of a command that has started, but has no network yet.
 pub(super) struct Start {
     pub(super) clock: Clock,
     pub(super) started: Instant,
@@ -39,7 +39,7 @@ pub(super) struct Start {
 /// The interface, and the station's sockets on it.
 pub(super) type Network = (Choice, StationSockets);
 
-/// Takes the network that is there.
+/// Chooses among the interfaces that exist now, and opens the sockets.
 pub(super) fn find(config: &CommonConfig, join: Join) -> Result<Network, AppError> {
     let choice = interface::choose(config.group.ip(), config.interface.as_deref())?;
     let mut socket_config = SocketConfig::new(config.group, &choice, u32::from(config.ttl));
@@ -68,7 +68,7 @@ impl Start {
         })
     }
 
-    /// Waits for a network, and says for what. None if the user has had enough.
+    /// Waits for a network, and warns of what is missing. Returns `None` if the command is stopped meanwhile.
     pub(super) fn await_network(
         &mut self,
         config: &CommonConfig,
@@ -78,11 +78,11 @@ impl Start {
     ) -> Result<Option<Network>, AppError> {
         self.events.follow(console.marker());
         let give_up = timeout.map(|timeout| self.started + timeout);
-        let mut told = None;
+        let mut reported = None;
         loop {
             let now = self.clock.now();
             let missing = match find(config, join) {
-                Err(error) if may_pass(&error, config) => error,
+                Err(error) if is_transient(&error, config) => error,
                 Err(error) if is_ambiguous(&error) && now < self.started + ROUTE_SETTLES => error,
                 found => return found.map(Some),
             };
@@ -94,10 +94,10 @@ impl Start {
                 });
             }
             let kind = kind_of(&missing);
-            if told != Some(kind) && (kind.is_some() || now >= self.started + ADDRESS_SETTLES) {
-                told = Some(kind);
+            if reported != Some(kind) && (kind.is_some() || now >= self.started + ADDRESS_SETTLES) {
+                reported = Some(kind);
                 let text = match &missing {
-                    // Nobody has asked for `lo`.
+                    // The user did not choose `lo`, so the error's own text would be confusing.
                     AppError::Interface(InterfaceError::LoopbackIpv6 { .. }) => {
                         "there is no network with IPv6 yet; waiting for one".into()
                     }
@@ -111,19 +111,20 @@ impl Start {
             }
             let next = now + TRY_EVERY;
             self.watch.look_at(give_up.map_or(next, |at| at.min(next)));
-            if !self.await_news() {
+            if !self.await_change() {
                 return Ok(None);
             }
         }
     }
 
-    /// Waits until it is time to look again; `false` if the user has had enough.
-    fn await_news(&mut self) -> bool {
+    /// Waits until the interfaces should be checked again. Returns false if the command is stopped meanwhile.
+    fn await_change(&mut self) -> bool {
         while !self.signals.stop_asked() && !self.events.is_closed() {
             if self.watch.is_time(self.clock.now()) {
                 return true;
             }
-            let (fd, until) = (self.watch.poll_fd(), self.watch.poll_timeout());
+            let fd = self.watch.poll_fd();
+            let until = self.watch.poll_timeout();
             if self.waiter.wait(fd, until, &self.clock).any_readable() {
                 self.watch.handle_ready(self.clock.now());
             }
@@ -132,8 +133,8 @@ impl Start {
     }
 }
 
-/// Whether it is worth waiting.
-fn may_pass(error: &AppError, config: &CommonConfig) -> bool {
+/// Whether the error may go away by itself.
+fn is_transient(error: &AppError, config: &CommonConfig) -> bool {
     match error {
         AppError::Interface(error) => error.may_pass(config.interface.as_deref()),
         AppError::Sockets(error) => error.may_pass(),
@@ -141,12 +142,12 @@ fn may_pass(error: &AppError, config: &CommonConfig) -> bool {
     }
 }
 
-/// Whether several networks are there, and nothing says which is meant.
+/// Whether there are several networks, and no way to choose between them.
 fn is_ambiguous(error: &AppError) -> bool {
     matches!(error, AppError::Interface(InterfaceError::Several { .. }))
 }
 
-/// What is said once, though its list of interfaces may change; none if it is no interface that is missing.
+/// The kind of an interface error, or `None` for any other error. Each kind is reported once, even if its list of interfaces changes.
 fn kind_of(error: &AppError) -> Option<Discriminant<InterfaceError>> {
     match error {
         AppError::Interface(error) => Some(discriminant(error)),

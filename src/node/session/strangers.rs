@@ -16,36 +16,36 @@ use lanradio_wire::media::MediaPacket;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, seal};
 
-/// Sentences in an hour, whatever somebody invents.
-const MAX_TOLD: usize = 16;
+/// The most warnings per hour, which bounds the effect of forged packets.
+const MAX_WARNINGS_PER_HOUR: usize = 16;
 const HOUR: Duration = Duration::from_secs(3_600);
-/// Twenty heartbeats.
+/// A stranger's station counts as off air after twenty missed heartbeats.
 const OFF_AIR_AFTER: Duration = Duration::from_secs(2);
 
-/// A computer that this one cannot take part with.
+/// A computer that fails authentication with this one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Stranger {
-    /// Where its datagrams say that they come from.
+    /// The source address of its datagrams, which may be forged.
     pub at: IpAddr,
-    /// What is the matter.
+    /// Why authentication fails.
     pub mismatch: Mismatch,
 }
 
-/// How a stranger differs.
+/// How a stranger's passphrase relates to this computer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mismatch {
     /// It has a passphrase, and this computer has none.
     HasKey,
-    /// The other way round.
+    /// It has no passphrase, and this computer has one.
     HasNoKey,
-    /// It has another one.
+    /// It has a different passphrase.
     HasOtherKey,
-    /// It has the same, and does not show that it is alive.
+    /// It has the same passphrase, but does not answer the greeting that would prove its packets are not replayed.
     DoesNotAnswer,
 }
 
 impl Stranger {
-    /// What is the matter, in words.
+    /// Describes the problem.
     pub fn trouble(self) -> String {
         let at = self.at;
         match self.mismatch {
@@ -65,7 +65,7 @@ impl Stranger {
         }
     }
 
-    /// What to do about it.
+    /// Describes the remedy.
     pub fn remedy(self) -> &'static str {
         match self.mismatch {
             Mismatch::HasKey => "set the passphrase with lanradio key enter",
@@ -82,7 +82,7 @@ impl Stranger {
         }
     }
 
-    /// Both.
+    /// Describes the problem and its remedy in one sentence.
     pub fn sentence(self) -> String {
         format!("{} ({})", self.trouble(), self.remedy())
     }
@@ -91,13 +91,15 @@ impl Stranger {
 /// The strangers that were heard.
 #[derive(Debug, Default)]
 pub struct Strangers {
-    /// One that leads a station on this group.
+    /// A stranger that leads a station on this group.
     pub on_air: Option<Stranger>,
-    /// Those that people have not been told of.
+    /// The strangers that have not been reported to the user yet.
     pub untold: Vec<Stranger>,
+    /// The strangers that were heard in the current hour.
     known: BTreeSet<Stranger>,
+    /// The start of that hour.
     since: Instant,
-    /// When `on_air` was.
+    /// When `on_air` was last heard.
     heard_at: Instant,
 }
 
@@ -107,8 +109,8 @@ impl Strangers {
             .take_if(|_| now.since(self.heard_at) > OFF_AIR_AFTER);
     }
 
-    /// Looks at a datagram that the gate has refused; without a gate, at each. `leads_group` marks a listing from a leader of this
-    /// node's group, which is all that a node without multicast hears of a stranger.
+    /// Inspects a datagram that the gate has refused, or any datagram if there is no gate. `leads_group` marks a listing from a leader of
+    /// this node's group, which is all that a node without multicast hears of a stranger.
     pub(super) fn note(
         &mut self,
         refusal: Option<Refusal>,
@@ -133,12 +135,14 @@ impl Strangers {
         };
         match message {
             Some(Message::Heartbeat(beat)) if !matches!(beat.state, State::Over(_)) => {
-                (self.on_air, self.heard_at) = (Some(stranger), datagram.arrived)
+                self.on_air = Some(stranger);
+                self.heard_at = datagram.arrived;
             }
             None if leads_group && (refusal.is_some() || seal::unchecked(bytes).is_some()) => {
-                (self.on_air, self.heard_at) = (Some(stranger), datagram.arrived)
+                self.on_air = Some(stranger);
+                self.heard_at = datagram.arrived;
             }
-            // Who asks, and not each member of somebody else's station.
+            // Report a node that is looking for a station, but not every member of a stranger's station.
             Some(Message::Hello(hello))
                 if refusal.is_some() && (hello.station.is_none() || self.on_air.is_none()) => {}
             None if refusal.is_some()
@@ -151,9 +155,10 @@ impl Strangers {
             _ => return,
         }
         if datagram.arrived.since(self.since) >= HOUR {
-            (self.known, self.since) = (BTreeSet::new(), datagram.arrived);
+            self.known = BTreeSet::new();
+            self.since = datagram.arrived;
         }
-        if self.known.len() < MAX_TOLD && self.known.insert(stranger) {
+        if self.known.len() < MAX_WARNINGS_PER_HOUR && self.known.insert(stranger) {
             self.untold.push(stranger);
         }
     }

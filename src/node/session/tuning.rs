@@ -12,12 +12,13 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::{Notice, directory_of};
 use lanradio_wire::{Channel, seal};
 
-/// The directory is asked so often, and so long after each other: questions and answers get lost.
+/// The number of queries in a survey. Queries and answers may be lost.
 const QUERIES: u32 = 4;
-const ASK_AGAIN: Duration = Duration::from_millis(60);
+/// The interval between those queries.
+const QUERY_INTERVAL: Duration = Duration::from_millis(60);
 
 impl Session {
-    /// Asks what is on air, until `is_enough` or for a quarter of a second. What else comes meanwhile goes to `take`.
+    /// Queries the directory until `is_enough` returns true, for at most a quarter of a second. Other datagrams go to `take`.
     pub fn survey(
         &mut self,
         is_enough: impl Fn(&Session) -> bool,
@@ -25,10 +26,14 @@ impl Session {
     ) {
         for _ in 0..QUERIES {
             self.send_notice(&Notice::Query);
-            let until = self.clock.now() + ASK_AGAIN;
+            let until = self.clock.now() + QUERY_INTERVAL;
             while self.clock.now() < until {
                 self.sockets.wait(&self.waiter, Some(until));
-                self.drain(|datagram| datagram.into_iter().for_each(&mut take));
+                self.drain(|datagram| {
+                    if let Ok(datagram) = datagram {
+                        take(datagram);
+                    }
+                });
                 if is_enough(self) || self.signals.stop_asked() {
                     return;
                 }
@@ -36,33 +41,34 @@ impl Session {
         }
     }
 
-    /// Says something on the directory's group; a query also goes out without multicast. It is all said again, so a failure is not told.
+    /// Sends a notice to the directory's group. A query also goes out without multicast. Errors are ignored, because notices are repeated.
     pub fn send_notice(&mut self, notice: &Notice) {
         let bytes = match notice {
             Notice::Query => notice.to_bytes(),
             Notice::Listing(_) => self.seal(Channel::Directory, None, notice.to_bytes()),
         };
-        let _unheard = self.sockets.send_to(directory_of(self.group), &bytes);
+        let _ = self.sockets.send_to(directory_of(self.group), &bytes);
         if *notice == Notice::Query {
             self.search.ask(self.clock.now());
             self.flush_search();
         }
     }
 
-    /// Goes over to another group.
+    /// Moves the session to another group.
     pub fn tune(&mut self, group: SocketAddr) {
         for (_, here) in self.search.leaders_of_group() {
-            (self.departures).handle_leave(here.station, here.group, self.clock.now());
+            self.departures
+                .handle_leave(here.station, here.group, self.clock.now());
         }
         self.departures.handle_arrival(group);
         self.sockets.move_to(group);
         self.group = group;
         self.search.set_group(group);
         self.strangers = super::Strangers::default();
-        self.tell_gate();
+        self.update_gate();
     }
 
-    /// A sentence on the stations with other names, if there are some.
+    /// A message that lists the named stations on air, if there are any.
     pub fn other_stations(&self) -> Option<String> {
         let names = self.directory.choices();
         let text = format!(
@@ -72,7 +78,7 @@ impl Session {
         (!names.is_empty()).then(|| sanitize(&text))
     }
 
-    /// Goes to the station of the name that was chosen, if one was.
+    /// Looks up the chosen station's name, if there is one, and tunes to its group.
     pub(super) fn look_up(&mut self, console: &mut dyn Console) {
         let Some(name) = self.target.station.name().map(str::to_owned) else {
             return;
@@ -90,7 +96,7 @@ impl Session {
         }
     }
 
-    pub(super) fn hear_listing(&mut self, datagram: &Datagram<'_>) {
+    pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) {
         let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
         if let Ok(Notice::Listing(listing)) = Notice::parse(bytes) {
             if listing.is_over {

@@ -36,7 +36,8 @@ impl BuiltIn {
         let Some(index) = index_of(name).filter(|index| self.started[*index].is_none()) else {
             return Ok(());
         };
-        let (result, waker) = (Arc::new(OnceLock::new()), waker.clone());
+        let result = Arc::new(OnceLock::new());
+        let waker = waker.clone();
         let shared = Arc::clone(&result);
         thread::spawn("voice", move || {
             if let Ok(packets) = encode(RECIPES[index]) {
@@ -60,7 +61,9 @@ impl BuiltIn {
 }
 
 fn index_of(name: &str) -> Option<usize> {
-    (RECIPES.iter()).position(|(own, ..)| own.eq_ignore_ascii_case(name))
+    RECIPES
+        .iter()
+        .position(|(own, ..)| own.eq_ignore_ascii_case(name))
 }
 
 fn encode((_, seconds, signal): Recipe) -> Result<Vec<Vec<u8>>, OpusError> {

@@ -1,7 +1,7 @@
 //! The sounds on a resident node's disk. Everything here blocks, so it belongs in the jobs of a lane.
 //!
-//! A name may have any characters, so a file is called by a hash of it. The file holds the name's length in two bytes, the name, the
-//! sound's id and the sound's own file.
+//! A sound's name may have any characters, so its file is named after a hash of it. The file holds the name's length in two bytes, the
+//! name, the sound's id and the encoded sound.
 
 use std::fs;
 
@@ -29,7 +29,8 @@ pub(crate) fn run(job: &DiskJob, folder: &Folder) -> Result<Done, StorageError> 
         DiskJob::Read => return Ok(read_all(folder)),
         DiskJob::Write(name, recording) => {
             let length = (name.len() as u16).to_le_bytes();
-            let (id, file) = (recording.id().0, recording.to_file());
+            let id = recording.id().0;
+            let file = recording.to_file();
             let contents = [&length[..], name.as_bytes(), &id, &file].concat();
             folder.replace(&file_name(name), FORMAT, &contents)?;
         }
@@ -39,7 +40,8 @@ pub(crate) fn run(job: &DiskJob, folder: &Folder) -> Result<Done, StorageError> 
 }
 
 fn read_all(folder: &Folder) -> Done {
-    let (mut files, mut errors) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut errors = Vec::new();
     // If the folder cannot be listed, the first write says what is wrong with it.
     let entries = folder
         .path(FOLDER)
@@ -53,7 +55,8 @@ fn read_all(folder: &Folder) -> Done {
             _ => read(folder, &file),
         };
         if let Err(StorageError::Damaged(_)) = result {
-            let _reported_as_damaged = folder.remove(&file, FORMAT);
+            // The damage is reported below, whether or not the file can be removed.
+            let _ = folder.remove(&file, FORMAT);
         }
         match result {
             Ok(sound) => files.extend(sound),

@@ -33,7 +33,8 @@ impl Alarm {
 
 impl Driver<'_> {
     pub(super) fn run_alarm(&mut self) {
-        let (now, clock) = (self.now(), self.site_time().map(|time| time.clock));
+        let now = self.now();
+        let clock = self.site_time().map(|time| time.clock);
         let is_booting = self.site.presence().is_resident && !self.site.is_settled(now);
         let watch = &mut self.timetable.alarm.watch;
         for output in watch.advance(self.site.document(), is_booting, now) {
@@ -57,15 +58,19 @@ impl Driver<'_> {
     /// The `start_us` of an alarm that is raised now.
     pub(super) fn alarm_start_us(&self) -> u64 {
         let start = self.now() + LEAD;
-        (self.site_time()).map_or(0, |time| time.clock.shown_us(start).max(0) as u64)
+        self.site_time()
+            .map_or(0, |time| time.clock.shown_us(start).max(0) as u64)
     }
 
     fn play_alarm(&mut self) {
-        let (now, alarm) = (self.now(), &self.timetable.alarm);
-        // A built-in sound is worth waiting for, because it is ready before the alarm's start.
+        let now = self.now();
+        let alarm = &self.timetable.alarm;
+        // The siren stands in for a missing stored sound. A built-in sound needs no stand-in, because it is encoded before the alarm
+        // starts.
         let packets = alarm.current().and_then(|alarm| {
             let is_stored = !BuiltIn::exists(&alarm.sound);
-            (self.sound(&alarm.sound)).or_else(|| self.sound(SIREN).filter(|_| is_stored))
+            self.sound(&alarm.sound)
+                .or_else(|| self.sound(SIREN).filter(|_| is_stored))
         });
         let (Some(speaker), Some(settings)) = (&mut self.speaker, self.site.presence().speaker)
         else {

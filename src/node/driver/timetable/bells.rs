@@ -18,14 +18,14 @@ use lanradio_timetable::bells::{self, Entry, Outcome, Output, Reason, Room, View
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
-/// A node that has started waits this long at most for the site to settle.
+/// After its start, a node waits at most this long for the site to settle.
 const SETTLED_WITHIN: Duration = Duration::from_secs(3);
 /// How long the exit of a node waits for each of its last two writes.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The bells of this node's speaker.
 pub(super) struct Bells {
-    /// It runs while the driver is borrowed for its view.
+    /// In a `RefCell`, because it runs with a view that borrows the driver.
     pub(super) machine: RefCell<bells::Bells>,
     /// `None` unless the node is resident.
     file: Option<BellFile>,
@@ -101,9 +101,10 @@ impl Driver<'_> {
         self.participant.member.bells = Some(self.timetable.bells.counts);
     }
 
-    /// Gives the state machine its turn. Returns `None` if the node has no speaker.
+    /// Advances the state machine. Returns `None` if the node has no speaker.
     fn advance_bells(&self, now: Instant) -> Option<()> {
-        let (output, presence) = (&self.speaker.as_ref()?.output, self.site.presence());
+        let output = &self.speaker.as_ref()?.output;
+        let presence = self.site.presence();
         let speaker = presence.speaker?;
         let view = View {
             table: &self.timetable.table,
@@ -120,11 +121,15 @@ impl Driver<'_> {
             has_device: !output.is_silent() && !output.is_opening(),
             frames: &|name| Some(self.sound(name)?.len() as u32),
         };
-        (self.timetable.bells.machine.borrow_mut()).handle_timeout(&view, now);
+        self.timetable
+            .bells
+            .machine
+            .borrow_mut()
+            .handle_timeout(&view, now);
         Some(())
     }
 
-    /// A disk that hangs keeps the site from settling, but must not keep the room from ringing.
+    /// Whether the site has settled, or has had time to. A hung disk keeps the site from settling, but must not keep the room from ringing.
     fn has_heard_site(&self, now: Instant) -> bool {
         self.site.is_settled(now) || now.since(self.session.started) >= SETTLED_WITHIN
     }
@@ -143,7 +148,8 @@ impl Driver<'_> {
                 output.mixer().schedule(clip_id(number), clock, Some(1));
             }
             (Output::Ring { number, clock, .. }, Some(packets)) => {
-                let (id, frames) = (clip_id(number), packets.len() as u64);
+                let id = clip_id(number);
+                let frames = packets.len() as u64;
                 output.mixer().extend(id, packets.to_vec());
                 output.mixer().schedule(id, clock, Some(frames));
             }
@@ -155,7 +161,9 @@ impl Driver<'_> {
                 },
                 _,
             ) => {
-                (output.mixer()).schedule(clip_id(number), clock, Some(frames.into()));
+                output
+                    .mixer()
+                    .schedule(clip_id(number), clock, Some(frames.into()));
             }
             (Output::Ring { .. } | Output::Disk(_) | Output::Logged(_), _) => {}
         }
@@ -163,13 +171,17 @@ impl Driver<'_> {
 
     /// Reports each bell as an event. The missed ones share one warning, since there may be a hundred.
     fn report_bells(&mut self, logged: &[Entry]) {
-        let (mut missed, mut last) = (0, None);
+        let mut missed = 0;
+        let mut last = None;
         for Entry { bell, outcome } in logged {
             self.timetable.bells.counts.add(*outcome);
             let due = bell.due_text(&self.timetable.table);
             let name = format!("{} at {due}", sanitize(&bell.sound));
             match (*outcome, outcome.reason()) {
-                (Outcome::Missed(reason), _) => (missed, last) = (missed + 1, Some((name, reason))),
+                (Outcome::Missed(reason), _) => {
+                    missed += 1;
+                    last = Some((name, reason));
+                }
                 (_, Some(why)) => self.report(&Notice::Detail(format!("{name} was silent: {why}"))),
                 (_, None) => self.report(&Notice::Detail(format!("rang {name}"))),
             }
@@ -203,7 +215,7 @@ fn remedy(reason: Reason) -> &'static str {
     }
 }
 
-/// The ids of announcements are random, so they do not meet these.
+/// The mixer's id for a bell. Announcements have random ids, so they do not collide with these.
 fn clip_id(number: u64) -> TrackId {
     TrackId((u128::from(u32::from_be_bytes(*b"bell")) << 96 | u128::from(number)).to_be_bytes())
 }

@@ -19,33 +19,33 @@ use lanradio_wire::site::Body;
 use lanradio_wire::site::time::{ClockOffer, Message, Source};
 use lanradio_wire::time::Instant;
 
-/// By then the other nodes have answered a newcomer. This does not wait for the disk, which may hang.
+/// The time within which the other nodes answer a newcomer. Unlike the site's settling, this does not wait for the disk, which may hang.
 const HEARS_OTHERS_WITHIN: Duration = Duration::from_secs(1);
-/// The peers' ages are renewed and the problems checked this often, in turns that happen anyway.
+/// How often the peers' ages are refreshed and problems are checked. This sets no deadline, and uses turns that happen anyway.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
 /// The most problems that are reported at once.
 const MAX_PROBLEMS: usize = 5;
 
-/// The site's clock, and what the driver has told it and reported of it.
+/// The site's clock, with its latest inputs and the state that was last reported.
 pub(in super::super) struct Clock {
     /// `None` before the first turn, and in a host.
     machine: Option<SiteClock>,
-    system: System,
-    /// When the peers are first listed.
+    system: SystemSource,
+    /// When to pass the peers to the state machine for the first time.
     hears_others_at: Option<Instant>,
-    /// The site's revision when they were last listed.
+    /// The site's revision when the peers were last passed on.
     revision: u64,
     check_at: Instant,
     has_rules: bool,
     next_bell: NextBell,
-    /// What beacons say.
+    /// The clock offer in this node's beacons.
     offer: ClockOffer,
     reported_source: Option<Source>,
     reported_problems: Vec<Problem>,
 }
 
-/// How the system clock's source is known.
-enum System {
+/// The source of the system clock: set by `--clock`, or detected.
+enum SystemSource {
     Flag(Source),
     Detected(Trust),
 }
@@ -55,7 +55,10 @@ impl Clock {
         let now = session.clock.now();
         Clock {
             machine: None,
-            system: (config.site.clock).map_or(System::Detected(Trust::new(now)), System::Flag),
+            system: config
+                .site
+                .clock
+                .map_or(SystemSource::Detected(Trust::new(now)), SystemSource::Flag),
             hears_others_at: None,
             revision: 0,
             check_at: now,
@@ -72,7 +75,7 @@ impl Clock {
         machine.or(self.hears_others_at)
     }
 
-    /// What this node's beacons say about its clock.
+    /// The clock offer for this node's beacons.
     pub(in super::super) fn offer(&self) -> ClockOffer {
         self.offer
     }
@@ -81,7 +84,8 @@ impl Clock {
 impl Driver<'_> {
     pub(super) fn run_site_clock(&mut self) {
         let now = self.read_system_clock();
-        let (site, table) = (&self.site, &self.timetable.table);
+        let site = &self.site;
+        let table = &self.timetable.table;
         let clock = &mut self.timetable.clock;
         let Some(machine) = &mut clock.machine else {
             return;
@@ -109,12 +113,12 @@ impl Driver<'_> {
         }
     }
 
-    /// The site's time, which may be untrusted; `None` while this node is still finding out.
+    /// The site's time, which may be untrusted; `None` while this node is still determining it.
     pub(super) fn site_time(&self) -> Option<SiteTime> {
         self.timetable.clock.machine.as_ref()?.time()
     }
 
-    /// Where the site's time comes from. While this node is finding that out anew, it is the last answer.
+    /// The source of the site's time. While this node is determining it again, returns the last known source.
     pub(super) fn time_source(&self) -> Source {
         let source = self.site_time().map(|time| time.source);
         source
@@ -122,13 +126,13 @@ impl Driver<'_> {
             .unwrap_or_default()
     }
 
-    /// Sentences about what is wrong with the site's time or its clocks, each with a remedy.
+    /// Warnings about the site's time and its clocks, each with a remedy.
     pub(super) fn clock_warnings(&self) -> Vec<String> {
         let problems = self.clock_problems().into_iter();
         problems.map(|problem| self.describe(problem)).collect()
     }
 
-    /// Sets the site's time, as staff has asked.
+    /// Sets the site's time at the request of staff.
     pub(super) fn set_site_time(&mut self, time: Timestamp) -> Result<(), RequestError> {
         let now = self.read_system_clock();
         let machine = self.timetable.clock.machine.as_mut();
@@ -159,13 +163,15 @@ impl Driver<'_> {
 
     /// Gives the state machine the system clock, and returns the moment of that reading.
     fn read_system_clock(&mut self) -> Instant {
-        let (local, site, clock) = (self.session.clock, &self.site, &mut self.timetable.clock);
+        let local = self.session.clock;
+        let site = &self.site;
+        let clock = &mut self.timetable.clock;
         if self.config.site.is_host() {
             return local.now();
         }
         let source = match &mut clock.system {
-            System::Flag(source) => *source,
-            System::Detected(trust) => trust.poll(local, local.now()),
+            SystemSource::Flag(source) => *source,
+            SystemSource::Detected(trust) => trust.poll(local, local.now()),
         };
         let (now, wall_us) = local.now_with_wall_us();
         let machine = clock.machine.get_or_insert_with(|| {
@@ -176,9 +182,10 @@ impl Driver<'_> {
         now
     }
 
-    /// Does what is due, and puts a changed offer into the beacons.
+    /// Advances the state machine, and updates the beacons if the offer has changed.
     fn flush_clock(&mut self) {
-        let (now, clock) = (self.now(), &mut self.timetable.clock);
+        let now = self.now();
+        let clock = &mut self.timetable.clock;
         let Some(machine) = &mut clock.machine else {
             return;
         };
@@ -192,17 +199,21 @@ impl Driver<'_> {
         }
     }
 
-    /// Each message carries the moment of its making, so it cannot wait for the end of the turn.
+    /// Sends the clock's messages at once. Each carries a timestamp, so it cannot wait for the end of the turn.
     fn send_time_messages(&mut self) {
-        while let Some((to, message)) =
-            (self.timetable.clock.machine.as_mut()).and_then(SiteClock::poll_output)
+        while let Some((to, message)) = self
+            .timetable
+            .clock
+            .machine
+            .as_mut()
+            .and_then(SiteClock::poll_output)
         {
             self.site.send(Destination::Node(to), Body::Time(message));
             self.flush_site();
         }
     }
 
-    /// Returns whether the source has changed.
+    /// Reports a change of the time's source. Returns whether it has changed.
     fn report_source(&mut self) -> bool {
         let Some(source) = self.site_time().map(|time| time.source) else {
             return false;
@@ -216,9 +227,10 @@ impl Driver<'_> {
 
     /// Warns once of each problem, while there are rules.
     fn report_problems(&mut self) {
-        let problems = match self.timetable.clock.has_rules {
-            true => self.clock_problems(),
-            false => Vec::new(),
+        let problems = if self.timetable.clock.has_rules {
+            self.clock_problems()
+        } else {
+            Vec::new()
         };
         let reported = &mut self.timetable.clock.reported_problems;
         let before = std::mem::replace(reported, problems.clone());

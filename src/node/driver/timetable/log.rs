@@ -19,14 +19,14 @@ use lanradio_wire::time::Instant;
 /// How long a request waits for this node's disk.
 const DISK_TIMEOUT: Duration = Duration::from_millis(500);
 const MAX_WAITING: usize = 32;
-/// Logs that are gathered at once.
+/// The most logs that are gathered concurrently.
 const MAX_GATHERING: usize = 4;
 
-/// The requests that wait.
+/// The pending requests for the log.
 #[derive(Default)]
 pub(super) struct Log {
     waiting: Vec<Waiting>,
-    /// Each thread that gathers holds a clone.
+    /// Counts the gathering threads, each of which holds a clone.
     gathering: Arc<()>,
 }
 
@@ -48,19 +48,20 @@ impl Driver<'_> {
         let due: Vec<_> = self.timetable.log.waiting.extract_if(.., is_due).collect();
         for one in due {
             let entries = self.timetable.bells.machine.get_mut().log(one.limit);
-            match one.is_for_site {
-                true => self.start_gathering(OwnLog { entries }, one),
-                false => one.request.answer(content(json!(OwnLog { entries }))),
+            if one.is_for_site {
+                self.start_gathering(OwnLog { entries }, one);
+            } else {
+                one.request.answer(content(json!(OwnLog { entries })));
             }
         }
     }
 
-    /// Answers `Log`, now or later.
+    /// Answers a `Log` request, now or later, with the log of the whole site.
     pub(super) fn gather_log(&mut self, limit: usize, request: Request) {
         self.queue_for_log(limit, true, request);
     }
 
-    /// Answers `OwnLog`, now or later.
+    /// Answers an `OwnLog` request, now or later, with this room's log.
     pub(super) fn serve_log(&mut self, limit: usize, request: Request) {
         self.queue_for_log(limit, false, request);
     }
@@ -94,7 +95,7 @@ impl Driver<'_> {
             passphrase: self.session.target.passphrase.clone(),
         };
         let token = Arc::clone(&self.timetable.log.gathering);
-        // Without a thread the request is dropped, and its client is told to try again.
+        // If the thread cannot be spawned, the request is dropped, and its client is told to try again.
         drop(thread::spawn("bell log", move || {
             request.answer(content(gathering.run()));
             drop(token);

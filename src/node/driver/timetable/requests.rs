@@ -1,6 +1,6 @@
 //! The requests that concern the timetable.
 //!
-//! An edit becomes an edit of the site, so it is confirmed, and recognised when it is repeated, as those are.
+//! Each edit becomes an edit of the site, which confirms it and detects repeated requests.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,12 +25,12 @@ use lanradio_wire::time::Instant;
 
 /// How long a request waits for a node that has just started to learn the site's time and rules.
 const START_WITHIN: Duration = Duration::from_secs(2);
-/// The most requests that wait for that.
+/// The most requests that can wait for start-up.
 const MAX_EARLY: usize = 32;
-/// The most kinds of music that one request looks up, because each may search the library.
+/// The most distinct music names that one request looks up, because each may search the library.
 const MAX_MUSIC_CHECKS: usize = 8;
 
-/// The requests that came before this node could answer them well, each with its deadline.
+/// The requests that arrived before this node knew the site's time and rules, each with its deadline.
 #[derive(Default)]
 pub(super) struct Requests {
     early: Vec<(Instant, TimetableRequest, Request)>,
@@ -49,7 +49,8 @@ impl Driver<'_> {
         if self.timetable.requests.early.is_empty() {
             return;
         }
-        let (now, is_ready) = (self.now(), self.knows_timetable());
+        let now = self.now();
+        let is_ready = self.knows_timetable();
         let early = &mut self.timetable.requests.early;
         let due = early.extract_if(.., |(until, ..)| is_ready || *until <= now);
         for (_, kind, request) in Vec::from_iter(due) {
@@ -67,7 +68,7 @@ impl Driver<'_> {
         }
         let can_wait = match &kind {
             TimetableRequest::Edit { edit, .. } => match &**edit {
-                // It waits only for its sound's name, and so as not to overtake the end of an earlier alarm.
+                // An alarm waits only if its sound is still unknown, or if it would overtake the clearing of an earlier alarm.
                 Edit::Alarm(Some(alarm)) => {
                     !self.timetable.table.has_sound(&alarm.sound)
                         || self.timetable.requests.has_end_of_alarm()
@@ -92,7 +93,9 @@ impl Driver<'_> {
 
     /// A number that changes whenever [`Driver::timetable_summary`] does.
     pub(in super::super) fn timetable_revision(&self) -> u64 {
-        (self.timetable.digest).wrapping_add(self.time_source() as u64)
+        self.timetable
+            .digest
+            .wrapping_add(self.time_source() as u64)
     }
 
     /// A snapshot of the timetable, without the warnings about clocks, sounds and music.
@@ -109,15 +112,20 @@ impl Driver<'_> {
         }
     }
 
-    /// The edit that keeps a room's rules with it when it is renamed; `None` if no rule names it, or some speaker keeps the old name.
-    pub(in super::super) fn rules_follow(&self, room: &str, name: Option<&str>) -> Option<Edit> {
+    /// The edit that updates the rules when a room is renamed. `None` if no rule names the room, or if another speaker keeps the old name.
+    pub(in super::super) fn rename_in_rules(&self, room: &str, name: Option<&str>) -> Option<Edit> {
         let view = self.site.view();
         let renamed = view.find(room).ok()?;
         let (old, id) = renamed.first().map(|one| (&one.name, one.speaker.id))?;
         let members = view.rooms.iter().flat_map(|room| &room.members);
         let namesakes = members.filter(|member| is_same_name(&member.name, old));
-        let mut addressed = (self.timetable.table.rules.iter()).flat_map(|rule| &rule.rooms);
-        // Only its own computer knows the host name that a room returns to.
+        let mut addressed = self
+            .timetable
+            .table
+            .rules
+            .iter()
+            .flat_map(|rule| &rule.rooms);
+        // Without a new name, use the speaker's id: the room reverts to its host name, which only its own computer knows.
         let new = name.map_or_else(|| id.to_string(), |name| name.trim().into());
         (namesakes.count() == renamed.len() && addressed.any(|room| is_same_name(room, old)))
             .then(|| Edit::RenameRoom(old.clone(), new))
@@ -170,7 +178,7 @@ impl Driver<'_> {
         }
     }
 
-    /// What a client's edit writes to the site, and what it does.
+    /// Validates a client's edit, and returns the site's edit with a summary of its effect.
     fn site_edit_for(
         &mut self,
         mut edit: Edit,
@@ -188,7 +196,8 @@ impl Driver<'_> {
         let mut sounds = rules.iter().filter_map(Rule::sound);
         sounds.try_for_each(|name| self.timetable.table.check_sound(name))?;
         let missing = self.missing_music(rules.iter());
-        // Music that is not found is a typo, unless the library is still being read, or a whole timetable is restored before its music.
+        // Treat missing music as a typo, unless the library is still being scanned, or a whole timetable is being restored before its
+        // music.
         let is_strict = rules.len() <= 2 && !self.servers.handle.library.is_scanning();
         let is_typo = |error: &&RequestError| {
             is_strict && matches!(error.class(), ErrorClass::NotFound | ErrorClass::Invalid)
@@ -213,10 +222,11 @@ impl Driver<'_> {
         Ok((site::Edit::Write(effect.changes), Some(edited)))
     }
 
-    /// Works out an edit, and writes the defaults that it needs.
+    /// Computes an edit's effect, and writes the defaults that it depends on.
     fn effect_of(&mut self, edit: Edit) -> Result<Effect, RequestError> {
         self.read_timetable();
-        let (time, seed) = (self.trusted_now(), self.participant.member.command_number());
+        let time = self.trusted_now();
+        let seed = self.participant.member.command_number();
         let effect = edit.effect(&self.timetable.table, self.site.document(), time, seed)?;
         self.site.assume(effect.assumed.clone());
         Ok(effect)

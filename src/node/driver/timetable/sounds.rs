@@ -28,10 +28,11 @@ use lanradio_wire::time::Instant;
 
 /// Sounds are read no faster than this, so that the music has priority.
 const BYTES_PER_SECOND: u32 = 4 << 20;
-/// A request may take this long, and as long again as its sound takes on the slowest network.
+/// The timeout of a request, in addition to its transfer time.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+/// The transfer time is calculated for this rate.
 const SLOWEST_BYTES_PER_SECOND: u32 = 100_000;
-/// Rooms have this long to fetch a new sound before they are warned of.
+/// How long rooms have to fetch a new sound before a warning names them.
 const COPIED_WITHIN: Duration = Duration::from_secs(10);
 
 /// The sounds of this node.
@@ -39,7 +40,7 @@ pub(in super::super) struct Sounds {
     copies: Copies,
     built_in: BuiltIn,
     uploads: Vec<uploads::Upload>,
-    /// The timetable and the site's revision that `copies` was last told of.
+    /// The timetable and the site's revision that were last passed to `copies`.
     followed: (Arc<Timetable>, u64),
     /// When the list of sounds last changed.
     listed_at: Instant,
@@ -89,7 +90,9 @@ impl Sounds {
             &self.storage,
         ) {
             (Some(Ok(Done::Read(files, errors))), Some(storage)) => {
-                errors.iter().for_each(|error| storage.report(error, now));
+                for error in &errors {
+                    storage.report(error, now);
+                }
                 self.copies.handle_read(files, now);
             }
             (Some(result), _) => self.copies.handle_written(result.is_ok(), now),
@@ -102,7 +105,11 @@ impl Sounds {
             self.lane = storage.lane("sounds").ok();
         }
         let work = move |folder: &_| files::run(&job, folder);
-        if !(self.lane.as_mut()).is_some_and(|lane| lane.submit(now, work)) {
+        if !self
+            .lane
+            .as_mut()
+            .is_some_and(|lane| lane.submit(now, work))
+        {
             self.copies.handle_written(false, now);
         }
     }
@@ -121,7 +128,8 @@ impl Sounds {
         let fetch = Fetcher::start(client, session.waiter.waker(), BYTES_PER_SECOND).ok();
         self.fetch = fetch.filter(|(fetcher, _)| fetcher.submit(session.home(), job).is_ok());
         if self.fetch.is_none() {
-            (self.copies).handle_fetched(Err(FetchFailure::Other), session.clock.now());
+            self.copies
+                .handle_fetched(Err(FetchFailure::Other), session.clock.now());
         }
     }
 }
@@ -142,9 +150,10 @@ impl Driver<'_> {
         }
     }
 
-    /// Sentences about the sounds that running rooms lack, each with a remedy.
+    /// Warnings about the sounds that running rooms lack, each with a remedy.
     pub(super) fn sound_warnings(&self) -> Vec<String> {
-        let (sounds, table) = (&self.timetable.sounds, &self.timetable.table);
+        let sounds = &self.timetable.sounds;
+        let table = &self.timetable.table;
         let is_new = self.now() < sounds.listed_at + COPIED_WITHIN;
         let mut warnings = Vec::new();
         for Sound { name, id, .. } in &table.sounds {
@@ -160,7 +169,8 @@ impl Driver<'_> {
         }
         let available = sounds.copies.available_digest();
         let others = self.site.neighbours().map(|node| &node.presence);
-        let lacking: BTreeSet<_> = (others.chain([self.site.presence()]))
+        let lacking: BTreeSet<_> = others
+            .chain([self.site.presence()])
             .filter(|room| room.speaker.is_some() && room.sounds != available)
             .map(|room| &*room.name)
             .collect();
@@ -173,7 +183,7 @@ impl Driver<'_> {
         warnings
     }
 
-    /// Answers `Sound`.
+    /// Answers a `Sound` request with the sound's file.
     pub(super) fn serve_sound(&mut self, id: SoundId, request: Request) {
         request.answer(match self.timetable.sounds.copies.by_id(id) {
             Some(recording) => Answer::Content {
@@ -189,8 +199,10 @@ impl Driver<'_> {
 
     /// Tells the copies what has changed in the timetable and among the nodes.
     fn follow_sounds(&mut self) {
-        let (now, table) = (self.now(), Arc::clone(&self.timetable.table));
-        let (sounds, revision) = (&mut self.timetable.sounds, self.site.revision());
+        let now = self.now();
+        let table = Arc::clone(&self.timetable.table);
+        let sounds = &mut self.timetable.sounds;
+        let revision = self.site.revision();
         let (before, was_revision) =
             std::mem::replace(&mut sounds.followed, (Arc::clone(&table), revision));
         let is_new = !Arc::ptr_eq(&before, &table);
@@ -199,7 +211,10 @@ impl Driver<'_> {
             sounds.listed_at = now;
         }
         if (is_new || was_revision != revision) && !table.sounds.is_empty() {
-            let reachable = (self.site.neighbours()).filter(|node| node.presence.http_port != 0);
+            let reachable = self
+                .site
+                .neighbours()
+                .filter(|node| node.presence.http_port != 0);
             let peers = reachable.map(|node| Peer {
                 process: node.process,
                 addr: at_port(node.addr, node.presence.http_port),
@@ -219,19 +234,19 @@ impl Driver<'_> {
             _ => None,
         });
         let of_alarm = table.alarm.iter().flat_map(|alarm| [&*alarm.sound, SIREN]);
-        let (built_in, waker) = (
-            &mut self.timetable.sounds.built_in,
-            self.session.waiter.waker(),
-        );
-        let started =
-            (of_alarm.chain(of_rules)).try_for_each(|name| built_in.prepare(name, &waker));
+        let built_in = &mut self.timetable.sounds.built_in;
+        let waker = self.session.waiter.waker();
+        let started = of_alarm
+            .chain(of_rules)
+            .try_for_each(|name| built_in.prepare(name, &waker));
         if let Err(error) = started {
             self.report(&Notice::Warning(error.to_string()));
         }
     }
 
     fn run_copies(&mut self) {
-        let (now, sounds) = (self.now(), &mut self.timetable.sounds);
+        let now = self.now();
+        let sounds = &mut self.timetable.sounds;
         sounds.take_results(now);
         while let Some(output) = sounds.copies.poll_output(now) {
             match output {

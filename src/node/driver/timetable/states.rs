@@ -29,7 +29,7 @@ use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
 
-/// A host answers from its own thread, which does not wake this one.
+/// How often answers are polled, because a host answers from its own thread, which does not wake this one.
 const POLLS_EVERY: Duration = Duration::from_millis(100);
 /// Longer than the requests' own timeouts, so it matters only if a host hangs.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(45);
@@ -38,13 +38,13 @@ const ANSWERED_WITHIN: Duration = Duration::from_secs(45);
 #[derive(Default)]
 pub(super) struct States {
     machine: states::States,
-    /// At most one for each station.
-    asked: Vec<Asked>,
+    /// The requests in flight, at most one for each station.
+    pending: Vec<PendingRequest>,
     due_at: Option<Instant>,
     checks: RefCell<choice::Checks>,
 }
 
-struct Asked {
+struct PendingRequest {
     station: String,
     is_pause: bool,
     answer: oneshot::Receiver<Answer>,
@@ -57,12 +57,12 @@ impl States {
     }
 
     fn take_answers(&mut self, time: &SiteTime, now: Instant) {
-        self.asked.retain_mut(|asked| {
-            let result = match asked.answer.try_recv() {
-                Err(TryRecvError::Empty) if now < asked.until => return true,
+        self.pending.retain_mut(|pending| {
+            let result = match pending.answer.try_recv() {
+                Err(TryRecvError::Empty) if now < pending.until => return true,
                 Err(_) => Err(RequestError::Timeout),
                 Ok(Answer::Refused(error))
-                    if asked.is_pause && error.class() == ErrorClass::NotFound =>
+                    if pending.is_pause && error.class() == ErrorClass::NotFound =>
                 {
                     Ok(())
                 }
@@ -70,7 +70,8 @@ impl States {
                 Ok(_) => Ok(()),
             };
             let result = result.map_err(|error| Failure::Refused(error.to_string()));
-            (self.machine).handle_result(&asked.station, result, time, now);
+            self.machine
+                .handle_result(&pending.station, result, time, now);
             false
         });
     }
@@ -88,16 +89,20 @@ impl Driver<'_> {
         else {
             return;
         };
-        let (table, states) = (&self.timetable.table, &mut self.timetable.states);
+        let table = &self.timetable.table;
+        let states = &mut self.timetable.states;
         states.take_answers(&time, now);
-        if (states.machine).is_due(table, self.site.revision(), &time, now) {
+        if states
+            .machine
+            .is_due(table, self.site.revision(), &time, now)
+        {
             self.advance_states(&time, now);
             while let Some(output) = self.timetable.states.machine.poll_output() {
                 self.carry_out_state(output, &time);
             }
         }
         let states = &mut self.timetable.states;
-        let poll_at = (!states.asked.is_empty()).then_some(now + POLLS_EVERY);
+        let poll_at = (!states.pending.is_empty()).then_some(now + POLLS_EVERY);
         states.due_at = states
             .machine
             .poll_timeout(&time)
@@ -106,9 +111,10 @@ impl Driver<'_> {
             .min();
     }
 
-    /// Has the leader of a station record a pause or a stop, so that the timetable does not start the music again. Hosts do this too.
-    pub(super) fn record_music_by_hand(&mut self) {
-        let (node, now) = (&self.participant.member.engine.node, self.now());
+    /// Records a manual pause or stop on the station's leader, so that the timetable does not restart the music. Hosts do this too.
+    pub(super) fn record_manual_control(&mut self) {
+        let node = &self.participant.member.engine.node;
+        let now = self.now();
         let machine = &mut self.timetable.states.machine;
         if node.is_resuming() {
             machine.handle_resumed();
@@ -125,7 +131,8 @@ impl Driver<'_> {
             fate => machine.handle_fate(fate, station, self.site.document()),
         };
         if let Some((key, value)) = field {
-            let _full = self.site.write(vec![(key, Some(value))]);
+            // This fails only if the document is full.
+            let _ = self.site.write(vec![(key, Some(value))]);
         }
     }
 
@@ -135,7 +142,7 @@ impl Driver<'_> {
         checks.check(music, &self.library.handle(), self.site.saved())
     }
 
-    /// Applies a rule's music or volume now, as a change by hand would, and answers the request.
+    /// Applies a rule's music or volume now, like a manual change, and answers the request.
     pub(super) fn try_state(&mut self, rule: &Rule, number: u64, mut request: Request) {
         let result = match &rule.action {
             Action::Play { music, shuffle } => {
@@ -155,10 +162,11 @@ impl Driver<'_> {
     }
 
     fn advance_states(&mut self, time: &SiteTime, now: Instant) {
-        let (site, node) = (&self.site, &self.participant.member.engine.node);
+        let site = &self.site;
+        let node = &self.participant.member.engine.node;
         let others = site.neighbours().map(|node| (node.process, &node.presence));
         let speaker = self.config.speaker.as_ref();
-        let around = Surroundings {
+        let surroundings = Surroundings {
             document: site.document(),
             revision: site.revision(),
             saved: &site.saved(),
@@ -173,8 +181,9 @@ impl Driver<'_> {
                 node.plan().has_whole_queue() && !has_replaced(number, node.plan().queue())
             },
         };
-        let (table, machine) = (&self.timetable.table, &mut self.timetable.states.machine);
-        machine.advance(table, &around, time, now);
+        let table = &self.timetable.table;
+        let machine = &mut self.timetable.states.machine;
+        machine.advance(table, &surroundings, time, now);
     }
 
     fn carry_out_state(&mut self, output: Output, time: &SiteTime) {
@@ -195,7 +204,8 @@ impl Driver<'_> {
                     Err(error) if !waits => Failure::Unavailable(error.to_string()),
                     _ => Failure::Scanning,
                 };
-                let (now, machine) = (self.now(), &mut self.timetable.states.machine);
+                let now = self.now();
+                let machine = &mut self.timetable.states.machine;
                 machine.handle_result(&station, Err(failure), time, now);
                 self.session.waiter.waker().wake();
             }
@@ -219,7 +229,8 @@ impl Driver<'_> {
                 }));
             }
             Output::Failed { rule, is_end, why } => {
-                let (verb, why) = (if is_end { "pause" } else { "start" }, sanitize(&why));
+                let verb = if is_end { "pause" } else { "start" };
+                let why = sanitize(&why);
                 self.report(&Notice::Warning(format!(
                     "the timetable cannot {verb} the music of rule {rule}, and keeps trying: {why}"
                 )));
@@ -237,7 +248,9 @@ impl Driver<'_> {
     }
 
     fn try_volume(&mut self, rule: &Rule, percent: u16) -> Result<(), RequestError> {
-        let (view, now, mut result) = (self.site.view(), self.now(), Err(RequestError::NoRooms));
+        let view = self.site.view();
+        let now = self.now();
+        let mut result = Err(RequestError::NoRooms);
         for room in &view.rooms {
             let mut members = room.members.iter().filter(|member| member.node.is_some());
             let Some(member) = members.find(|member| {
@@ -263,7 +276,8 @@ impl Driver<'_> {
         shuffle: bool,
         number: u64,
     ) -> Result<RequestKind, RequestError> {
-        let (catalog, saved) = (self.library.handle().catalog(), self.site.saved());
+        let catalog = self.library.handle().catalog();
+        let saved = self.site.saved();
         let choice = choice::find(music, &catalog, &saved)?;
         choice::check_available(&choice, &catalog, &saved)?;
         Ok(RequestKind::Enqueue(Box::new(Enqueue {
@@ -298,7 +312,7 @@ impl Driver<'_> {
         let is_pause = !matches!(kind, RequestKind::Enqueue(_));
         let (request, answer) = Request::new(kind, self.session.sockets.local_addr(), true);
         let until = self.now() + ANSWERED_WITHIN;
-        self.timetable.states.asked.push(Asked {
+        self.timetable.states.pending.push(PendingRequest {
             station,
             is_pause,
             answer,
@@ -307,7 +321,7 @@ impl Driver<'_> {
         self.dispatch_own(request);
     }
 
-    /// The participant may have had its turn already, so it gets another.
+    /// Dispatches a request of this node itself. The participant may have had its turn already, so this wakes the driver for another.
     fn dispatch_own(&mut self, request: Request) {
         self.dispatch(request);
         self.session.waiter.waker().wake();
@@ -318,7 +332,7 @@ fn is_on_air(node: &Node) -> bool {
     node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)))
 }
 
-/// `None` unless the node leads, or is announcing an end that somebody may have wanted.
+/// The state of the station's music. `None` unless the node leads, or is announcing that the music was stopped or has run out.
 fn fate(node: &Node) -> Option<Fate> {
     let queue = node.plan().queue();
     match node.state()? {

@@ -1,4 +1,4 @@
-//! Bells that staff try out. They travel as announcements, so they need no clock, and no room logs them.
+//! Test rings of bells (`schedule try`). They are sent as announcements, so they need no clock, and no room logs them.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const MAX_WAITING: usize = 8;
 /// The trials that cannot start yet.
 #[derive(Default)]
 pub(super) struct Trials {
-    /// Each with its deadline.
+    /// The deadline, rule and request of each trial.
     waiting: Vec<(Instant, Rule, Request)>,
 }
 
@@ -35,7 +35,8 @@ impl Trials {
 impl Driver<'_> {
     /// Rings a rule's sound now in the rooms that it addresses, and answers the request.
     pub(in super::super) fn try_bell(&mut self, rule: &Rule, request: Request) {
-        let (deadline, trials) = (self.now() + TIMEOUT, &mut self.timetable.bells.trials);
+        let deadline = self.now() + TIMEOUT;
+        let trials = &mut self.timetable.bells.trials;
         if trials.waiting.len() == MAX_WAITING {
             return request.answer(Answer::Refused(RequestError::TooManyRequests));
         }
@@ -46,18 +47,24 @@ impl Driver<'_> {
         let now = self.now();
         for (deadline, rule, request) in std::mem::take(&mut self.timetable.bells.trials.waiting) {
             let is_overdue = now >= deadline;
-            let result = match is_overdue || self.site.is_settled(now) {
-                true => self.start_trial(&rule, is_overdue).transpose(),
-                false => None,
+            let result = if is_overdue || self.site.is_settled(now) {
+                self.start_trial(&rule, is_overdue).transpose()
+            } else {
+                None
             };
             match result {
                 Some(result) => request.answer(result.unwrap_or_else(Answer::Refused)),
-                None => (self.timetable.bells.trials.waiting).push((deadline, rule, request)),
+                None => self
+                    .timetable
+                    .bells
+                    .trials
+                    .waiting
+                    .push((deadline, rule, request)),
             }
         }
     }
 
-    /// Returns `None` if the sound may still come.
+    /// Starts a trial, and returns its answer. Returns `None` if the sound is missing but may still arrive.
     fn start_trial(
         &mut self,
         rule: &Rule,
@@ -77,10 +84,8 @@ impl Driver<'_> {
             }
         };
         let audience = self.audience_of(rule)?;
-        let (rooms, warnings) = (
-            sanitized(&audience.reached(&[])),
-            sanitized(&audience.warnings(&[])),
-        );
+        let rooms = sanitized(&audience.reached(&[]));
+        let warnings = sanitized(&audience.warnings(&[]));
         self.announce_packets(audience, packets.to_vec())?;
         Ok(Some(content(json!({
             "done": true, "applied": true, "stored": false, "rooms": rooms, "warnings": warnings,
@@ -96,11 +101,12 @@ impl Driver<'_> {
             .filter(is_addressed)
             .map(|one| one.speaker.id.to_string());
         let audience = Audience::of(&Address::Rooms(ids.collect()), &view)?;
-        match audience.peers().is_empty() {
-            true => Err(RequestError::Invalid(
+        if audience.peers().is_empty() {
+            Err(RequestError::Invalid(
                 "no running room is addressed by this rule; lanradio rooms shows which are offline or off".into(),
-            )),
-            false => Ok(audience),
+            ))
+        } else {
+            Ok(audience)
         }
     }
 }

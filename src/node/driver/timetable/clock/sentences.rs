@@ -1,4 +1,4 @@
-//! What a node says about the site's time, each with a remedy.
+//! Warnings and errors about the site's time, each with a remedy.
 
 use crate::control::timetable::warnings::NO_CLOCK;
 use crate::timetable::clock_words::{difference, origin};
@@ -8,7 +8,7 @@ use lanradio_timetable::clock::{NotSet, Problem};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::Source;
 
-/// The warning for a problem, while the site's time has this source.
+/// The warning for `problem`. `source` is the source of the site's time.
 pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> String {
     match problem {
         Problem::NoTrustedClock => NO_CLOCK.into(),
@@ -34,7 +34,7 @@ pub(super) fn of_problem(problem: Problem, source: Source, site: &Site) -> Strin
     }
 }
 
-/// Why the time was not set.
+/// The error for a refused attempt to set the time.
 pub(super) fn of_refusal(refusal: NotSet, site: &Site) -> String {
     match refusal {
         NotSet::HasServer(process) => format!(

@@ -20,12 +20,13 @@ use lanradio_timetable::Timetable;
 use lanradio_timetable::bells::{self, Entry, Line, Outcome, Room, RoomLog};
 use lanradio_wire::at_port;
 
-/// The time that one room has to answer, and the time for all.
+/// How long one room has to answer.
 const ROOM_TIMEOUT: Duration = Duration::from_millis(1_000);
+/// How long all rooms together have to answer.
 const TIMEOUT: Duration = Duration::from_millis(1_200);
-/// Rooms that are asked at once.
+/// The most rooms that are queried concurrently.
 const MAX_PARALLEL: usize = 16;
-/// No entry is longer in JSON.
+/// The maximum size of an entry in JSON.
 const ENTRY_BYTES: usize = 4 << 10;
 
 /// A node's answer to `GET /api/v1/schedule/log/own`.
@@ -90,7 +91,9 @@ impl Gathering {
         }
         let (done, answers) = bounded(members.len());
         for _ in 0..waiting.len().min(MAX_PARALLEL) {
-            let (waiting, done, home) = (waiting.clone(), done.clone(), self.home);
+            let waiting = waiting.clone();
+            let done = done.clone();
+            let home = self.home;
             let mut client = Client::new(self.passphrase.clone());
             drop(thread::spawn("bell log fetch", move || {
                 for (index, job) in waiting.try_iter() {
@@ -105,7 +108,8 @@ impl Gathering {
             }));
         }
         drop(done);
-        let (mut logs, timeout) = (Vec::from_iter(members.iter().map(|_| None)), after(TIMEOUT));
+        let mut logs = Vec::from_iter(members.iter().map(|_| None));
+        let timeout = after(TIMEOUT);
         while let Some((index, log)) = select! {
             recv(answers) -> answer => answer.ok(),
             recv(timeout) -> _ => None,
@@ -127,7 +131,7 @@ impl Gathering {
         }
     }
 
-    /// The speakers of one room share a row, unless their outcomes differ.
+    /// Formats one bell as JSON. The speakers of a room share a row, unless their outcomes differ.
     fn show(&self, Line { bell, rooms }: &Line, members: &[&Member]) -> Value {
         let rooms = rooms.iter().map(|(index, outcome)| {
             let member = members[*index];
@@ -156,16 +160,18 @@ fn address(member: &Member) -> Option<SocketAddr> {
 }
 
 fn absence(member: &Member) -> &'static str {
-    match member.is_online() {
-        true => "does not answer",
-        false => "is offline",
+    if member.is_online() {
+        "does not answer"
+    } else {
+        "is offline"
     }
 }
 
 fn warning(member: &Member) -> String {
-    let remedy = match member.is_online() {
-        true => "run lanradio doctor there",
-        false => "switch it on to see its bells",
+    let remedy = if member.is_online() {
+        "run lanradio doctor there"
+    } else {
+        "switch it on to see its bells"
     };
     format!(
         "the log of {} is missing, because it {}; {remedy}",

@@ -14,7 +14,7 @@ use lanradio_timetable::sounds::{Origin, Recording};
 /// The encoder adds this many frames of silence to any sound.
 const TRAILING_FRAMES: usize = 2;
 
-/// Encodes an upload on a thread, as an announcement is encoded. Errors call it `name`, and `waker` fires at the end.
+/// Encodes an upload on a thread, in the same way as an announcement. `name` appears in errors, and `waker` fires at the end.
 pub(super) fn encode(
     file: Spool,
     name: String,
@@ -23,7 +23,8 @@ pub(super) fn encode(
 ) -> Result<Receiver<Result<Recording, String>>, ThreadError> {
     let (to, result) = bounded(1);
     thread::spawn("voice", move || {
-        let _node_has_exited = to.send(encode_now(&file, &name, levels));
+        // This fails only if the node has exited.
+        let _ = to.send(encode_now(&file, &name, levels));
         waker.wake();
     })?;
     Ok(result)

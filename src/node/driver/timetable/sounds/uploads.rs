@@ -1,4 +1,4 @@
-//! Uploads of sounds: each is encoded, listed in the timetable, and answered once it would survive this node.
+//! Uploads of sounds. Each is encoded, listed in the timetable, and acknowledged once it would survive the loss of this node.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use lanradio_timetable::sounds::{Recording, entry_for};
 use lanradio_timetable::{Edit, Sound};
 use lanradio_wire::time::Instant;
 
-/// Uploads that are encoded or wait at one time. Each holds up to 23 MB of samples.
+/// The most uploads in progress. Each holds up to 23 MB of samples.
 const MAX_UPLOADS: usize = 4;
 /// The longest wait for the other nodes, before the sound is listed and again after that.
 const OTHERS_WITHIN: Duration = Duration::from_secs(2);
@@ -31,9 +31,9 @@ pub(in super::super) struct Upload {
 
 enum Stage {
     Encoding(Receiver<Result<Recording, String>>),
-    /// Its name depends on the sounds that this node may still be fetching, until then at most.
+    /// Waits, at most until the deadline, for sounds that this node is still fetching, because the new sound's name depends on them.
     Encoded(Recording, Instant),
-    /// It waits for another node's copy, until then at most.
+    /// Waits, at most until the deadline, for another node to copy the sound.
     Listed(Sound, Instant),
 }
 
@@ -47,7 +47,7 @@ impl Upload {
 }
 
 impl Driver<'_> {
-    /// Answers `MayAddSound`.
+    /// Answers a `MayAddSound` request, which checks whether an upload would be accepted.
     pub(in super::super) fn may_add_sound(&mut self, request: Request) {
         request.answer(match self.check_upload() {
             Ok(()) => content(json!({})),
@@ -55,7 +55,7 @@ impl Driver<'_> {
         });
     }
 
-    /// Answers `AddSound`, now or later.
+    /// Starts to encode the upload of an `AddSound` request. The request is answered now on failure, and otherwise later.
     pub(in super::super) fn add_sound(
         &mut self,
         file: Spool,
@@ -63,7 +63,8 @@ impl Driver<'_> {
         replaces: bool,
         request: Request,
     ) {
-        let (levels, waker) = (self.config.remotes.levels, self.session.waiter.waker());
+        let levels = self.config.remotes.levels;
+        let waker = self.session.waiter.waker();
         let encoding = self.check_upload().and_then(|()| {
             encode(file, name.clone(), levels, waker)
                 .map_err(|error| RequestError::System(error.to_string()))
@@ -94,13 +95,14 @@ impl Driver<'_> {
             let why = "this port belongs to a station that keeps no sounds; use the computer's web page, usually on port 7777";
             return Err(RequestError::Invalid(why.into()));
         }
-        match self.timetable.sounds.uploads.len() < MAX_UPLOADS {
-            true => Ok(()),
-            false => Err(RequestError::TooManyRequests),
+        if self.timetable.sounds.uploads.len() < MAX_UPLOADS {
+            Ok(())
+        } else {
+            Err(RequestError::TooManyRequests)
         }
     }
 
-    /// Returns the answer once it is due.
+    /// Advances an upload through its stages. Returns the answer once it is due.
     fn advance_upload(&mut self, upload: &mut Upload) -> Result<Option<Answer>, RequestError> {
         let now = self.now();
         if let Stage::Encoding(encoding) = &upload.stage {
@@ -131,7 +133,7 @@ impl Driver<'_> {
         })
     }
 
-    /// Whether this node can tell what the site has under a name.
+    /// Whether this node knows which recording, if any, the site has under this name.
     fn knows_sound(&self, name: &str) -> bool {
         let copies = &self.timetable.sounds.copies;
         let is_known = |old: &Sound| copies.by_id(old.id).is_some() || copies.is_lost(old.id);
@@ -144,7 +146,8 @@ impl Driver<'_> {
         name: &str,
         replaces: bool,
     ) -> Result<Sound, RequestError> {
-        let (table, copies) = (&self.timetable.table, &self.timetable.sounds.copies);
+        let table = &self.timetable.table;
+        let copies = &self.timetable.sounds.copies;
         let sound = entry_for(recording, name, replaces, table, copies)
             .map_err(|refusal| RequestError::Invalid(refusal.to_string()))?;
         if table.sound(&sound.name) != Some(&sound) {
@@ -152,7 +155,10 @@ impl Driver<'_> {
             self.follow_sounds();
         }
         let now = self.now();
-        (self.timetable.sounds.copies).handle_recording(recording, now);
+        self.timetable
+            .sounds
+            .copies
+            .handle_recording(recording, now);
         self.run_copies();
         Ok(sound)
     }

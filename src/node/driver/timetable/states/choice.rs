@@ -1,4 +1,4 @@
-//! The music that the words of a rule mean.
+//! Resolution of a rule's music name to a playlist, a radio, a folder or a search.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use lanradio_core::site::Saved;
 /// The most names whose checks are remembered.
 const MAX_CHECKS: usize = 256;
 
-/// Which names mean some music. Every listing of the timetable asks that, and the answer takes a search of the library.
+/// A cache of which names resolve to music. Every listing of the timetable needs that, and each lookup may search the library.
 #[derive(Default)]
 pub(super) struct Checks {
     /// The library's revision and the saved music for which the results hold.
@@ -21,7 +21,7 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    /// As [`find`], without the choice.
+    /// Checks that [`find`] would succeed, using a cached result if possible.
     pub(super) fn check(
         &mut self,
         music: &str,
@@ -33,7 +33,8 @@ impl Checks {
             || !Arc::ptr_eq(&self.source.1, &saved)
             || self.results.len() >= MAX_CHECKS
         {
-            (self.source, self.results) = ((revision, saved), BTreeMap::new());
+            self.source = (revision, saved);
+            self.results = BTreeMap::new();
         }
         let search = || find(music, &library.catalog(), &self.source.1).map(drop);
         self.results
@@ -43,7 +44,7 @@ impl Checks {
     }
 }
 
-/// A saved playlist, or else a saved radio, or else a folder of the library, or else the best match in the library.
+/// Resolves a name, trying in order: a saved playlist, a saved radio, a folder of the library, and the library's best match.
 ///
 /// # Errors
 /// If there is none of these, or the playlist is empty.
@@ -61,25 +62,26 @@ pub(super) fn is_radio(music: &str, saved: &Saved) -> bool {
     saved.playlist(music).is_none() && saved.radio(music).is_some()
 }
 
-/// Checks that some of a choice can be played now.
+/// Checks that at least one song of a choice can be played now.
 ///
 /// # Errors
-/// If the computers or disks of all its songs are away.
+/// If the computers or disks of all its songs are offline.
 pub(super) fn check_available(
     choice: &Choice,
     catalog: &Catalog,
     saved: &Saved,
 ) -> Result<(), RequestError> {
     let is_available = |song| catalog.song(song).is_some_and(|song| song.is_available());
-    match matches!(choice, Choice::Radio(_))
-        || choice.songs(catalog, saved)?.into_iter().any(is_available)
-    {
-        true => Ok(()),
-        false => Err(RequestError::Unavailable),
+    let is_playable = matches!(choice, Choice::Radio(_))
+        || choice.songs(catalog, saved)?.into_iter().any(is_available);
+    if is_playable {
+        Ok(())
+    } else {
+        Err(RequestError::Unavailable)
     }
 }
 
-/// The path of the folder with this path, or else of the highest one with this name or path in any case.
+/// Finds a folder by its exact path, or else the shallowest one whose name or path matches when case is ignored. Returns its path.
 fn folder(name: &str, catalog: &Catalog) -> Option<String> {
     if let Some(folder) = catalog.folder(name) {
         return Some(folder.path().into());
@@ -87,12 +89,12 @@ fn folder(name: &str, catalog: &Catalog) -> Option<String> {
     let wanted = fold(name.trim_matches('/'));
     let mut folders = VecDeque::from([catalog.folder("")?]);
     while let Some(folder) = folders.pop_front() {
-        if fold(if name.contains('/') {
+        let candidate = if name.contains('/') {
             folder.path()
         } else {
             folder.name()
-        }) == wanted
-        {
+        };
+        if fold(candidate) == wanted {
             return Some(folder.path().into());
         }
         folders.extend(folder.folders());
