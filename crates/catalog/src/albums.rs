@@ -13,16 +13,18 @@ use crate::volume::split;
 
 /// The artist of a compilation that names none.
 pub(crate) const VARIOUS_ARTISTS: &str = "Various Artists";
-/// The album of a song that has none. An `Option` would double the size of the list.
+/// Marks a song without an album in `of_song`. An `Option` would double the size of that list.
 const NO_ALBUM: u32 = u32::MAX;
 
 #[derive(Debug)]
 pub(crate) struct Albums {
-    /// By artist and title.
+    /// The albums, sorted by artist and title.
     pub(crate) list: Vec<AlbumEntry>,
-    /// By disc and track.
+    /// The songs of each album, sorted by disc and track.
     pub(crate) songs: Groups,
+    /// Indexes into `list`, sorted by album id.
     by_id: Vec<u32>,
+    /// The album of each song, or [`NO_ALBUM`].
     of_song: Vec<u32>,
 }
 
@@ -34,17 +36,17 @@ pub(crate) struct AlbumEntry {
     pub(crate) artist: Option<Name>,
 }
 
-/// A song that has an album tag. The order of the fields is the order for finding pieces.
+/// A song that has an album tag. The fields are ordered so that sorting puts the tracks of a piece next to each other.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Track {
-    /// Numbers the folder, or the folder above `CD1`.
+    /// Identifies the song's folder, or its parent if the folder is a disc such as `CD1`.
     home: u32,
-    /// A rank, as are the next two.
+    /// The rank of the album's title. The two artist fields are ranks too.
     album: u32,
     album_artist: u32,
     artist: u32,
     disc: u16,
-    /// 0 if there is none.
+    /// The track number, or 0 if there is none.
     number: u16,
     song: u32,
 }
@@ -63,10 +65,11 @@ impl Albums {
             (artist, piece.tracks[0].album)
         };
         pieces.sort_by_key(key);
-        let (mut list, mut members) = (Vec::new(), Vec::with_capacity(tracks.len()));
+        let mut list = Vec::new();
+        let mut members = Vec::with_capacity(tracks.len());
         let mut of_song = vec![NO_ALBUM; union.entries.len()];
-        for namesakes in pieces.chunk_by(|a, b| key(a) == key(b)) {
-            for (ordinal, mut album) in join(namesakes).into_iter().enumerate() {
+        for same_name in pieces.chunk_by(|a, b| key(a) == key(b)) {
+            for (ordinal, mut album) in join(same_name).into_iter().enumerate() {
                 album
                     .sort_by_key(|track| (track.disc, track.number == 0, track.number, track.song));
                 for track in &album {
@@ -74,7 +77,7 @@ impl Albums {
                     of_song[track.song as usize] = list.len() as u32;
                 }
                 let title = union.name(album[0].song, |row| row.album);
-                list.push(AlbumEntry::new(union, title, namesakes[0].artist, ordinal));
+                list.push(AlbumEntry::new(union, title, same_name[0].artist, ordinal));
             }
         }
         list.shrink_to_fit();
@@ -89,7 +92,9 @@ impl Albums {
     }
 
     pub(crate) fn find(&self, id: AlbumId) -> Option<u32> {
-        let found = (self.by_id).binary_search_by_key(&id, |album| self.list[*album as usize].id);
+        let found = self
+            .by_id
+            .binary_search_by_key(&id, |album| self.list[*album as usize].id);
         found.ok().map(|at| self.by_id[at])
     }
 
@@ -99,7 +104,7 @@ impl Albums {
 }
 
 impl AlbumEntry {
-    /// `ordinal` tells apart the albums with this artist and title.
+    /// `ordinal` distinguishes albums that share this artist and title.
     fn new(union: &Union, title: Name, artist: Option<Name>, ordinal: usize) -> AlbumEntry {
         // A tab cannot occur in a name.
         let by = artist.map_or("\t", |name| union.text(name));
@@ -130,7 +135,7 @@ fn tracks(union: &Union, ranks: &Ranks) -> Vec<Track> {
                 album: ranks.of(union.name(song, |row| row.album)),
                 album_artist: ranks.of(union.name(song, |row| row.album_artist)),
                 artist: ranks.of(union.name(song, |row| row.artist)),
-                // Rippers tag each disc as the first, so the folder knows better.
+                // Rippers often tag every disc as disc 1, so the folder's number overrides that.
                 disc: disc.filter(|_| row.disc <= 1).unwrap_or(row.disc.max(1)),
                 number: row.track,
                 song,
@@ -158,7 +163,8 @@ fn pieces<'a>(union: &Union, tracks: &'a [Track]) -> Vec<Piece<'a>> {
                 artist: Some(union.name(tracks[0].song, |row| row.artist)),
             })
             .collect();
-        // Two "Greatest Hits" in one folder repeat their numbers. So may a compilation of two discs, but it has many more artists.
+        // Repeated track numbers suggest several albums in one folder, such as two "Greatest Hits". A two-disc compilation may repeat them
+        // too, but it has many more artists.
         let repeats = most_repeats(tracks);
         if repeats > 1 && by_artist.len() <= 2 * repeats {
             pieces.extend(by_artist);
@@ -202,10 +208,10 @@ fn main_artist(union: &Union, by_artist: &[Piece]) -> Option<Name> {
 }
 
 /// Makes albums of the pieces that have the same artist and title. Compilations without an album artist are never joined.
-fn join(namesakes: &[Piece]) -> Vec<Vec<Track>> {
+fn join(same_name: &[Piece]) -> Vec<Vec<Track>> {
     let mut albums: Vec<Vec<Track>> = Vec::new();
     let mut taken = BTreeSet::new();
-    for piece in namesakes {
+    for piece in same_name {
         let clashes = numbers(piece.tracks).any(|number| taken.contains(&number));
         match albums.last_mut() {
             Some(album) if piece.artist.is_some() && !clashes => album.extend(piece.tracks),

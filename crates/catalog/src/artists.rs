@@ -9,7 +9,7 @@ use crate::union::{Name, Ranks, Union};
 pub(crate) struct Artists {
     /// In alphabetical order.
     pub(crate) names: Vec<Name>,
-    /// Album by album, and then the songs without an album.
+    /// The songs of each artist: album by album, followed by the songs without an album.
     pub(crate) songs: Groups,
     pub(crate) albums: Groups,
 }
@@ -26,14 +26,17 @@ impl Artists {
             credits.extend((![0, artist].contains(&album_artist)).then_some((album_artist, song)));
         }
         credits.sort_by_key(|(rank, _)| *rank);
-        let (mut names, mut album_credits) = (Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut album_credits = Vec::new();
         for (artist, credits) in (0..).zip(credits.chunk_by_mut(|a, b| a.0 == b.0)) {
             let (rank, first) = credits[0];
             let own = union.name(first, |row| row.artist);
-            names.push(match ranks.of(own) == rank {
-                true => own,
-                false => union.name(first, |row| row.album_artist),
-            });
+            let name = if ranks.of(own) == rank {
+                own
+            } else {
+                union.name(first, |row| row.album_artist)
+            };
+            names.push(name);
             for credit in credits {
                 credit.0 = artist;
                 let of_album = albums.of_song(credit.1).map(|album| (artist, album));

@@ -24,7 +24,7 @@ pub struct Catalog {
     tree: Tree,
     albums: Albums,
     artists: Artists,
-    /// The songs, by location and then by id.
+    /// Song indexes, sorted by location and then by id.
     by_location: Vec<u32>,
 }
 
@@ -32,7 +32,7 @@ pub struct Catalog {
 #[derive(Clone)]
 pub struct List<'a, T> {
     catalog: &'a Catalog,
-    /// Positions in `order`, or the indexes themselves if there is none.
+    /// The remaining positions in `order`. Without an `order`, these are the item indexes themselves.
     range: Range<u32>,
     order: Option<&'a [u32]>,
     view: fn(&'a Catalog, u32) -> T,
@@ -113,7 +113,7 @@ impl Catalog {
         Some(Artist::new(self, artist))
     }
 
-    /// The folder with this path, where `""` is the top. Slashes at either end are ignored.
+    /// The folder with this path, where `""` is the root. Slashes at either end are ignored.
     pub fn folder(&self, path: &str) -> Option<Folder<'_>> {
         let folder = self.tree.find_folder(&self.union, path.trim_matches('/'))?;
         Some(Folder::new(self, folder))

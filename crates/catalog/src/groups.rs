@@ -8,7 +8,7 @@ pub(crate) struct Groups {
 }
 
 impl Groups {
-    /// Makes `count` groups from pairs of a group and a member. The members of a group keep their order.
+    /// Builds `count` groups from `(group, member)` pairs. The members of a group keep their order.
     pub(crate) fn new(count: usize, pairs: &[(u32, u32)]) -> Groups {
         let mut starts = vec![0; count + 1];
         for (group, _) in pairs {

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// A text is not an identifier.
+/// The error returned when a string is not a valid identifier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("an id has 16 hexadecimal digits")]
 pub struct IdError;
@@ -60,7 +60,7 @@ id! {
 pub(crate) const LOCATION_BITS: u32 = 40;
 
 impl SongId {
-    /// The low 40 bits, by which a queue entry names its file.
+    /// The low 40 bits, which identify the file in a queue entry.
     pub fn location(self) -> u64 {
         self.0 & ((1 << LOCATION_BITS) - 1)
     }

@@ -1,15 +1,15 @@
-//! The description of one song, as it goes into a volume and comes out again.
+//! The description of one song, as it is written to and read from a volume.
 
 use crate::ids::SongId;
 
-/// One song. Texts are empty where the file has no such tag.
+/// One song. Missing tags are empty strings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
     /// Its identifier.
     pub id: SongId,
-    /// Its source in a queue: [`SongId::location`], and above it 24 bits that change with the file.
+    /// The source id that a queue entry uses for it: [`SongId::location`] in the low bits, and 24 high bits that change with the file.
     pub source: u64,
-    /// Its path below the offered folder, with `/`.
+    /// Its path relative to the offered folder, with `/` as the separator.
     pub path: String,
     /// What the offering node needs to open the song, if `path` is not enough. Other nodes ignore it.
     pub locator: String,

@@ -1,4 +1,4 @@
-//! Forms of a text for comparing, searching and sorting.
+//! Text normalisation for comparing, searching and sorting.
 
 use unicode_normalization::UnicodeNormalization;
 
@@ -17,9 +17,10 @@ pub fn fold(text: &str) -> String {
             None => plain.push(letter),
         }
     }
-    match plain.is_ascii() {
-        true => plain,
-        false => plain.nfc().collect(),
+    if plain.is_ascii() {
+        plain
+    } else {
+        plain.nfc().collect()
     }
 }
 
@@ -46,12 +47,13 @@ pub(crate) fn search_key(text: &str) -> String {
         if !key.is_empty() {
             key.push(' ');
         }
-        match is_all_punctuation(word) {
-            true => key.push_str(word),
-            false => key.extend(word.chars().filter(|c| !is_punctuation(*c))),
+        if is_all_punctuation(word) {
+            key.push_str(word);
+        } else {
+            key.extend(word.chars().filter(|c| !is_punctuation(*c)));
         }
     }
-    // One Arabic ligature folds to 18 letters, which would multiply the memory that a volume may take.
+    // Limit the growth: one Arabic ligature folds to 18 letters, which would multiply the memory that a volume can take.
     key.truncate(cut(&key, 2 * text.len()).len());
     key
 }
@@ -64,11 +66,13 @@ pub(crate) fn is_all_punctuation(word: &str) -> bool {
     word.chars().all(is_punctuation)
 }
 
-/// A key that sorts folded texts with numbers by their value: track 2 before track 10. Keys are equal only if the folded texts are.
+/// A key for natural sort order, so that track 2 precedes track 10. Keys are equal only if the folded texts are equal.
 pub(crate) fn sort_key(text: &str) -> Vec<u8> {
     let folded = fold(text);
     let mut key = Vec::with_capacity(2 * folded.len() + 8);
-    let runs = (folded.as_bytes()).chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    let runs = folded
+        .as_bytes()
+        .chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
     for mut run in runs {
         if run[0].is_ascii_digit() {
             while let [b'0', rest @ ..] = run {
@@ -83,7 +87,7 @@ pub(crate) fn sort_key(text: &str) -> Vec<u8> {
     key
 }
 
-/// The longest start of `text` that has at most `max_bytes`.
+/// The longest prefix of `text` that is at most `max_bytes` long.
 pub(crate) fn cut(text: &str, max_bytes: usize) -> &str {
     let mut ends = (0..=max_bytes.min(text.len())).rev();
     ends.find_map(|end| text.get(..end)).unwrap_or_default()

@@ -38,7 +38,10 @@ impl Texts {
     pub(crate) fn is_valid(&self) -> bool {
         self.ends.is_sorted()
             && self.ends.last().map_or(0, |end| *end as usize) == self.text.len()
-            && (self.ends.iter()).all(|end| self.text.is_char_boundary(*end as usize))
+            && self
+                .ends
+                .iter()
+                .all(|end| self.text.is_char_boundary(*end as usize))
             && !self.text.chars().any(char::is_control)
     }
 

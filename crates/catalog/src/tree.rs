@@ -1,6 +1,6 @@
 //! The merged folder tree of all volumes, which gives the songs their order and their unique paths.
 //!
-//! A folder's own songs come before those of its subfolders, so both the songs in a folder and those below it are a range.
+//! A folder's own songs come before those of its subfolders. Its own songs are therefore a contiguous range, and so is its whole subtree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -12,18 +12,20 @@ use crate::volume::split;
 
 #[derive(Debug)]
 pub(crate) struct Tree {
-    /// The top first, and each folder before its subfolders.
+    /// The folders in pre-order: the root first, and each folder before its subfolders.
     nodes: Vec<Node>,
     pub(crate) subfolders: Groups,
-    /// The folders, by the bytes of their paths.
+    /// Folder indexes, sorted bytewise by path.
     by_path: Vec<u32>,
-    /// In the range of each folder, its songs by the bytes of their names.
+    /// Song indexes, sorted bytewise by name within each folder's range.
     by_name: Vec<u32>,
-    /// The names of songs whose own name is taken by another song in the folder.
+    /// Replacement names for songs whose file name is taken by another song in the same folder.
     renamed: BTreeMap<u32, String>,
 }
 
-/// A folder. Its path is the first `path_bytes` of the folder of song `start`, which is in or below it.
+/// A folder. Its own songs are `start..own_end`, and those of its whole subtree are `start..end`.
+///
+/// Its path is not stored: it is the first `path_bytes` bytes of the folder path of song `start`.
 #[derive(Debug, Default)]
 struct Node {
     path_bytes: u32,
@@ -37,7 +39,8 @@ impl Tree {
     pub(crate) fn new(union: &mut Union) -> Tree {
         sort_by_path(union);
         let mut by_name: Vec<u32> = (0..union.entries.len() as u32).collect();
-        let (mut nodes, mut parents) = (vec![Node::default()], Vec::new());
+        let mut nodes = vec![Node::default()];
+        let mut parents = Vec::new();
         let mut renamed = BTreeMap::new();
         // The current folder and those above it, each with its name.
         let mut open: Vec<(u32, &str)> = Vec::new();
@@ -49,7 +52,8 @@ impl Tree {
                 path_bytes += name.len() as u32 + u32::from(depth > 0);
                 if open.get(depth).is_none_or(|(_, open)| *open != name) {
                     open.truncate(depth);
-                    let (parent, node) = (open.last().map_or(0, |open| open.0), nodes.len() as u32);
+                    let parent = open.last().map_or(0, |open| open.0);
+                    let node = nodes.len() as u32;
                     parents.push((parent, node));
                     open.push((node, name));
                     nodes.push(Node {
@@ -103,7 +107,9 @@ impl Tree {
     }
 
     pub(crate) fn find_folder(&self, union: &Union, path: &str) -> Option<u32> {
-        let found = (self.by_path).binary_search_by_key(&path, |folder| self.path(union, *folder));
+        let found = self
+            .by_path
+            .binary_search_by_key(&path, |folder| self.path(union, *folder));
         found.ok().map(|at| self.by_path[at])
     }
 
@@ -116,7 +122,7 @@ impl Tree {
     }
 }
 
-/// Songs with the same path stay in the order of their ids, so that each keeps its name when a volume becomes unavailable.
+/// Sorts the songs by path. Songs with the same path stay in id order, so that each keeps its name when a volume becomes unavailable.
 fn sort_by_path(union: &mut Union) {
     let mut folders: Vec<&str> = Vec::new();
     for (volume, _) in &union.volumes {
@@ -125,7 +131,9 @@ fn sort_by_path(union: &mut Union) {
     folders.sort_by_cached_key(|path| path_key(path));
     folders.dedup();
     let ranks: BTreeMap<&str, u32> = folders.into_iter().zip(0..).collect();
-    let ranks: Vec<Vec<u32>> = (union.volumes.iter())
+    let ranks: Vec<Vec<u32>> = union
+        .volumes
+        .iter()
         .map(|(volume, _)| {
             volume
                 .table
@@ -148,7 +156,7 @@ fn sort_by_path(union: &mut Union) {
     union.entries = entries;
 }
 
-/// A key that keeps each folder together with its subfolders, also next to a folder whose name differs only in case.
+/// A sort key that keeps each folder together with its subfolders, even if another folder's name differs only in case.
 fn path_key(path: &str) -> Vec<u8> {
     let mut key = Vec::new();
     for name in path.split_terminator('/') {

@@ -10,7 +10,7 @@ use crate::volume::{Row, Volume};
 
 #[derive(Debug, Default)]
 pub(crate) struct Union {
-    /// Each with its availability, the preferred one first.
+    /// The volumes in order of preference, each with its availability.
     pub(crate) volumes: Vec<(Arc<Volume>, bool)>,
     pub(crate) entries: Vec<Entry>,
 }
@@ -23,19 +23,19 @@ pub(crate) struct Entry {
     pub(crate) is_available: bool,
 }
 
-/// An artist or the title of an album, in the names of a volume.
+/// An artist's name or an album's title, as an index into the names of one volume.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Name {
     pub(crate) volume: u32,
     pub(crate) index: u32,
 }
 
-/// The position of each name in alphabetical order. Names that fold alike have the same rank, and the empty name has 0.
+/// The position of each name in alphabetical order. Names that are equal after folding share a rank, and the empty name has rank 0.
 pub(crate) struct Ranks(Vec<Vec<u32>>);
 
 impl Union {
-    /// Of a song in several volumes, an available volume counts, since it is up to date. Then the larger one counts, so that sending an
-    /// album does not move it out of its place in the collection.
+    /// Merges the volumes. A song that is in several is taken from an available one, since that is up to date. Among those the largest
+    /// wins, so that sending an album does not move it out of its place in the collection.
     pub(crate) fn new(mut volumes: Vec<(Arc<Volume>, bool)>, copies: &BTreeSet<u64>) -> Union {
         volumes.sort_by_key(|(volume, is_available)| {
             (
@@ -104,7 +104,8 @@ impl Union {
 
 impl Ranks {
     pub(crate) fn new(union: &Union) -> Ranks {
-        let (mut ranks, mut keys) = (Vec::new(), Vec::new());
+        let mut ranks = Vec::new();
+        let mut keys = Vec::new();
         for (volume, (contents, _)) in union.volumes.iter().enumerate() {
             let names = &contents.table.names;
             ranks.push(vec![0; names.len() as usize]);

@@ -1,4 +1,4 @@
-//! The immutable index of one offered folder, and its form as bytes.
+//! The immutable index of one offered folder, and its serialised form.
 //!
 //! The bytes are a version line followed by a [`Table`] in postcard. Songs are sorted by id, so equal contents give equal bytes.
 
@@ -15,19 +15,19 @@ use crate::record::Record;
 use crate::text::search_key;
 use crate::texts::Texts;
 
-/// The most songs in one volume: twice what a queue holds.
+/// The maximum number of songs in one volume: twice the capacity of a queue.
 pub const MAX_VOLUME_SONGS: usize = 200_000;
-/// The largest volume as bytes: its text, and at most 100 bytes of numbers for each song.
+/// The maximum size of a serialised volume: its text, plus at most 100 bytes of numbers for each song.
 pub const MAX_VOLUME_BYTES: usize = 64 << 20;
 
 const VERSION_LINE: &[u8] = b"lanradio volume 1\n";
-/// All text of a volume together.
+/// The maximum total size of a volume's text.
 const MAX_TEXT_BYTES: usize = 40 << 20;
-/// A tag. The tag reader keeps less.
+/// The maximum length of a tag. The tag reader's own limit is lower.
 const MAX_NAME_BYTES: usize = 256;
-/// A folder's path, a file's name or a locator: Linux's longest path, with every byte escaped.
+/// The maximum length of a folder's path, a file name or a locator: Linux's longest path, with every byte escaped.
 const MAX_PATH_BYTES: usize = 3 * 4096;
-/// The most names in a folder's path.
+/// The maximum number of components in a folder's path.
 const MAX_DEPTH: usize = 32;
 
 /// The songs of one offered folder or list of files.
@@ -38,7 +38,7 @@ pub struct Volume {
     digest: u64,
 }
 
-/// Why bytes are not a volume, or a record does not fit into one.
+/// An error in parsing a volume, or in adding a record to one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VolumeError {
     /// The version line is missing or unknown.
@@ -49,7 +49,7 @@ pub enum VolumeError {
         "a library folder can have at most {MAX_VOLUME_SONGS} songs; offer its subfolders separately"
     )]
     TooLarge,
-    /// The contents are cut off or contradict each other.
+    /// The contents are truncated or inconsistent.
     #[error("the library index is damaged")]
     Damaged,
     /// A path is empty, too long or too deep, or contains `.` or `..`.
@@ -57,7 +57,7 @@ pub enum VolumeError {
     Path,
 }
 
-/// What is sent and stored.
+/// The part of a volume that is sent and stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Table {
     id: u64,
@@ -65,14 +65,14 @@ pub(crate) struct Table {
     pub(crate) folders: Texts,
     /// The distinct artists, albums, genres and dates.
     pub(crate) names: Texts,
-    /// One for each row, as are the next two.
+    /// The file name of each row. `titles` and `locators` are indexed by row too.
     pub(crate) file_names: Texts,
     pub(crate) titles: Texts,
     locators: Texts,
     pub(crate) rows: Vec<Row>,
 }
 
-/// The numbers of one song.
+/// The fixed-size fields of one song.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Row {
     pub(crate) id: u64,
@@ -82,13 +82,13 @@ pub(crate) struct Row {
     pub(crate) frames: u32,
     /// An index into [`Table::folders`].
     pub(crate) folder: u32,
-    /// An index into [`Table::names`], as are the next four.
+    /// An index into [`Table::names`], like `album`, `album_artist`, `genre` and `date`.
     pub(crate) artist: u32,
     pub(crate) album: u32,
     pub(crate) album_artist: u32,
     pub(crate) genre: u32,
     pub(crate) date: u32,
-    /// 0 if there is none, as for `track`.
+    /// The disc number, or 0 if there is none. `track` uses 0 in the same way.
     pub(crate) disc: u16,
     pub(crate) track: u16,
     has_embedded_cover: bool,
@@ -101,7 +101,7 @@ pub(crate) struct Keys {
     pub(crate) folders: Texts,
     pub(crate) names: Texts,
     pub(crate) titles: Texts,
-    /// Only the words that the title lacks.
+    /// The words of each file name that are not in the song's title.
     pub(crate) file_names: Texts,
 }
 
@@ -123,12 +123,12 @@ impl Volume {
         Ok(Volume::of(table))
     }
 
-    /// The form in which it is sent and stored.
+    /// Serialises the volume for sending or storing.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.table.to_bytes()
     }
 
-    /// Names the folder, whatever it contains.
+    /// The volume's id, which identifies the folder and does not depend on its contents.
     pub fn id(&self) -> VolumeId {
         VolumeId(self.table.id)
     }
@@ -158,7 +158,7 @@ impl Volume {
         self.row_of(song).is_some()
     }
 
-    /// A copy of what it says about a song.
+    /// A copy of a song's record.
     pub fn record(&self, song: SongId) -> Option<Record> {
         self.row_of(song).map(|row| self.table.record(row))
     }
@@ -250,7 +250,7 @@ impl Table {
         }
         let is_valid_row = |mut row: Row| {
             row.folder < self.folders.len()
-                && (row.names_mut().iter()).all(|name| **name < self.names.len())
+                && row.names_mut().iter().all(|name| **name < self.names.len())
         };
         let per_row = [&self.file_names, &self.titles, &self.locators];
         let is_valid = per_row.iter().all(|texts| texts.len() as usize == songs)
@@ -259,9 +259,15 @@ impl Table {
             && self.texts().into_iter().all(Texts::is_valid)
             && self.rows.is_sorted_by(|a, b| a.id < b.id)
             && self.rows.iter().copied().all(is_valid_row)
-            && (self.names.iter().chain(self.titles.iter()))
+            && self
+                .names
+                .iter()
+                .chain(self.titles.iter())
                 .all(|name| name.len() <= MAX_NAME_BYTES)
-            && (self.locators.iter()).all(|locator| locator.len() <= MAX_PATH_BYTES);
+            && self
+                .locators
+                .iter()
+                .all(|locator| locator.len() <= MAX_PATH_BYTES);
         if !is_valid {
             return Err(VolumeError::Damaged);
         }
@@ -312,7 +318,7 @@ impl Keys {
     }
 }
 
-/// The path of a file or folder in `folder`, which is empty at the top.
+/// The path of `name` within `folder`, which is empty for the root.
 pub(crate) fn join(folder: &str, name: &str) -> String {
     match folder {
         "" => name.to_owned(),

@@ -15,10 +15,10 @@ use crate::union::Name;
 
 /// Further words are ignored, since each costs a pass over the library.
 const MAX_WORDS: usize = 16;
-/// Room for a whole title with its artist and album.
+/// Longer queries are truncated. This is enough for a whole title with its artist and album.
 const MAX_QUERY_BYTES: usize = 1024;
 
-/// What a word scores for each [`Fit`], by where it is found.
+/// A word's score in a title, indexed by [`Fit`]. The following constants score the other fields.
 const TITLE_POINTS: [u32; 4] = [0, 3, 8, 10];
 const ARTIST_POINTS: [u32; 4] = [0, 3, 7, 9];
 const ALBUM_POINTS: [u32; 4] = [0, 2, 4, 5];
@@ -35,7 +35,7 @@ pub struct Matches<'a> {
     pub artists: Vec<Artist<'a>>,
 }
 
-/// How well a word occurs in a text.
+/// How well a word matches a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Absent,
@@ -44,13 +44,14 @@ enum Fit {
     Whole,
 }
 
-/// The place of a result. The order of the fields is the order of their importance.
+/// The sort key of a result. The fields are in order of importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct Ranking {
     is_inexact: bool,
     is_unavailable: bool,
     points: Reverse<u32>,
-    /// Of two titles with the words, the shorter is closer. It is 0 for other matches, so that an artist's songs stay in order.
+    /// The length of a title that matches, since a shorter title is a closer match. It is 0 for matches in other fields, so that an
+    /// artist's songs stay in order.
     title_bytes: u32,
     index: u32,
 }
@@ -68,17 +69,19 @@ struct Word {
 }
 
 impl Catalog {
-    /// Finds what has all the words of `text`, regardless of case, accents and punctuation. A part of a word is enough.
+    /// Finds the songs, albums and artists that match every word of `text`, ignoring case, accents and punctuation. A word also matches
+    /// part of a longer word.
     ///
-    /// An exact title comes first, and then what is available. Beyond that, titles count more than artists, albums and paths, and whole
-    /// words more than parts.
+    /// Exact titles rank first, and then available results. Beyond that, titles score higher than artists, albums and paths, and whole
+    /// words higher than parts of words.
     pub fn search(&self, text: &str) -> Matches<'_> {
         let text = fold(cut(text, MAX_QUERY_BYTES));
         let matches = self.matches(&text);
         // Punctuation may also stand for a space, as in "jay-z" or in a path.
-        match matches.songs.is_empty() && text.contains(is_punctuation) {
-            true => self.matches(&text.replace(is_punctuation, " ")),
-            false => matches,
+        if matches.songs.is_empty() && text.contains(is_punctuation) {
+            self.matches(&text.replace(is_punctuation, " "))
+        } else {
+            matches
         }
     }
 
@@ -87,7 +90,8 @@ impl Catalog {
         if query.words.is_empty() {
             return Matches::default();
         }
-        let (albums, artists) = (self.albums.list.len(), self.artists.names.len());
+        let albums = self.albums.list.len();
+        let artists = self.artists.names.len();
         Matches {
             songs: self.best_first(self.len(), |song| query.song(self, song), Song::new),
             albums: self.best_first(albums, |album| query.album(self, album), Album::new),
@@ -98,12 +102,15 @@ impl Catalog {
     fn best_first<'a, T>(
         &'a self,
         count: usize,
-        place: impl Fn(u32) -> Option<Place>,
+        rank: impl Fn(u32) -> Option<Ranking>,
         view: fn(&'a Catalog, u32) -> T,
     ) -> Vec<T> {
-        let mut places: Vec<Place> = (0..count as u32).filter_map(place).collect();
-        places.sort_unstable();
-        places.iter().map(|place| view(self, place.index)).collect()
+        let mut rankings: Vec<Ranking> = (0..count as u32).filter_map(rank).collect();
+        rankings.sort_unstable();
+        rankings
+            .iter()
+            .map(|ranking| view(self, ranking.index))
+            .collect()
     }
 }
 
@@ -111,7 +118,7 @@ impl Query {
     fn new(catalog: &Catalog, text: &str) -> Query {
         let phrase = search_key(text);
         let mut words: Vec<&str> = phrase.split_terminator(' ').collect();
-        // The dash in "Artist - Title" is not meant to be found.
+        // Ignore words that are only punctuation, such as the dash in "Artist - Title", unless there are no others.
         if !words.iter().all(|word| is_all_punctuation(word)) {
             words.retain(|word| !is_all_punctuation(word));
         }
@@ -120,8 +127,9 @@ impl Query {
         Query { phrase, words }
     }
 
-    fn song(&self, catalog: &Catalog, index: u32) -> Option<Place> {
-        let (entry, row) = (catalog.union.entry(index), catalog.union.row(index));
+    fn song(&self, catalog: &Catalog, index: u32) -> Option<Ranking> {
+        let entry = catalog.union.entry(index);
+        let row = catalog.union.row(index);
         let keys = &catalog.union.volume(entry.volume).keys;
         let title = keys.titles.get(entry.row);
         let mut is_in_title = false;
@@ -141,7 +149,7 @@ impl Query {
                 points => points,
             }
         })?;
-        Some(Place {
+        Some(Ranking {
             is_inexact: title != self.phrase,
             is_unavailable: !entry.is_available,
             points,
@@ -150,13 +158,13 @@ impl Query {
         })
     }
 
-    fn album(&self, catalog: &Catalog, index: u32) -> Option<Place> {
+    fn album(&self, catalog: &Catalog, index: u32) -> Option<Ranking> {
         let album = &catalog.albums.list[index as usize];
         let points = self.points(|word| {
             let artist = album.artist.map_or(Fit::Absent, |name| word.fit(name));
             TITLE_POINTS[word.fit(album.title) as usize].max(ARTIST_POINTS[artist as usize])
         })?;
-        Some(Place {
+        Some(Ranking {
             is_inexact: catalog.union.key(album.title) != self.phrase,
             is_unavailable: !Album::new(catalog, index).is_available(),
             points,
@@ -165,11 +173,11 @@ impl Query {
         })
     }
 
-    fn artist(&self, catalog: &Catalog, index: u32) -> Option<Place> {
+    fn artist(&self, catalog: &Catalog, index: u32) -> Option<Ranking> {
         let name = catalog.artists.names[index as usize];
         let points = self.points(|word| ARTIST_POINTS[word.fit(name) as usize])?;
         let mut songs = Artist::new(catalog, index).songs();
-        Some(Place {
+        Some(Ranking {
             is_inexact: catalog.union.key(name) != self.phrase,
             is_unavailable: !songs.any(|song| song.is_available()),
             points,
@@ -206,7 +214,8 @@ impl Word {
 /// The best occurrence of a word in a search key.
 fn fit(word: &Finder<'_>, key: &str) -> Fit {
     let key = key.as_bytes();
-    let (mut best, mut from) = (Fit::Absent, 0);
+    let mut best = Fit::Absent;
+    let mut from = 0;
     while let Some(found) = word.find(&key[from..]) {
         let start = from + found;
         from = start + word.needle().len();

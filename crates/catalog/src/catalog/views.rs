@@ -23,7 +23,7 @@ macro_rules! view {
 }
 
 view! {
-    /// A file, or a track of a cue sheet. Its texts are empty where it has no such tag.
+    /// A file, or a track of a cue sheet. Missing tags are returned as empty strings.
     Song
 }
 view! {
@@ -35,27 +35,27 @@ view! {
     Artist
 }
 view! {
-    /// A folder of the merged tree. Only the top can be without songs in or below it.
+    /// A folder of the merged tree. Every folder except the root has songs in or below it.
     Folder
 }
 
 impl<'a> Song<'a> {
-    /// Stays the same for as long as the file keeps its path.
+    /// The song's id, which is stable for as long as the file keeps its path.
     pub fn id(&self) -> SongId {
         SongId(self.row().id)
     }
 
-    /// Its source in a queue, which changes with the file.
+    /// The source id that a queue entry uses for it, which changes when the file is modified.
     pub fn source(&self) -> u64 {
         self.row().source()
     }
 
-    /// Its path, with `/`. No other song in the catalog has the same.
+    /// Its path, with `/` as the separator. It is unique within the catalog.
     pub fn path(&self) -> String {
         join(self.folder_path(), self.file_name())
     }
 
-    /// The path of its folder, which is empty at the top.
+    /// The path of its folder, which is empty for the root.
     pub fn folder_path(&self) -> &'a str {
         self.catalog.union.folder(self.index)
     }
@@ -82,7 +82,7 @@ impl<'a> Song<'a> {
         self.text(|row| row.album)
     }
 
-    /// Its album artist tag. [`Album::artist`] also has an answer where this is empty.
+    /// Its album artist tag, which may be empty. [`Album::artist`] falls back to other tags.
     pub fn album_artist(&self) -> &'a str {
         self.text(|row| row.album_artist)
     }
@@ -144,7 +144,7 @@ impl<'a> Song<'a> {
 }
 
 impl<'a> Album<'a> {
-    /// The same on every node, and for as long as the album keeps its artist and title.
+    /// The album's id. It is the same on every node, and stable for as long as the album keeps its artist and title.
     pub fn id(&self) -> AlbumId {
         self.entry().id
     }
@@ -215,7 +215,7 @@ impl<'a> Folder<'a> {
         split(self.path()).1
     }
 
-    /// Its path, which is empty for the top.
+    /// Its path, which is empty for the root.
     pub fn path(&self) -> &'a str {
         self.catalog.tree.path(&self.catalog.union, self.index)
     }

@@ -36,7 +36,8 @@ impl VolumeBuilder {
     /// # Errors
     /// [`VolumeError::TooLarge`] if the volume is full, or [`VolumeError::Path`]. The song is then left out.
     pub fn push(&mut self, record: &Record) -> Result<(), VolumeError> {
-        let (path, locator) = (printable(&record.path), printable(&record.locator));
+        let path = printable(&record.path);
+        let locator = printable(&record.locator);
         let (folder, file_name) = split(&path);
         if !is_folder(folder) || !is_name(file_name) || locator.len() > MAX_PATH_BYTES {
             return Err(VolumeError::Path);
@@ -87,7 +88,7 @@ impl VolumeBuilder {
         self.table.rows.is_empty()
     }
 
-    /// The volume of the records so far. Their order does not matter, except that the first of several with one id counts.
+    /// Builds a volume from the records so far. Their order does not matter, except that the first record wins if several share an id.
     pub fn build(&self) -> Volume {
         let from = &self.table;
         let mut order: Vec<u32> = (0..from.rows.len() as u32).collect();
@@ -128,10 +129,12 @@ fn intern(known: &mut BTreeMap<Box<str>, u32>, texts: &mut Texts, text: &str) ->
     index
 }
 
-/// A line break in a file's name would end a line of MPD's protocol, and an escape would reach terminals.
+/// Replaces control characters with spaces. A line break in a file name would end a line of MPD's protocol, and an escape sequence would
+/// reach the user's terminal.
 fn printable(text: &str) -> Cow<'_, str> {
-    match text.contains(char::is_control) {
-        true => text.replace(char::is_control, " ").into(),
-        false => text.into(),
+    if text.contains(char::is_control) {
+        text.replace(char::is_control, " ").into()
+    } else {
+        text.into()
     }
 }
